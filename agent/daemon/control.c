@@ -21,8 +21,9 @@ bool agent_wish_parse(const struct control_request *q, json_t **ret_doc, struct 
 
         *w = (struct agent_wish){ .on = -1 };
         *ret_doc = json_loadb(q->size ? q->body : "{}", q->size ? q->size : 2, JSON_REJECT_DUPLICATES, &e);
-        if (!*ret_doc || json_unpack_ex(*ret_doc, &e, JSON_STRICT, "{s?s, s?I, s?b, s?b}", "to", &w->to,
-                                        "group", &vrid, "on", &w->on, "force", &w->force) < 0) {
+        if (!*ret_doc ||
+            json_unpack_ex(*ret_doc, &e, JSON_STRICT, "{s?s, s?I, s?b, s?b, s?b}", "to", &w->to, "group",
+                           &vrid, "on", &w->on, "force", &w->force, "upkeep", &w->upkeep) < 0) {
                 control_refuse(ret, 400, "the request is not understood: %s", e.text);
                 return false;
         }
@@ -110,6 +111,19 @@ static bool may_step_back(const struct agent_group *g, struct control_page *ret)
         return false;
 }
 
+/* Upkeep ends only the standby that it began. */
+static void set_standby(struct agent_group *g, const struct agent_wish *w) {
+        bool on = w->on || (w->upkeep && g->standby_before);
+
+        if (!w->on)
+                g->in_step = g->standby_before = false;
+        else if (w->upkeep && !g->in_step) {
+                g->in_step = true;
+                g->standby_before = g->standby;
+        }
+        agent_group_standby(g, on);
+}
+
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
@@ -127,12 +141,12 @@ void agent_control_standby(void *userdata, const struct control_request *q, stru
                         return;
         for (size_t i = 0; i < a->n_groups; i++)
                 if (w.vrid == 0 || a->groups[i].vip->vrid == w.vrid)
-                        agent_group_standby(&a->groups[i], w.on);
+                        set_standby(&a->groups[i], &w);
         agent_record(a, &(struct journal_entry){ .priority = LOG_NOTICE,
                                                  .what = "standby",
                                                  .from = w.on ? "off" : "on",
                                                  .to = w.on ? "on" : "off",
-                                                 .reason = "by the operator" });
+                                                 .reason = w.upkeep ? "for upkeep" : "by the operator" });
         agent_answer(ret, json_pack("{s:b}", "standby", w.on));
 }
 

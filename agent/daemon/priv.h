@@ -50,6 +50,7 @@ struct agent_group {
         struct vrrp_router *router;        /* NULL: not yet, problem says why */
         struct agent_transport *transport; /* sealed */
         bool link_up, standby;             /* standby: as configured or asked for */
+        bool in_step, standby_before;      /* a step of upkeep has put it on standby; it was so before */
         char problem[AGENT_PROBLEM];
         uint64_t became_active, lost_active;
 };
@@ -119,6 +120,7 @@ struct agent_wish {
         const char *to; /* name of a member, NULL: not given; borrowed from the document */
         int64_t vrid;   /* 0: not given */
         int on, force;  /* on -1: not given */
+        int upkeep;     /* a step of upkeep asks, no person */
 };
 /* False with the refusal. The caller owns *ret_doc in either case. */
 bool agent_wish_parse(const struct control_request *q, json_t **ret_doc, struct agent_wish *w,

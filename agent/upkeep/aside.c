@@ -15,9 +15,9 @@ static int post(const struct config *c, bool on, struct error *e) {
         bool blind = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
 
         return agent_post(c->socket_path, "/v1/vip/standby",
-                          !on     ? "{\"on\": false}"
-                          : blind ? "{\"on\": true, \"force\": true}"
-                                  : "{\"on\": true}",
+                          !on     ? "{\"on\": false, \"upkeep\": true}"
+                          : blind ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
+                                  : "{\"on\": true, \"upkeep\": true}",
                           NULL, e);
 }
 

@@ -94,6 +94,11 @@ waited=$(took $from 1)
 [ "${waited:-0}" -ge 2000 ] && field_is 1 '(lambda since: since[101] > since[110])({v["virtualRouterID"]: v["since"] for v in s["vips"]})' True &&
 	ok "preemptDelay: 2s: it waits before" "$waited ms after its start" || bad preemptDelay "${waited:-?} ms after its start"
 has_all 2 10.77.0.100 10.77.0.102 10.77.0.105 && ok "preempt: never, standby: true, a lower priority: it takes nothing" || bad "never, standby" "$(where)"
+for on in true true false; do
+	curl -sf --unix-socket "$dir/a1/agent.sock" -d "{\"on\": $on, \"upkeep\": true, \"force\": true}" http://localhost/v1/vip/standby >/dev/null || bad upkeep "standby $on"
+done
+wait_for 5 field_is 1 '[v["virtualRouterID"] for v in s["vips"] if v["standby"]]' '[105]' && wait_for 15 has_all 1 $mine fd77::101 &&
+	ok "upkeep ends its own standby, and not that of before" || bad "standby for upkeep" "$(where)"
 ctl 1 vip standby off --group 105 >/dev/null && wait_for 5 owner_is 1 10.77.0.105 && ok "standby off for one group: it takes that" || bad "standby --group" "$(where)"
 refused "which group?" "26 groups are meant.*: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move
 refused "a group that there is not" "no group 7; the groups are 100 (10.77.0.100), 101 (fd77::101)" 1 vip move --group 7

@@ -148,9 +148,19 @@ int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, 
         return etcd_call_events(c, "watch", request, timeout_ms, e);
 }
 
-int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {
+int etcd_put_own(const struct etcd_client *c, const char *key, const char *text, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        int r = etcd_get(c, key, &v, e);
+
+        if (r == 0 && (!v.data || strcmp(v.data, text) != 0))
+                r = etcd_put_if(c, key, v.revision, text, strlen(text), e);
+        return r < 0 ? r : 0;
+}
+
+/* end64 NULL: that key alone. */
+static int delete_range(const struct etcd_client *c, const char *key, const char *end64, struct error *e) {
         CLEANUP(freep) char *key64 = base64(key, strlen(key)), *reply = NULL;
-        CLEANUP(jread_decref) json_t *request = json_pack("{s:s}", "key", key64);
+        CLEANUP(jread_decref) json_t *request = json_pack("{s:s, s:s*}", "key", key64, "range_end", end64);
         CLEANUP(jread_decref) json_t *o = NULL;
         size_t size;
         int r;
@@ -158,4 +168,14 @@ int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {
         if ((r = etcd_call(c, delete_call, request, &reply, &size, e)) < 0)
                 return r;
         return etcd_reply_open(delete_call, reply, size, &o, e);
+}
+
+int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {
+        return delete_range(c, key, NULL, e);
+}
+
+int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e) {
+        CLEANUP(freep) char *end = prefix_end(prefix), *end64 = end ? base64(end, strlen(end)) : NULL;
+
+        return end64 ? delete_range(c, prefix, end64, e) : error_memory(e);
 }

@@ -20,11 +20,14 @@ int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *re
  * faster; errors as in agent/clients/etcd.h: after -EAGAIN it may have been written. */
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e);
+/* Of a key that has one writer: this text, unless it is there. Errors as in agent/clients/etcd.h. */
+int etcd_put_own(const struct etcd_client *c, const char *key, const char *text, struct error *e);
 /* Wait until a key that begins with prefix was changed after the store's revision `after`. 1 it was, 0 not
  * within timeout_ms; errors as in agent/clients/etcd.h. */
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
                struct error *e);
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e);
+int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e);
 
 /* Pure: replies of kv/range and kv/txn. */
 int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, struct error *e);

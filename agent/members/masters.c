@@ -146,9 +146,8 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
 
 /* What another cluster in this etcd would take for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
-        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, "/triarch/upkeep/turn",
-                                            "/triarch/upkeep/paused", MASTERS_KEY };
-        int r = 0;
+        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, MASTERS_KEY };
+        int r = etcd_delete_prefix(client, "/triarch/upkeep/", e);
 
         for (size_t i = 0; i < ARRAY_SIZE(keys) && r == 0; i++)
                 r = etcd_delete(client, keys[i], e);

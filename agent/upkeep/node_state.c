@@ -136,19 +136,11 @@ int node_state_load(const struct etcd_client *c, const char *node, struct node_s
         return r;
 }
 
-/* Its only writer is that master; who comes later knows more. */
 int node_state_store(const struct etcd_client *c, const char *node, const struct node_state *s,
                      struct error *e) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         CLEANUP(freep) char *text = node_state_render(s);
         char key[512];
-        int r;
 
         key_of(node, key);
-        if (!text)
-                return error_memory(e);
-        if ((r = etcd_get(c, key, &v, e)) < 0)
-                return r;
-        r = etcd_put_if(c, key, v.revision, text, strlen(text), e);
-        return r < 0 ? r : 0;
+        return text ? etcd_put_own(c, key, text, e) : error_memory(e);
 }

@@ -131,10 +131,14 @@ expect "reset: somebody is left" '^others are left$'
 kill $looking; wait $looking 2>/dev/null
 masters
 expect "reset: the other master is still there" '^host1 https://10.78.0.1:2380$'
+upkeep=$(echo /triarch/upkeep/{turn,node/host2,leaves/host1})
+for key in $upkeep /triarch/upkeeper; do etcd_call put $key 0 x >/dev/null; done
 out=$("$client" reset "$dir/1" 2>&1)
 expect "reset of the last: what stays is said" 'kept in the external etcd.*etcdctl --endpoints https://127.0.0.1:2379 del /registry/ --prefix$'
 expect "reset of the last: the credentials are said, too" '^\[reset\] kept: /etc/etcd/ca.crt, /etc/etcd/client.crt, /etc/etcd/client.key'
-for key in /triarch/masters /triarch/vip/members /triarch/vip/keys; do
+out=$(etcd_call get /triarch/upkeeper)
+expect "a key beside ours stays" ' x$'
+for key in /triarch/masters /triarch/vip/members /triarch/vip/keys $upkeep; do
 	out=$(etcd_call get $key)
 	expect "nothing of ours stays: $key" '^0 0 none$'
 done

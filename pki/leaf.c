@@ -128,3 +128,17 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
         ret->missing = false;
         return 1;
 }
+
+int pki_leaf_named(const struct pki_params *p, const char *name, struct pki_leaf *ret) {
+        const struct pki_row *row;
+        char title[PKI_TITLE_SIZE];
+        bool foreign;
+        size_t i = 0;
+
+        for (; (row = row_at(p, i, &foreign)); i++) {
+                pki_row_title(row, title);
+                if (strcmp(title, name) == 0)
+                        break;
+        }
+        return pki_leaf_at(p, i, ret, NULL);
+}

@@ -22,5 +22,7 @@ struct pki_leaf {
 /* The i-th, in the order of the table. Overwrites *ret. 1; 0 past the end; -EINVAL and others with *e, when
  * one is there and cannot be read (*ret then has its names). */
 int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, struct pki_error *e);
+/* The same by its name; 0: there is no such name. */
+int pki_leaf_named(const struct pki_params *p, const char *name, struct pki_leaf *ret);
 
 #endif

@@ -28,13 +28,10 @@ static int missing(const struct renewal *r, struct pki_error *e) {
         return pki_fail(e, -ENOENT, r->path, r->row->dir == PKI_KUBELETS_DIR ? NULL : remedy, "is missing");
 }
 
-/* A link to another disk stays, and what it leads to is renewed. Under a root it would lead out of that. */
 static int read_file(struct renewal *r, struct pki_error *e) {
-        char real[PATH_MAX];
         int k;
 
-        if (!*r->x.p->root && realpath(r->path, real))
-                snprintf(r->path, sizeof r->path, "%s", real);
+        renewal_follow(r->x.p, r->path);
         k = pki_file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
         if (k == -ENOENT)
                 return missing(r, e);
@@ -107,12 +104,22 @@ static int put_key(const struct renewal *r, struct pki_error *e) {
         return pki_put(r->pair.key_path, 0600, (gid_t)-1, pem, true, e);
 }
 
+static int tell_watcher(const struct renewal *r, const X509 *crt, struct pki_error *e) {
+        unsigned char hash[32];
+
+        if (!r->watch)
+                return 0;
+        if (X509_digest(crt, EVP_sha256(), hash, NULL) != 1)
+                return pki_fail_crypto(e, r->path, "hashing a certificate");
+        return r->watch->on_signed(r->watch->userdata, hash, e);
+}
+
 static int renew_pair(struct renewal *r, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL, *text = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
         int k = sign(r, r->pair.key, &crt, e);
 
-        if (k != PKI_RENEW_DONE)
+        if (k != PKI_RENEW_DONE || (k = tell_watcher(r, crt, e)) < 0)
                 return k;
         if (pki_cert_to_pem(crt, &pem) < 0 || asprintf(&text, "%s%s", pem, behind_first(r)) < 0)
                 return pki_fail_crypto(e, r->path, "writing a certificate");
@@ -234,8 +241,9 @@ static int load(struct renewal *r, const char *name, struct pki_error *e) {
         return pki_ca_load(&r->x, r->row->signer, &r->ca, e);
 }
 
-static int renew(const struct pki_params *p, const char *name, struct pki_error *e) {
-        CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 } };
+static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
+                 struct pki_error *e) {
+        CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
         int k = load(&r, name, e);
 
         if (k < 0)
@@ -248,12 +256,17 @@ static int renew(const struct pki_params *p, const char *name, struct pki_error 
         return r.row->dir == PKI_KUBE_DIR ? renew_conf(&r, e) : renew_pair(&r, e);
 }
 
-int pki_renew(const struct pki_params *p, const char *name, struct pki_error *e) {
+int pki_renew_watched(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
+                      struct pki_error *e) {
         struct pki_params of_running = *p;
         int r = -EAGAIN;
 
         of_running.runs = true;
         for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++)
-                r = renew(&of_running, name, e);
+                r = renew(&of_running, name, watch, e);
         return r;
+}
+
+int pki_renew(const struct pki_params *p, const char *name, struct pki_error *e) {
+        return pki_renew_watched(p, name, NULL, e);
 }

@@ -25,6 +25,15 @@ enum pki_renewed {
  * negative errno. Each of them with *e. */
 int pki_renew(const struct pki_params *p, const char *name, struct pki_error *e);
 
+/* The same for who wants to know a pair's new certificate, by its hash, before any file changes. A negative
+ * errno with *e from there ends the renewal. */
+struct pki_renew_watch {
+        int (*on_signed)(void *userdata, const unsigned char hash[32], struct pki_error *e);
+        void *userdata;
+};
+int pki_renew_watched(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
+                      struct pki_error *e);
+
 /* Where the request for it lies, without the root. -ENOENT, -ENAMETOOLONG. */
 int pki_renew_request(const struct pki_params *p, const char *name, char out[PATH_MAX]);
 

@@ -28,11 +28,17 @@ static bool is_spare(const struct renewal *r, int error) {
                pki_cert_ended(r->pair.crt, r->x.p->now + DAY_S);
 }
 
-/* Mode, owner and group stay: people let others read admin.conf. */
-static int put(const struct renewal *r, const char *text, struct pki_error *e) {
+void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {
+        char real[PATH_MAX];
+
+        if (!*p->root && realpath(path, real))
+                snprintf(path, PATH_MAX, "%s", real);
+}
+
+int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e) {
         CLEANUP(pki_file_part_done) struct pki_file_part part = PKI_FILE_PART;
         size_t size = strlen(text);
-        int k = pki_file_begin(&part, r->path, 0600, 0);
+        int k = pki_file_begin(&part, path, 0600, 0);
 
         for (ssize_t n; k == 0 && size > 0; text += n, size -= (size_t)n)
                 if ((n = write(part.fd, text, size)) < 0) {
@@ -40,11 +46,11 @@ static int put(const struct renewal *r, const char *text, struct pki_error *e) {
                         n = 0;
                 }
         if (k == 0 &&
-            (fchown(part.fd, r->st.st_uid, r->st.st_gid) < 0 || fchmod(part.fd, r->st.st_mode & 07777) < 0))
+            (fchown(part.fd, st->st_uid, st->st_gid) < 0 || fchmod(part.fd, st->st_mode & 07777) < 0))
                 k = -errno;
         if (k == 0)
                 k = pki_file_end(&part);
-        return k < 0 ? pki_fail_errno(e, k, r->path, "written") : PKI_RENEW_DONE;
+        return k < 0 ? pki_fail_errno(e, k, path, "written") : PKI_RENEW_DONE;
 }
 
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e) {
@@ -58,7 +64,7 @@ int renewal_replace(const struct renewal *r, const char *text, struct pki_error 
             memcmp(now, r->text, n) != 0)
                 return pki_fail(e, -EAGAIN, r->path, "run this again",
                                 "was changed by somebody else meanwhile");
-        return put(r, text, e);
+        return renewal_put(r->path, &r->st, text, e);
 }
 
 static int put_embedded(const struct renewal *r, X509 *crt, const EVP_PKEY *key, struct pki_error *e) {

@@ -9,6 +9,7 @@
 struct renewal {
         struct pki_run x;
         const struct pki_row *row;
+        const struct pki_renew_watch *watch; /* may be NULL */
         char title[PKI_TITLE_SIZE];
         struct pki_item want; /* what today's parameters ask for */
         struct pki_item ca;
@@ -26,6 +27,10 @@ const struct pki_row *renewal_row(const char *name);
 /* What the new one says: what the old one did, and today's SANs. Borrows from r. */
 int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e);
 
+/* A link to another disk stays, and what it leads to is replaced. Under a root it would lead out of that. */
+void renewal_follow(const struct pki_params *p, char path[PATH_MAX]);
+/* Mode, owner and group are those of *st: people let others read admin.conf. PKI_RENEW_DONE. */
+int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e);
 /* The text in place of the file, which is kept. PKI_RENEW_DONE; -EAGAIN: somebody else has written it
  * meanwhile. */
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e);

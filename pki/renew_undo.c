@@ -2,7 +2,7 @@
 #include "pki/fail.h"
 #include "pki/file.h"
 #include "pki/pair.h"
-#include "pki/renew.h"
+#include "pki/renew_priv.h"
 #include <errno.h>
 #include <sys/stat.h>
 
@@ -54,8 +54,9 @@ int pki_renew_undo(const struct pki_params *p, const struct pki_leaf *renewed, s
                 return r;
         if (X509_digest(crt, EVP_sha256(), hash, NULL) != 1 || memcmp(hash, renewed->hash, sizeof hash) != 0)
                 return pki_fail(e, -EAGAIN, path, NULL, "was written by somebody else meanwhile");
+        renewal_follow(p, path);
         if (stat(path, &st) < 0)
                 return pki_fail_errno(e, -errno, path, "read");
-        r = pki_file_write(path, st.st_mode & 07777, st.st_gid, text, n, 0);
-        return r < 0 ? pki_fail_errno(e, r, path, "written") : 0;
+        r = renewal_put(path, &st, text, e);
+        return r < 0 ? r : 0;
 }

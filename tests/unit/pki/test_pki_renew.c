@@ -4,6 +4,7 @@
 #include "tests/unit/pki_leaf.h"
 #include "tests/unit/pki_misfit.h"
 #include <errno.h>
+#include <sys/wait.h>
 
 enum { MONTH = 30 * DAY, YEAR = 365 * DAY, LATER = FIXTURE_NOW + 8 * MONTH };
 
@@ -368,6 +369,32 @@ static void test_the_one_before_comes_back(void **state) {
         free(after);
 }
 
+/* Links are followed only where there is no root. */
+static void test_a_link_stays_when_it_comes_back(void **state) {
+        struct pki_params p = fixture_master(*state, LATER);
+        char link[PATH_MAX], real[PATH_MAX];
+        struct pki_leaf leaf;
+        struct stat st;
+        int status;
+
+        if (geteuid() != 0)
+                skip();
+        assert_int_equal(renew(&p, "apiserver"), PKI_RENEW_DONE);
+        leaf = fixture_leaf(&p, "apiserver");
+        assert_int_equal(rename(tmp_path(*state, SERVER, link), tmp_path(*state, CERT_DIR "/real.crt", real)),
+                         0);
+        assert_int_equal(symlink("real.crt", link), 0);
+        assert_int_equal(chown(real, 7, 8), 0);
+        if (fork() == 0) {
+                p.root = "";
+                _exit(chroot(*state) < 0 || chdir("/") < 0 || pki_renew_undo(&p, &leaf, NULL) < 0);
+        }
+        assert_true(wait(&status) > 0 && status == 0);
+        assert_int_equal(fixture_leaf(&p, "apiserver").ends, FIXTURE_NOW + YEAR);
+        assert_true(lstat(link, &st) == 0 && S_ISLNK(st.st_mode));
+        assert_true(stat(real, &st) == 0 && st.st_uid == 7 && st.st_gid == 8);
+}
+
 /* ---- what is left alone ---- */
 
 static void test_left_alone(void **state) {
@@ -422,6 +449,7 @@ int main(void) {
                 tmp_test(test_a_key_without_its_certificate_gets_one),
                 tmp_test(test_keys_that_others_may_read),
                 tmp_test(test_the_one_before_comes_back),
+                tmp_test(test_a_link_stays_when_it_comes_back),
                 tmp_test(test_left_alone),
                 tmp_test(test_clocks_that_are_wrong),
         };

@@ -70,8 +70,7 @@ static int print_all(const json_t *list, const struct renewal_order *order) {
                 puts("nothing is due");
         if (restart && !order->due && !*order->root)
                 puts("kube-controller-manager and kube-scheduler read theirs when they start. They are "
-                     "restarted within "
-                     "the hour, one master after the other: `triarch upkeep status`");
+                     "restarted, one master after the other: `triarch upkeep status`");
         return has_failed(list) ? EXIT_FAILED : EXIT_DONE;
 }
 

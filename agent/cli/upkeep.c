@@ -6,23 +6,22 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/upkeep/news.h"
 #include <errno.h>
 #include <jansson.h>
 #include <time.h>
 
-static const char usage[] = "Usage: triarch upkeep pause | resume\n"
-                            "       triarch upkeep run\n\n"
-                            "Restarts that have to be come by themselves, one master after the other: "
-                            "controller-manager and scheduler\n"
-                            "when their kubeconfig was renewed, and the API server each year, before its own "
-                            "certificate for the\n"
-                            "loopback ends. status: who has the turn, what each master waits for and why, "
-                            "what will be due, and what was done,\n"
-                            "with the longest time without an answer through the virtual address. pause: "
-                            "from now on only commands of people begin anything, on "
-                            "all masters; resume ends that.\n"
-                            "run is what triarch-upkeep.service does: whatever is open or due on this "
-                            "machine, and then it leaves.";
+static const char usage[] =
+        "Usage: triarch upkeep status [-o text|json]\n"
+        "       triarch upkeep pause | resume | run\n\n"
+        "Restarts that have to be come by themselves, one master after the other: controller-manager and\n"
+        "scheduler when their kubeconfig was renewed, the API server each year, and a server that does not\n"
+        "take up its new certificate.\n\n"
+        "  status   who has the turn, what each master waits for and why, what will be due, and what was\n"
+        "           done, with the longest time without an answer through the virtual address\n"
+        "  pause    no restart begins by itself, on any master. Certificates are still renewed\n"
+        "  resume   ends the pause\n"
+        "  run      what triarch-upkeep.service does: whatever is open or due on this machine";
 
 enum { BUSY_MS = 2000, FAILED_MS = 5000 };
 
@@ -51,11 +50,21 @@ static bool may_leave(const struct runner *r, const struct turn_action *a) {
                (a->why == TURN_WHY_NOTHING || a->why == TURN_WHY_LATER || turn_why_person(a->why));
 }
 
+/* What etcd does not take now is carried the next time. */
+static void carry_news(const struct runner *r) {
+        struct etcd_client client = r->etcd.client;
+        struct error unused;
+
+        client.timeout_ms = LOOK_MS;
+        (void)news_carry(r->config, &client, &unused);
+}
+
 static int follow(struct runner *r, struct error *e) {
         char last[1024] = "", text[1024];
         struct turn_action a, said = { 0 };
         int k;
 
+        carry_news(r); /* a renewal may be waiting for it */
         while (!stop) {
                 if ((k = runner_lock(r, e)) == -EBUSY) {
                         runner_rest(r, upkeep_now_us() + BUSY_MS * UINT64_C(1000), &stop);
@@ -69,6 +78,7 @@ static int follow(struct runner *r, struct error *e) {
                                 runner_tell(r, e->message);
                         }
                         runner_unlock(r);
+                        carry_news(r);
                         runner_rest(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
                 } else if (a.what == TURN_WAIT) {
                         upkeep_why_text(r, &a, text, sizeof text);
@@ -76,6 +86,7 @@ static int follow(struct runner *r, struct error *e) {
                                 tell(last, text);
                         runner_tell(r, a.why == TURN_WHY_NOTHING ? "" : text);
                         runner_unlock(r); /* a person's command goes before */
+                        carry_news(r);
                         if (may_leave(r, &a))
                                 return 0;
                         runner_rest(r, a.until_us, &stop);

@@ -6,6 +6,7 @@
 #include "agent/clients/etcd_kv.h"
 #include "agent/members/masters.h"
 #include "agent/upkeep/facts.h"
+#include "agent/upkeep/news.h"
 #include "agent/upkeep/node_state.h"
 #include <errno.h>
 
@@ -40,7 +41,28 @@ static json_t *refuted_json(const struct turn_record *r) {
         return list;
 }
 
-static json_t *master_json(const char *name, const struct node_state *s) {
+static json_t *moment_of(const json_t *o, const char *key) {
+        return moment(json_integer_value(json_object_get(o, key)));
+}
+
+static json_t *certificates_json(const json_t *news) {
+        json_t *refused = json_array(), *held = json_array(), *renewed = json_object_get(news, "renewed"), *o;
+        const char *name;
+
+        json_object_foreach(json_object_get(news, "refused"), name, o) {
+                json_array_append_new(refused, json_pack("{s:s, s:O}", "name", name, "why", o));
+        }
+        json_object_foreach(json_object_get(news, "held"), name, o) {
+                json_array_append_new(held, json_pack("{s:s, s:s, s:o}", "name", name, "by",
+                                                      json_text(o, "by"), "until", moment_of(o, "until")));
+        }
+        return json_pack("{s:o, s:o, s:I, s:o, s:o}", "due", moment_of(news, "due"), "renewed",
+                         moment_of(renewed, "at"), "count",
+                         json_integer_value(json_object_get(renewed, "count")), "refused", refused, "held",
+                         held);
+}
+
+static json_t *master_json(const char *name, const struct node_state *s, const json_t *news) {
         json_t *due = json_array(), *done = json_array();
 
         for (size_t i = 0; i < s->n_due; i++)
@@ -53,9 +75,14 @@ static json_t *master_json(const char *name, const struct node_state *s) {
                                                       "outcome", d->outcome, "began", moment(d->began_s),
                                                       "ended", moment(d->ended_s), "gapMs", gap(d->gap_us)));
         }
-        return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o}", "name", name, "phase",
+        return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "name", name, "phase",
                          *s->phase ? s->phase : "idle", "change", s->change, "why", s->why, "since",
-                         moment(s->began_s), "gapMs", gap(s->gap_us), "due", due, "done", done);
+                         moment(s->began_s), "gapMs", gap(s->gap_us), "due", due, "done", done,
+                         "certificates", certificates_json(news));
+}
+
+static int by_name(const void *a, const void *b) {
+        return strcmp(((const struct etcd_member *)a)->name, ((const struct etcd_member *)b)->name);
 }
 
 static int masters_json(const struct config *c, const struct etcd_client *client, json_t *ret,
@@ -64,9 +91,16 @@ static int masters_json(const struct config *c, const struct etcd_client *client
         struct node_state s;
         int r = masters_list(c, client, &members, e);
 
-        for (size_t i = 0; i < members.n && r == 0; i++)
-                if (*members.v[i].name && (r = node_state_load(client, members.v[i].name, &s, e)) == 0)
-                        json_array_append_new(ret, master_json(members.v[i].name, &s));
+        if (r == 0)
+                qsort(members.v, members.n, sizeof *members.v, by_name);
+        for (size_t i = 0; r == 0 && i < members.n; i++) {
+                CLEANUP(jread_decref) json_t *news = NULL;
+                const char *name = members.v[i].name;
+
+                if (*name && (r = node_state_load(client, name, &s, e)) == 0 &&
+                    (r = news_load(client, name, &news, e)) == 0)
+                        json_array_append_new(ret, master_json(name, &s, news));
+        }
         return r;
 }
 
@@ -99,13 +133,33 @@ static void print_gap(FILE *f, const json_t *o) {
         fputc('\n', f);
 }
 
-static void print_master(FILE *f, const json_t *m) {
+static void print_certificates(FILE *f, const json_t *certs) {
         const json_t *o;
+        size_t i;
+
+        json_array_foreach(json_object_get(certs, "refused"), i, o) {
+                clean_line(f,
+                           "  its server has not taken the new certificate %s: %s. Look at its log, then run "
+                           "there: triarch certs renew %s",
+                           json_text(o, "name"), json_text(o, "why"), json_text(o, "name"));
+        }
+        json_array_foreach(json_object_get(certs, "held"), i, o) {
+                clean_line(f, "  held  %.10s  renewal of %s: not taken on %s", json_text(o, "until"),
+                           json_text(o, "name"), json_text(o, "by"));
+        }
+        if (*json_text(certs, "due"))
+                clean_line(f, "  due   %.10s  renewal of certificates", json_text(certs, "due"));
+}
+
+static void print_master(FILE *f, const json_t *m) {
+        const json_t *certs = json_object_get(m, "certificates"), *o;
+        long long renewed = json_integer_value(json_object_get(certs, "count"));
         size_t i;
 
         clean_line(f, "%s: %s%s%s%s%s", json_text(m, "name"), json_text(m, "phase"),
                    *json_text(m, "change") ? ", " : "", json_text(m, "change"),
                    *json_text(m, "why") ? ": " : "", json_text(m, "why"));
+        print_certificates(f, certs);
         json_array_foreach(json_object_get(m, "due"), i, o) {
                 clean_line(f, "  due   %.10s  %s", json_text(o, "at"), json_text(o, "what"));
         }
@@ -115,6 +169,9 @@ static void print_master(FILE *f, const json_t *m) {
                 fprintf(f, ": %s", json_text(o, "outcome"));
                 print_gap(f, o);
         }
+        if (renewed > 0)
+                clean_line(f, "  done  %s  renewal of %lld certificate%s", json_text(certs, "renewed"),
+                           renewed, renewed == 1 ? "" : "s");
 }
 
 void upkeep_status_text(FILE *f, const json_t *status) {

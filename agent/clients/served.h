@@ -34,6 +34,10 @@ struct served {
         unsigned char hash[32]; /* as that of struct pki_leaf: equal is the same certificate */
 };
 
+static inline bool served_is(const struct served *s, const unsigned char hash[32]) {
+        return s->state == SERVED_CERT && memcmp(s->hash, hash, sizeof s->hash) == 0;
+}
+
 /* All n side by side, so the whole takes timeout_ms at most. Overwrites ret[0] to ret[n - 1]. Cannot fail:
  * what keeps this machine from asking is SERVED_SILENT. */
 void served_ask(const struct served_port *ports, size_t n, unsigned timeout_ms, struct served *ret);

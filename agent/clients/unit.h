@@ -12,6 +12,7 @@
 #define UNIT_ENROLL        "triarch-enroll.service"
 #define UNIT_ENROLL_SOCKET "triarch-enroll.socket"
 #define UNIT_UPKEEP        "triarch-upkeep.service"
+#define UNIT_CERTS         "triarch-certs.service"
 #define UNIT_KUBELET       "kubelet.service"
 
 struct unit_bus;

@@ -7,7 +7,7 @@
 #include "agent/config/settings.h"
 
 /* 0, or negative with *e: what is wrong. Under a root nobody is heard. *ret_slowest_s: the clock that is
- * furthest behind, minus this one: what has ended by that, too, has ended whoever is right. */
+ * furthest behind, minus this one: what ends soon by that, too, does so whoever is right. */
 int clock_may_sign(const char *root, const struct config *c, double *ret_slowest_s, struct error *e);
 
 #endif

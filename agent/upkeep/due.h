@@ -22,6 +22,14 @@ struct due {
 /* When it is to be signed again: at once where that is over. */
 time_t due_at(const struct pki_leaf *leaf, const struct due *d);
 
+/* When its last day begins; of a short life, its last tenth. */
+time_t due_last_day(const struct pki_leaf *leaf, const struct due *d);
+/* When its last two weeks begin, on each master a day later; of a short life, its last sixth. From then on to
+ * wait is worse than whatever may be wrong with a new one. */
+time_t due_last_weeks(const struct pki_leaf *leaf, const struct due *d);
+
+/* May it be signed though the clocks disagree? `slowest` is the time by the one that is furthest behind. */
+bool due_by_any_clock(const struct pki_leaf *leaf, const struct due *d, time_t slowest);
 /* Other masters' clocks minus this one, in seconds: of all that were heard. Does this one agree with most of
  * the masters, itself included, within five minutes? Nobody heard: true. */
 bool due_clock_agrees(const double *offsets_s, size_t n);

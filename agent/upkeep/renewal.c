@@ -1,36 +1,34 @@
 #include "agent/upkeep/renewal.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/base/jread.h"
 #include "agent/base/time_text.h"
 #include "agent/clients/unit.h"
 #include "agent/health/expiry.h"
-#include "agent/members/list.h"
-#include "agent/render/in_force.h"
-#include "agent/render/values.h"
 #include "agent/upkeep/clock.h"
-#include "agent/upkeep/due.h"
+#include "agent/upkeep/leaves.h"
+#include "agent/upkeep/news.h"
 #include "agent/upkeep/taken.h"
 #include "pki/renew.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 
 enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
-/* An API server looks for new files each minute. */
-enum { TAKEN_MS = 75000 };
+/* An API server that has missed a new file looks again after a minute. */
+enum { AT_ONCE_MS = 1000, TAKEN_S = 75, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
 
-/* ---- what is due ---- */
+struct run {
+        const struct renewal_order *o;
+        struct pki_params p;
+        struct due due;
+        struct taken taken;
+        bool asked;       /* for the other masters' news */
+        bool news;        /* they wait for this master, or did */
+        bool kubelet_old; /* it goes on with a client certificate that ends soon */
+        json_t *list;
+};
 
-static unsigned find_place(const struct renewal_order *o) {
-        const char *name = o->config->node_name;
-        struct vrrp_list list;
-        char path[PATH_MAX];
-
-        if (root_path(path, o->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, NULL) < 0)
-                return 0;
-        for (unsigned i = 0; i < list.n; i++)
-                if (name && strcmp(list.v[i].name, name) == 0)
-                        return i;
-        return 0;
+/* A short-lived certificate has only a part of its life to wait in. */
+static unsigned limit_ms(const struct run *r, unsigned most_s, unsigned part) {
+        return 1000 * (r->due.life_s && r->due.life_s / part < most_s ? r->due.life_s / part : most_s);
 }
 
 /* False also while it waits for this very program. */
@@ -42,25 +40,17 @@ static bool kubelet_runs(void) {
                strcmp(state, "active") == 0;
 }
 
-/* ---- one after the other ---- */
-
-struct run {
-        const struct renewal_order *o;
-        struct pki_params p;
-        struct due due;
-        struct taken taken;
-        bool serving; /* the certificate of the kubelet's port is new */
-        json_t *list;
-};
-
-/* Kubelets before 1.31 do not read their serving certificate again. No pod notices a restart. */
-static void restart_old_kubelet(const struct run *r) {
+/* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. */
+static bool restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
-        if (r->serving && !*r->o->root && !r->due.only_to_start &&
-            in_force_compare(r->o->config->kubernetes_version, "v1.31.0") < 0 && unit_bus_open(&b, NULL) == 0)
-                (void)unit_restart(b, UNIT_KUBELET, 0, NULL); /* it waits for the end of this program */
+        if (!kubelet_runs() || unit_bus_open(&b, NULL) < 0)
+                return false;
+        (void)unit_restart(b, UNIT_KUBELET, 0, NULL);
+        return true;
 }
+
+/* ---- what is told ---- */
 
 static void add(struct run *r, const struct pki_leaf *leaf, const char *result, const char *message) {
         char text[TIME_TEXT_SIZE];
@@ -106,27 +96,87 @@ static void tell_ending(struct run *r, const struct pki_leaf *leaf) {
         add(r, leaf, "ending", text);
 }
 
+static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct news_due *due) {
+        char text[PATH_MAX + 600], until[TIME_TEXT_SIZE];
+
+        snprintf(text, sizeof text,
+                 "%s: is due, and waits until %.10s: its server on %s has not taken a new one. Look at that "
+                 "server's log, then run there: triarch certs renew %s",
+                 leaf->path, time_text((struct timespec){ .tv_sec = due->at }, until), due->by, leaf->name);
+        add(r, leaf, due->here ? "failed" : "held", text);
+}
+
+/* In the place of "renewed". */
+static void tell_refused(struct run *r, const struct taken_one *x) {
+        char text[PATH_MAX + TAKEN_TEXT + 200];
+
+        for (size_t i = json_array_size(r->list); i-- > 0;)
+                if (!strcmp(json_text(json_array_get(r->list, i), "name"), x->leaf.name))
+                        json_array_remove(r->list, i);
+        snprintf(text, sizeof text,
+                 "%s: its server does not take it: %s. Look at that server's log; `triarch upkeep status` "
+                 "tells what comes next",
+                 x->leaf.path, x->refusal);
+        add(r, &x->leaf, "failed", text);
+}
+
+/* ---- one after the other ---- */
+
 static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
         static const char *const results[] = {
                 [PKI_RENEW_KEPT] = "kept", [PKI_RENEW_DONE] = "renewed", [PKI_RENEW_REQUESTED] = "requested"
         };
         struct pki_error pe = { 0 };
-        int k = pki_renew(&r->p, leaf->name, &pe);
+        int k = taken_renew(&r->taken, leaf->name, &pe);
 
         if (k == -EREMOTE && r->o->due) {
                 tell_ending(r, leaf);
         } else if (k < 0) {
                 add_failure(r, leaf, &pe);
         } else if (k != PKI_RENEW_KEPT || !r->o->due) {
-                if (k == PKI_RENEW_DONE)
+                if (k == PKI_RENEW_DONE) {
+                        r->kubelet_old |=
+                                !strcmp(leaf->name, PKI_LEAF_KUBELET) && r->p.now >= due_at(leaf, &r->due);
                         pki_leaf_at(&r->p, i, leaf, &pe); /* its new end, and the kubelet's new file */
-                if (k == PKI_RENEW_DONE)
-                        taken_renewed(&r->taken, leaf);
-                r->serving |= k == PKI_RENEW_DONE && !strcmp(leaf->name, PKI_LEAF_SERVING);
+                }
                 add(r, leaf, results[k], NULL);
                 if (k == PKI_RENEW_REQUESTED)
                         add_request(r, leaf);
         }
+}
+
+/* Of one that is due. */
+static bool is_held(struct run *r, const struct taken_one *x) {
+        struct news_due due;
+
+        if (r->p.now >= due_last_weeks(&x->leaf, &r->due))
+                return false;
+        if (!r->asked)
+                news_ask(limit_ms(r, NEWS_S, NEWS_PART));
+        r->asked = true;
+        due = news_due(r->o->config, &x->trial, &x->leaf, &r->due);
+        if (r->p.now < due.at)
+                tell_held(r, &x->leaf, &due);
+        return r->p.now < due.at;
+}
+
+static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
+        bool due = r->p.now >= due_at(leaf, &r->due);
+        const struct taken_one *x;
+        struct served_port port;
+
+        if (leaf->missing)
+                return r->o->name;
+        if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
+                taken_add(&r->taken, leaf, &port);
+        x = taken_find(&r->taken, leaf->name);
+        r->news |= x && trial_holds_others(&x->trial, leaf);
+        /* Its trial ends first: one more would take the place of the last one that is known to work. */
+        if (taken_is_open(x) && r->p.now < x->trial.last_day_s) {
+                add(r, leaf, "renewed", NULL);
+                return false;
+        }
+        return !r->o->due || leaf->unfit || (due && !(x && is_held(r, x)));
 }
 
 /* Looks at one; true: it is to be renewed. */
@@ -142,8 +192,7 @@ static bool is_wanted(struct run *r, size_t i) {
         else if (!leaf.signer)
                 tell_ending(r, &leaf);
         else
-                return r->o->name ||
-                       (!leaf.missing && (!r->o->due || leaf.unfit || r->p.now >= due_at(&leaf, &r->due)));
+                return is_leaf_wanted(r, &leaf);
         return false;
 }
 
@@ -160,32 +209,33 @@ static int check_name(const struct run *r, struct error *e) {
                 r->o->name);
 }
 
-/* What its server does not take is no certificate: the old one comes back, as long as that lasts. */
-static void take_back(struct run *r, const struct taken_one *x, const char *why) {
-        struct pki_error pe = { 0 };
-        char text[PATH_MAX + 400];
-        int k = pki_renew_undo(&r->p, &x->leaf, &pe);
-        json_t *o;
-        size_t i;
-
-        snprintf(text, sizeof text, "%s: its server does not take it: %s. %s%s", x->leaf.path, why,
-                 k < 0 ? "The one before is not put back: it " : "The one before is back in its place",
-                 k < 0 ? pe.reason : "");
-        json_array_foreach(r->list, i,
-                           o) if (!strcmp(json_string_value(json_object_get(o, "name")), x->leaf.name)) {
-                json_object_set_new(o, "result", json_string("failed"));
-                json_object_set_new(o, "message", json_string(text));
-        }
+/* No kubelet reads its client certificate again, and those before 1.31 not that of their port either. */
+static void prove(struct run *r) {
+        if (r->kubelet_old && !r->due.only_to_start)
+                restart_kubelet();
+        if (taken_wait(&r->taken, AT_ONCE_MS))
+                news_ask(0); /* so that no other master begins meanwhile */
+        taken_wait(&r->taken, r->taken.limit_ms);
+        if (taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING)) && restart_kubelet())
+                taken_wait(&r->taken, r->taken.limit_ms);
+        taken_judge(&r->taken);
+        for (size_t i = 0; i < r->taken.n; i++)
+                if (*r->taken.v[i].refusal) {
+                        tell_refused(r, &r->taken.v[i]);
+                        r->news = true;
+                }
 }
 
-static void prove(struct run *r) {
-        unsigned life_ms = (r->due.life_s ? r->due.life_s : 1000) / 4 * 1000;
-        char why[160];
+/* The service that carries it also restarts who reads a file only once. */
+static void send_news(const struct run *r) {
+        size_t renewed = 0;
 
-        taken_wait(&r->taken, life_ms < TAKEN_MS ? life_ms : TAKEN_MS);
-        for (size_t i = 0; i < r->taken.n; i++)
-                if (taken_refused(&r->taken.v[i], why))
-                        take_back(r, &r->taken.v[i], why);
+        for (size_t i = 0; i < json_array_size(r->list); i++)
+                renewed += !strcmp(json_text(json_array_get(r->list, i), "result"), "renewed");
+        if (renewed > 0)
+                news_note_renewed(r->p.now, renewed);
+        if (renewed > 0 || r->news)
+                news_ask(0);
 }
 
 static void renew_at(struct run *r, size_t i) {
@@ -195,15 +245,14 @@ static void renew_at(struct run *r, size_t i) {
         renew(r, i, &leaf);
 }
 
-/* Of those that are wanted what has ended whichever clock is right: it serves nobody, and a new one can only
- * help. */
-static size_t keep_ended(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double slowest_s) {
+/* Of those that are wanted, what ends soon whichever clock is right. */
+static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double slowest_s) {
         struct pki_leaf leaf;
         size_t kept = 0;
 
         for (size_t i = 0; i < n; i++)
                 if (pki_leaf_at(&r->p, wanted[i], &leaf, NULL) > 0 && !leaf.missing &&
-                    leaf.ends < r->p.now + (time_t)slowest_s)
+                    due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)slowest_s))
                         wanted[kept++] = wanted[i];
         return kept;
 }
@@ -213,41 +262,39 @@ static int go_through(struct run *r, struct error *e) {
         size_t wanted[MAX_LEAVES], n = 0;
         struct pki_leaf leaf;
         double slowest_s;
-        int k;
+        int k = 0;
 
         for (size_t i = 0; n < MAX_LEAVES && pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
                 if (is_wanted(r, i)) {
-                        if (!*r->o->root && !r->due.only_to_start)
-                                taken_add(&r->taken, r->o->config, &leaf);
                         wanted[n++] = i;
                         if (strcmp(leaf.name, PKI_LEAF_KUBELET) == 0) {
                                 wanted[n - 1] = wanted[0];
                                 wanted[0] = i;
                         }
                 }
-        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &slowest_s, e)) < 0 &&
-            (n = keep_ended(r, wanted, n, slowest_s)) == 0)
-                return k;
-        taken_begin(&r->taken);
+        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &slowest_s, e)) < 0)
+                n = keep_ending(r, wanted, n, slowest_s);
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);
         sd_notify(0, "READY=1"); /* the kubelet need not wait for the proof */
-        prove(r);
-        restart_old_kubelet(r);
-        return 0;
+        if (!*r->o->root) {
+                prove(r);
+                send_news(r);
+        }
+        return n > 0 ? 0 : k;
 }
 
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
-        struct phase_ctx ctx = { .root = o->root, .config = o->config, .placeless = true };
-        struct run r = { .o = o };
+        struct run r = { .o = o,
+                         .p = leaves_params(o->root, o->config),
+                         .due = leaves_due(o->root, o->config) };
         struct error unused;
-        int k;
+        int k = check_name(&r, e);
 
-        if ((k = phase_pki_params(&ctx, &r.p, e)) < 0 || (k = check_name(&r, e)) < 0)
+        if (k < 0)
                 return k;
-        r.due = (struct due){ .life_s = o->config->certificate_validity_s,
-                              .place = find_place(o),
-                              .only_to_start = o->due && !*o->root && !kubelet_runs() };
+        r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
+        r.taken = (struct taken){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);
         k = go_through(&r, e);

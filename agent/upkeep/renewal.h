@@ -1,5 +1,5 @@
 /* `triarch certs renew`: the leaves of this master, signed again by the CA on its disk. With `due` only those
- * whose time has come (agent/upkeep/due.h), as the unit has it. No etcd, no API, no network.
+ * whose time has come (leaf_rules.h), as the unit has it. It needs no etcd, no API, no network.
  *
  * Each certificate is on its own: one that cannot be renewed does not keep another from it. */
 #ifndef AGENT_UPKEEP_RENEWAL_H
@@ -19,9 +19,9 @@ struct renewal_order {
 
 /* *ret is a list, owned by the caller, of {"name", "file", "result", "notAfter", "message"}: result is
  * "renewed", "requested" (its CA's key is elsewhere: FILE.csr lies there), "kept" (asked for by name or
- * `all`, and a new one would not end later), "failed" or "ending" (it ends soon, and this program cannot
- * renew it). What is missing or not due is left out. 0; -EINVAL: there is no such name; others: nothing was
- * tried, as with a clock that is wrong. */
+ * `all`, and a new one would not end later), "held" (due, but another master's server has refused its new
+ * one), "failed" or "ending" (it ends soon, and this program cannot renew it). What is missing or not due is
+ * left out. 0; -EINVAL: there is no such name; others: nothing was tried, as with a clock that is wrong. */
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
 
 #endif

@@ -3,8 +3,10 @@
  * anywhere, and a restart by anybody else counts as well. Blocking.
  *
  *   controller-manager, scheduler   their kubeconfig was written since
- *   API server                      its own certificate for the loopback, in memory alone, ends after a year;
- * from Kubernetes 1.36 on /livez fails then */
+ *   API server                      its certificate for the loopback, in memory alone, ends after a year;
+ *                                   from Kubernetes 1.36 on /livez fails then
+ *   API server, etcd                their port goes on with an older certificate than the file's (trial.h)
+ */
 #ifndef AGENT_UPKEEP_RESTART_H
 #define AGENT_UPKEEP_RESTART_H
 
@@ -16,8 +18,9 @@ struct restart {
         const char *component; /* "kube-scheduler" */
         int64_t started_s;     /* of its container; 0: none runs */
         int64_t due_s;         /* from when on it has to be; INT64_MAX: nothing is known that wants it */
+        int64_t ends_s;        /* when a server fails without it; INT64_MAX: not known */
 };
-enum { RESTARTS = 3 };
+enum { RESTARTS = 4 };
 
 /* All of them, in the order in which they come. -ENOENT and others with *e: the container runtime does not
  * tell. */

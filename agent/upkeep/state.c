@@ -1,5 +1,6 @@
 #include "agent/upkeep/state.h"
 #include "agent/base/jread.h"
+#include "agent/base/rootpath.h"
 #include "pki/file.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -7,7 +8,7 @@
 #include <sys/file.h>
 
 #define LOCK_FILE "/run/triarch-upkeep.lock"
-enum { NOTE_MAX = 1024 };
+enum { NOTE_MAX = 1024, JSON_MAX = 16 * 1024 };
 
 int upkeep_lock(int *ret_fd, struct error *e) {
         int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), r;
@@ -23,11 +24,12 @@ int upkeep_lock(int *ret_fd, struct error *e) {
         return 0;
 }
 
-static int store(const char *file, const char *text, size_t size, struct error *e) {
-        int r = pki_mkdir_p(UPKEEP_DIR, 0700);
+static int store(const char *root, const char *file, const char *text, struct error *e) {
+        char dir[PATH_MAX];
+        int r = root_path(dir, root, UPKEEP_DIR);
 
-        if (r == 0)
-                r = pki_file_write(file, 0600, (gid_t)-1, text, size, 0);
+        if (r == 0 && (r = pki_mkdir_p(dir, 0700)) == 0)
+                r = pki_file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, file, "cannot be written") : 0;
 }
 
@@ -59,7 +61,34 @@ int upkeep_journal_store(const struct turn_journal *j, struct error *e) {
         int n = turn_journal_render(j, text, sizeof text);
 
         return n < 0 ? error_errno(e, n, TURN_JOURNAL, "cannot be written")
-                     : store(TURN_JOURNAL, text, (size_t)n, e);
+                     : store("", TURN_JOURNAL, text, e);
+}
+
+json_t *upkeep_json_load(const char *root, const char *name) {
+        CLEANUP(freep) char *text = NULL;
+        char path[PATH_MAX];
+        size_t size;
+
+        if (root_path_below(path, root, UPKEEP_DIR, name) < 0 ||
+            pki_file_read(path, JSON_MAX, &text, &size) < 0)
+                return NULL;
+        return jread_parse(text, size);
+}
+
+int upkeep_json_store(const char *root, const char *name, const json_t *o) {
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
+        char path[PATH_MAX];
+        struct error unused;
+        int r = root_path_below(path, root, UPKEEP_DIR, name);
+
+        return r < 0 ? r : text ? store(root, path, text, &unused) : -ENOMEM;
+}
+
+void upkeep_json_remove(const char *root, const char *name) {
+        char path[PATH_MAX];
+
+        if (root_path_below(path, root, UPKEEP_DIR, name) == 0 && access(path, F_OK) == 0)
+                (void)pki_file_remove(path);
 }
 
 /* ---- the note ---- */
@@ -104,7 +133,7 @@ int upkeep_note_store(const struct upkeep_note *n, struct error *e) {
         o = json_pack("{s:s, s:s, s:i, s:I, s:b}", "id", id, "boot", n->boot, "pid", (int)n->pid, "started",
                       (json_int_t)n->started, "ended", n->ended);
         text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
-        return text ? store(UPKEEP_NOTE, text, strlen(text), e) : error_memory(e);
+        return text ? store("", UPKEEP_NOTE, text, e) : error_memory(e);
 }
 
 /* Field 22 of /proc/PID/stat; before it stands a name in brackets, with any character in it. 0: no such

@@ -6,6 +6,7 @@
 
 #include "agent/base/error.h"
 #include "agent/upkeep/turn_journal.h"
+#include <jansson.h>
 #include <sys/types.h>
 
 #define UPKEEP_DIR  "/var/lib/triarch/upkeep"
@@ -17,6 +18,13 @@ int upkeep_lock(int *ret_fd, struct error *e);
 /* What is not understood is in *ret (TURN_STRANGE). Negative errno with *e: the disk does not tell. */
 int upkeep_journal_load(struct turn_journal *ret, struct error *e);
 int upkeep_journal_store(const struct turn_journal *j, struct error *e);
+
+/* Further small files there, by their names; each has one writer, and needs no lock here. NULL: there is
+ * none, or it is no JSON. */
+json_t *upkeep_json_load(const char *root, const char *name);
+/* 0 or negative errno. */
+int upkeep_json_store(const char *root, const char *name, const json_t *o);
+void upkeep_json_remove(const char *root, const char *name);
 
 /* Of a command, or of a maintenance that has a begin and an end. */
 struct upkeep_note {

@@ -1,83 +1,157 @@
 #include "agent/upkeep/taken.h"
 #include "agent/base/time_text.h"
 #include "agent/base/wait.h"
+#include "agent/upkeep/state.h"
+#include "agent/upkeep/trial_file.h"
+#include "pki/fail.h"
+#include "pki/renew.h"
 
 enum { PAUSE_MS = 500 };
 
-void taken_add(struct taken *t, const struct config *c, const struct pki_leaf *leaf) {
+static void ask(struct taken_one *x) {
+        served_ask(&x->port, 1, SERVED_TIMEOUT_MS, &x->served);
+}
+
+static void read_again(const struct taken *t, struct taken_one *x) {
+        struct pki_leaf leaf;
+
+        if (pki_leaf_named(t->p, x->leaf.name, &leaf) > 0)
+                x->leaf = leaf;
+}
+
+static bool is_served(const struct taken_one *x) {
+        return served_is(&x->served, x->leaf.hash);
+}
+
+void taken_add(struct taken *t, const struct pki_leaf *leaf, const struct served_port *port) {
         struct taken_one *x = &t->v[t->n];
 
         if (t->n == TAKEN_MAX)
                 return;
-        *x = (struct taken_one){ .leaf = *leaf };
-        t->n += served_port_of(c, leaf->name, &x->port);
+        t->n++;
+        *x = (struct taken_one){ .leaf = *leaf, .port = *port, .trial = trial_load(t->p->root, leaf->name) };
+        x->awaited = trial_state(&x->trial, leaf) == TRIAL_OPEN;
+        if (x->awaited)
+                ask(x);
 }
 
-static void ask(const struct taken *t, struct served now[TAKEN_MAX]) {
-        struct served_port ports[TAKEN_MAX];
-
+struct taken_one *taken_find(struct taken *t, const char *name) {
         for (size_t i = 0; i < t->n; i++)
-                ports[i] = t->v[i].port;
-        served_ask(ports, t->n, SERVED_TIMEOUT_MS, now);
+                if (strcmp(t->v[i].leaf.name, name) == 0)
+                        return &t->v[i];
+        return NULL;
 }
 
-void taken_begin(struct taken *t) {
-        struct served now[TAKEN_MAX];
-
-        ask(t, now);
-        for (size_t i = 0; i < t->n; i++)
-                t->v[i].before = now[i];
+bool taken_is_open(const struct taken_one *x) {
+        return x && x->awaited && !is_served(x);
 }
 
-void taken_renewed(struct taken *t, const struct pki_leaf *leaf) {
-        for (size_t i = 0; i < t->n; i++)
-                if (strcmp(t->v[i].leaf.name, leaf->name) == 0) {
-                        t->v[i].leaf = *leaf;
-                        t->v[i].renewed = true;
-                }
+/* ---- a trial begins ---- */
+
+struct beginning {
+        const struct taken *t;
+        struct taken_one *x;
+};
+
+/* In the end a certificate is worth more than a note about it. */
+static int on_signed(void *userdata, const unsigned char hash[32], struct pki_error *e) {
+        const struct beginning *b = userdata;
+        struct taken_one *x = b->x;
+        int r = 0;
+
+        if (trial_begin(&x->trial, &x->leaf, b->t->due, &x->served, hash))
+                r = trial_store(b->t->p->root, x->leaf.name, &x->trial);
+        return r < 0 && b->t->p->now < x->trial.last_weeks_s ? pki_fail_errno(e, r, UPKEEP_DIR, "written")
+                                                             : 0;
 }
 
-/* Where nothing answered before there is nobody to prove anything. */
-static bool is_open(const struct taken_one *x) {
-        return x->renewed && !x->proven && x->before.state == SERVED_CERT;
+int taken_renew(struct taken *t, const char *name, struct pki_error *e) {
+        struct beginning b = { t, taken_find(t, name) };
+        int r;
+
+        if (!b.x)
+                return pki_renew(t->p, name, e);
+        ask(b.x);
+        r = pki_renew_watched(t->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
+        read_again(t, b.x);
+        b.x->awaited = trial_state(&b.x->trial, &b.x->leaf) == TRIAL_OPEN;
+        return r;
 }
+
+/* ---- and ends ---- */
 
 static bool look(struct taken *t) {
-        struct served now[TAKEN_MAX];
         bool open = false;
 
-        ask(t, now);
-        for (size_t i = 0; i < t->n; i++) {
-                struct taken_one *x = &t->v[i];
-
-                x->now = now[i];
-                x->proven = now[i].state == SERVED_CERT &&
-                            memcmp(now[i].hash, x->leaf.hash, sizeof now[i].hash) == 0;
-                open = open || is_open(x);
+        for (struct taken_one *x = t->v; x < t->v + t->n; x++) {
+                if (taken_is_open(x))
+                        ask(x);
+                open = open || taken_is_open(x);
         }
         return open;
 }
 
-void taken_wait(struct taken *t, unsigned limit_ms) {
+bool taken_wait(struct taken *t, unsigned limit_ms) {
         struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
-        bool open = false;
 
-        for (size_t i = 0; i < t->n; i++)
-                open = open || is_open(&t->v[i]);
-        while (open && look(t) && !wait_is_over(&w))
-                wait_pause(PAUSE_MS);
+        while (look(t))
+                if (!wait_more(&w))
+                        return true;
+        return false;
 }
 
-bool taken_refused(const struct taken_one *x, char why[160]) {
+static void explain(struct taken_one *x) {
         char ends[TIME_TEXT_SIZE];
 
-        if (!is_open(x))
-                return false;
-        time_text((struct timespec){ .tv_sec = x->now.ends }, ends);
-        if (x->now.state == SERVED_CERT)
-                snprintf(why, 160, "port %u still serves one that ends %.10s", x->port.port, ends);
+        if (x->served.state == SERVED_CERT)
+                snprintf(x->trial.why, TRIAL_WHY, "port %u still serves one that ends %.10s", x->port.port,
+                         time_text((struct timespec){ .tv_sec = x->served.ends }, ends));
         else
-                snprintf(why, 160, "port %u %s", x->port.port,
-                         x->now.state == SERVED_CLOSED ? "is closed since" : "answers no handshake since");
+                snprintf(x->trial.why, TRIAL_WHY, "port %u %s", x->port.port,
+                         x->served.state == SERVED_CLOSED ? "is closed since" : "answers no handshake since");
+}
+
+static void tell(struct taken_one *x, const char *done, const char *detail) {
+        snprintf(x->refusal, sizeof x->refusal, "%s. %s%.200s", x->trial.why, done, detail);
+}
+
+/* True: the old one is back. A disk without room for the trial may still have some for that. */
+static bool judge(const struct taken *t, struct taken_one *x) {
+        enum trial_verdict verdict = trial_judge(&x->trial, &x->served, t->p->now);
+        struct pki_error e = { 0 };
+
+        if (verdict == TRIAL_PROVEN) {
+                trial_remove(t->p->root, x->leaf.name);
+                return false;
+        }
+        explain(x);
+        (void)trial_store(t->p->root, x->leaf.name, &x->trial);
+        if (verdict == TRIAL_STAYS) {
+                tell(x, "The new one stays, as the one before ends soon", "");
+                return false;
+        }
+        if (pki_renew_undo(t->p, &x->leaf, &e) < 0) {
+                tell(x, "The one before is not put back: it ", e.reason);
+                return false;
+        }
+        read_again(t, x);
         return true;
+}
+
+void taken_judge(struct taken *t) {
+        for (struct taken_one *x = t->v; x < t->v + t->n; x++) {
+                enum trial_state state;
+
+                if (x->awaited) /* somebody else may have written it meanwhile */
+                        read_again(t, x);
+                state = trial_state(&x->trial, &x->leaf);
+                if (state == TRIAL_NONE)
+                        trial_remove(t->p->root, x->leaf.name);
+                x->awaited = state == TRIAL_OPEN && judge(t, x);
+        }
+        taken_wait(t, t->limit_ms);
+        for (struct taken_one *x = t->v; x < t->v + t->n; x++)
+                if (x->awaited)
+                        tell(x, "The one before is back in its place",
+                             is_served(x) ? ", and is served" : ", but is not served either");
 }

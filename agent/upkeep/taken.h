@@ -1,32 +1,39 @@
-/* Have the servers of this machine taken up their new certificates? The proof is what their ports serve, by a
- * handshake (agent/clients/served.h). A server that ends, refuses or goes on with the old one has not. */
+/* Have the servers of this machine taken up their new certificates? Does what trial.h decides: asks the
+ * ports, keeps the trials on disk, takes back. Blocking; the caller has the lock of `certs renew`. */
 #ifndef AGENT_UPKEEP_TAKEN_H
 #define AGENT_UPKEEP_TAKEN_H
 
-#include "agent/clients/served.h"
-#include "pki/leaf.h"
+#include "agent/upkeep/trial.h"
 
-enum { TAKEN_MAX = 8 };
+enum { TAKEN_MAX = 8, TAKEN_TEXT = 512 };
 struct taken {
+        const struct pki_params *p; /* borrowed, as is the next; the caller sets these three */
+        const struct due *due;
+        unsigned limit_ms; /* that a server has to take up a file */
         struct taken_one {
-                struct pki_leaf leaf;
+                struct pki_leaf leaf; /* as it is in the file now */
                 struct served_port port;
-                struct served before, now;
-                bool renewed, proven;
+                struct served served;
+                struct trial trial;
+                bool awaited;
+                char refusal[TAKEN_TEXT]; /* after taken_judge(): what happened, and what was done; "":
+                                             nothing */
         } v[TAKEN_MAX];
         size_t n;
 };
 
-/* Before anything is renewed: `leaf` is to be. Certificates that no port serves are passed over. */
-void taken_add(struct taken *t, const struct config *c, const struct pki_leaf *leaf);
-/* What the ports serve until then. */
-void taken_begin(struct taken *t);
-/* It was renewed, and is this now. */
-void taken_renewed(struct taken *t, const struct pki_leaf *leaf);
-/* Until all that were renewed are proven, at most limit_ms. Blocking. */
-void taken_wait(struct taken *t, unsigned limit_ms);
+/* A leaf that this port serves, with the trial that an earlier run has left. */
+void taken_add(struct taken *t, const struct pki_leaf *leaf, const struct served_port *port);
+/* NULL: it was not added. */
+struct taken_one *taken_find(struct taken *t, const char *name);
+/* On trial, and its port did not serve it at the last look. False for NULL. */
+bool taken_is_open(const struct taken_one *x);
 
-/* Pure: did it serve one before, and not take the new one? Then `why` says what it does instead. */
-bool taken_refused(const struct taken_one *x, char why[160]);
+/* pki_renew(), with a trial where the leaf was added. */
+int taken_renew(struct taken *t, const char *name, struct pki_error *e);
+/* Until no trial is open, at most limit_ms. True: one still is. */
+bool taken_wait(struct taken *t, unsigned limit_ms);
+/* Ends the trials by the last look. Waits until the ports serve what was put back, at most limit_ms. */
+void taken_judge(struct taken *t);
 
 #endif

@@ -16,6 +16,8 @@
  *   L3  when faults stop, everything is done or waits for a named act of a person; at most two stops per
  *       master, change and try
  *
+ * S3, L1 and L2 are about certificates: leaf_rules.h.
+ *
  * Two things together can hide a step: etcd set back, and a master that does not know of that turn, because
  * it was off, or its disk was set back, too. When it takes a turn the others see no gap any more.
  *

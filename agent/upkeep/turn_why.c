@@ -26,7 +26,8 @@ static const struct {
                               "step",
                               "repair the member of %s" },
         [TURN_WHY_COMMAND] = { "this ends the service for a moment, so nobody begins it unasked",
-                               "reboot the machine when it suits; in the last week it comes by itself" },
+                               "reboot the machine when it suits; an API server is restarted unasked in its "
+                               "last week" },
         [TURN_WHY_PAUSED] = { "upkeep is paused", "triarch upkeep resume" },
         [TURN_WHY_REFUTED] = { "the same change failed on %s", "look at %s, then begin it with --again" },
         [TURN_WHY_STANDBY] = { "the virtual address is still here", NULL },

@@ -1,4 +1,7 @@
-/* The turn's record and journal: what is accepted is written again, and read as the same. */
+/* The turn's record and journal, and the trial of a certificate: what is accepted is written again, and read
+ * as the same. */
+#include "agent/base/jread.h"
+#include "agent/upkeep/trial_file.h"
 #include "agent/upkeep/turn_journal.h"
 #include "tests/fuzz/exact.h"
 
@@ -25,8 +28,19 @@ static void again_journal(const struct turn_journal *j) {
                 abort();
 }
 
+static void again_trial(const json_t *o) {
+        struct trial t = trial_from_json(o);
+        CLEANUP(jread_decref) json_t *first = trial_to_json(&t), *second = NULL;
+
+        t = trial_from_json(first);
+        second = trial_to_json(&t);
+        if (!json_equal(first, second))
+                abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         uint8_t *copy = exact_copy(data, size);
+        CLEANUP(jread_decref) json_t *o = jread_parse(data, size);
         struct turn_journal journal;
         struct turn_record record;
 
@@ -37,6 +51,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         turn_journal_parse((const char *)copy, size, &journal);
         if (journal.phase != TURN_STRANGE)
                 again_journal(&journal);
+        if (o)
+                again_trial(o);
         free(copy);
         return 0;
 }

@@ -83,17 +83,9 @@ machine_boot "${machines[@]}"
 cluster_settle
 say "  all off until every certificate had ended: whole again in $((($(now_ns) - from) / 1000000000)) s after the power came"
 
-on host1 systemctl stop triarch-certs.timer
-on host1 bash -c 'mkdir -p /etc/triarch-lab; echo STANDIN_KEEPS_CERTIFICATE=1 >>/etc/triarch-lab/environment; systemctl kill pod-kube-apiserver'
-wait_until 60 livez "${machine_address[host1]}" || fail "the API server of host1 does not come back"
-before=$(on host1 cat /etc/kubernetes/pki/apiserver.crt)
-timed on host1 triarch certs renew apiserver
-expect "an API server does not take the new certificate: $(tail -n 1 "$log")" grep -q "port 6443 still serves .* back in its place" "$log"
-expect "told by the exit status" [ "$status" = 1 ]
-expect "the old file is back" [ "$(on host1 cat /etc/kubernetes/pki/apiserver.crt)" = "$before" ]
-
 # Where KUBE_BIN_DIR has it, kubeadm itself.
 if [ -x "${KUBE_BIN_DIR:-/nowhere}/kubeadm" ]; then
+        on host1 systemctl stop triarch-certs.timer triarch-certs.service
         timed on host1 /opt/kube-bin/kubeadm certs check-expiration
         expect "kubeadm reads what triarch has signed" [ "$status" = 0 ]
         before=$(ends host1)

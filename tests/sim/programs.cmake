@@ -42,3 +42,11 @@ list(TRANSFORM turn_sources APPEND .c)
 add_executable(turn_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_mutants.c ${turn_world} ${turn_sources})
 target_compile_definitions(turn_mutants PRIVATE TURN_SWITCHES)
 target_link_libraries(turn_mutants PRIVATE triarch-flags)
+
+# The renewal of leaves (agent/upkeep/leaf_rules.h): so small that one program does both.
+add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/upkeep/due.c ../agent/upkeep/trial.c)
+target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
+target_link_libraries(leaf_sim PRIVATE triarch-flags)
+if(TRIARCH_FUZZ)
+  target_link_options(leaf_sim PRIVATE -Wl,-Map=${CMAKE_CURRENT_BINARY_DIR}/leaf_sim.map)
+endif()

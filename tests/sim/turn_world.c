@@ -1,5 +1,6 @@
 /* What is true: who is on, whose API server answers, whose member is in step, who has the address. */
 #include "tests/sim/turn_world.h"
+#include "tests/sim/random.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -12,14 +13,10 @@ const char *ts_name(unsigned n) {
         return names[n];
 }
 
-uint64_t ts_random(struct ts_world *w, uint64_t below) { /* splitmix64 */
-        uint64_t z = (w->random += UINT64_C(0x9e3779b97f4a7c15));
+uint64_t ts_random(struct ts_world *w, uint64_t below) {
+        uint64_t z = sim_splitmix(&w->random);
 
-        if (w->exact)
-                return 0;
-        z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-        z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-        return (z ^ z >> 31) % below;
+        return w->exact ? 0 : z % below;
 }
 
 void ts_tell(struct ts_world *w, unsigned node, const char *format, ...) {

@@ -53,11 +53,12 @@ int unlinkat(int dir, const char *path, int flags) {
         at_fault_point(false);
         return (int)syscall(SYS_unlinkat, dir, path, flags);
 }
-/* Half of it arrives when the disk becomes full. Messages are not the disk. */
+/* Half of it arrives when the disk becomes full. Messages and sockets are not the disk. */
 ssize_t write(int fd, const void *data, size_t size) {
         bool was_full = fault.full && fault.countdown == 1;
+        struct stat st;
 
-        if (fd > 2 && at_fault_point(true)) {
+        if (fd > 2 && (fstat(fd, &st) < 0 || !S_ISSOCK(st.st_mode)) && at_fault_point(true)) {
                 if (size > 1 && !was_full)
                         return syscall(SYS_write, fd, data, size / 2);
                 return -1;

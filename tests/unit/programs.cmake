@@ -14,9 +14,9 @@ add_purity_test(link_purity triarch-vrrp-link
   port_socket:setsockopt
   notice nd arp announce)
 add_purity_test(upkeep_purity triarch-agent-upkeep
-  "turn_[a-z_]*"
+  "fabs|(turn|due)_[a-z_]*"
   turn_text:json_dumpb
-  turn turn_budget turn_hold turn_journal turn_prove turn_record turn_why)
+  turn turn_budget turn_hold turn_journal turn_prove turn_record turn_why due trial)
 add_purity_test(health_purity triarch-agent-health
   "snprintf|__snprintf_chk|fabs|(health|exchange|evidence)_[a-z_]*|vrrp_list_find"
   probe_http:http_get

@@ -1,5 +1,6 @@
 /* When a leaf is signed again, and whether this clock may sign it. */
 #include "agent/upkeep/due.h"
+#include "agent/upkeep/leaves.h"
 #include "pki/util.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,6 +61,26 @@ static void test_before_the_kubelet_only_what_ends_within_a_day(void **state) {
                          1); /* the kubelet's own matter until then */
 }
 
+static void test_last_weeks(void **state) {
+        const struct pki_leaf l = leaf("apiserver", NOW, NOW + YEAR);
+
+        (void)state;
+        assert_int_equal(l.ends - due_last_weeks(&l, &(struct due){ 0 }), 14 * DAY);
+        assert_int_equal(l.ends - due_last_weeks(&l, &(struct due){ .place = 2 }), 12 * DAY);
+        assert_int_equal(l.ends - due_last_weeks(&l, &(struct due){ .life_s = 600 }), 100);
+        assert_int_equal(l.ends - due_last_weeks(&l, &(struct due){ .life_s = 600, .place = 8 }),
+                         60); /* the last day */
+}
+
+static void test_masters_without_a_list_are_apart(void **state) {
+        unsigned places = 0;
+
+        (void)state;
+        for (char name[] = "cp-1.example.com"; name[3] <= '5'; name[3]++)
+                places |= 1U << leaves_due("/nonexistent", &(struct config){ .node_name = name }).place;
+        assert_int_equal(places, 0x1f);
+}
+
 static void test_clock_of_most_masters(void **state) {
         static const struct {
                 double offsets[4];
@@ -86,6 +107,8 @@ int main(void) {
                 cmocka_unit_test(test_at_two_thirds_and_one_master_after_the_other),
                 cmocka_unit_test(test_short_and_long_lives),
                 cmocka_unit_test(test_before_the_kubelet_only_what_ends_within_a_day),
+                cmocka_unit_test(test_last_weeks),
+                cmocka_unit_test(test_masters_without_a_list_are_apart),
                 cmocka_unit_test(test_clock_of_most_masters),
         };
 

@@ -74,9 +74,11 @@ static void test_as_text_and_back(void **state) {
 
 static void test_restarts(void **state) {
         struct restart list[RESTARTS] = {
-                { TURN_STEP_CONTROLLER_MANAGER, "kube-controller-manager", 1000 * DAY, INT64_MAX },
-                { TURN_STEP_SCHEDULER, "kube-scheduler", 1000 * DAY, 1100 * DAY },
-                { TURN_STEP_APISERVER, "kube-apiserver", 1000 * DAY, restart_api_due("host1", 1000 * DAY) },
+                { TURN_STEP_CONTROLLER_MANAGER, "kube-controller-manager", 1000 * DAY, INT64_MAX, INT64_MAX },
+                { TURN_STEP_SCHEDULER, "kube-scheduler", 1000 * DAY, 1100 * DAY, INT64_MAX },
+                { TURN_STEP_APISERVER, "kube-apiserver", 1000 * DAY, restart_api_due("host1", 1000 * DAY),
+                  1365 * DAY },
+                { TURN_STEP_ETCD, "etcd", 1000 * DAY, INT64_MAX, INT64_MAX },
         };
         struct turn_due due;
 

@@ -1,80 +1,228 @@
-/* Whether a server has taken up its new certificate, by servers that the test starts. */
+/* The trial of a new certificate, with real files and a TLS server that the test starts: taken, refused, and
+ * killed or out of disk at each write. */
+#include "agent/upkeep/state.h"
 #include "agent/upkeep/taken.h"
+#include "agent/upkeep/trial_file.h"
+#include "pki/renew.h"
+#include "tests/unit/faults.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/pki_leaf.h"
-#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 
-static const char *const nothing[] = { "HTTP/1.1 200 OK\r\n\r\n", NULL };
+#define DAY_S ((time_t)86400)
+#define NAME  "apiserver"
 
-static struct pki_leaf leaf_of(void *state, const char *name) {
-        const struct pki_params p = fixture_params(state);
+enum habit { TAKES, KEEPS, BREAKS }; /* what the server does with another file than its first */
 
-        return fixture_leaf(&p, name);
-}
-
-static struct taken of_server(const struct kube_server *server, const struct pki_leaf *leaf) {
-        struct taken t = { .n = 1 };
-
-        t.v[0].leaf = *leaf;
-        t.v[0].port = (struct served_port){ .address = "127.0.0.1", .port = server->port };
-        return t;
-}
-
-static void test_taken_and_not_taken(void **state) {
-        struct pki_leaf old, new;
-        struct kube_server server;
+struct master {
+        struct pki_params p;
+        struct pki_leaf old;
+        struct served_port port;
         struct taken t;
-        char why[160];
+        pid_t server;
+};
 
-        server_make_pki(*state);
-        old = leaf_of(*state, "apiserver");
-        server_start(&server, *state, nothing);
-        t = of_server(&server, &old);
-        taken_begin(&t);
-        assert_int_equal(t.v[0].before.state, SERVED_CERT);
-        assert_false(taken_refused(&t.v[0], why)); /* nothing was renewed */
-
-        taken_renewed(&t, &old); /* as if the file were new, and served */
-        taken_wait(&t, 10000);
-        assert_true(t.v[0].proven);
-        assert_false(taken_refused(&t.v[0], why));
-
-        new = old;
-        new.hash[0] ^= 1;
-        t.v[0].proven = false;
-        taken_renewed(&t, &new);
-        taken_wait(&t, 1);
-        assert_true(taken_refused(&t.v[0], why));
-        assert_non_null(strstr(why, " still serves one that ends 20"));
-
-        server_stop(&server);
-        taken_wait(&t, 1);
-        assert_true(taken_refused(&t.v[0], why));
-        assert_non_null(strstr(why, " is closed since"));
+static bool has_old(const struct master *m) {
+        return memcmp(fixture_leaf(&m->p, NAME).hash, m->old.hash, sizeof m->old.hash) == 0;
 }
 
-/* At a boot, or with etcd elsewhere: there is nobody who could prove or refute anything. */
+static void serve(const struct master *m, void *state, const struct kube_server *s, enum habit habit) {
+        for (int fd; (fd = accept(s->listen_fd, NULL, NULL)) >= 0; close(fd)) {
+                SSL *ssl = SSL_new(habit == TAKES ? server_tls(state) : s->tls);
+
+                SSL_set_fd(ssl, fd);
+                if (habit != BREAKS || has_old(m))
+                        SSL_accept(ssl);
+                SSL_free(ssl);
+        }
+}
+
+/* The server is a process, as runs are forked beside it. */
+static void start(struct master *m, void *state, enum habit habit, time_t left_s) {
+        struct kube_server s;
+
+        m->p = fixture_master(state, FIXTURE_NOW + 365 * DAY_S - left_s);
+        m->old = fixture_leaf(&m->p, NAME);
+        server_listen(&s, state, NULL);
+        m->port = (struct served_port){ .address = "127.0.0.1", .port = s.port };
+        if ((m->server = fork()) == 0) {
+                prctl(PR_SET_PDEATHSIG, SIGKILL);
+                serve(m, state, &s, habit);
+                _exit(0);
+        }
+        assert_true(m->server > 0);
+        close(s.listen_fd);
+        SSL_CTX_free(s.tls);
+}
+
+static void stop(const struct master *m) {
+        kill(m->server, SIGKILL);
+        waitpid(m->server, NULL, 0);
+}
+
+static void begin_run(struct master *m) {
+        static const struct due due;
+        struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
+
+        m->t = (struct taken){ .p = &m->p, .due = &due };
+        taken_add(&m->t, &leaf, &m->port);
+}
+
+static const char *end_run(struct master *m) {
+        taken_wait(&m->t, 0);
+        taken_judge(&m->t);
+        return m->t.v[0].refusal;
+}
+
+/* As the service: signs while the old one is there. */
+static const char *run(struct master *m) {
+        struct pki_error e;
+
+        begin_run(m);
+        if (has_old(m))
+                taken_renew(&m->t, NAME, &e);
+        return end_run(m);
+}
+
+static bool others_wait(const struct master *m) {
+        struct trial t = trial_load(m->p.root, NAME);
+        struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
+
+        return trial_holds_others(&t, &leaf);
+}
+
+static bool wants_restart(const struct master *m) {
+        struct trial t = trial_load(m->p.root, NAME);
+        struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
+
+        return trial_wants_restart(&t, &leaf, &m->t.v[0].served, m->p.now);
+}
+
+static void test_taken(void **state) {
+        struct master m;
+
+        start(&m, *state, TAKES, 100 * DAY_S);
+        assert_string_equal(run(&m), "");
+        assert_false(has_old(&m) || others_wait(&m) || wants_restart(&m));
+        assert_null(upkeep_json_load(*state, "trial-" NAME ".json"));
+        stop(&m);
+}
+
+static void test_kept_until_the_last_weeks(void **state) {
+        struct master m;
+
+        start(&m, *state, KEEPS, 15 * DAY_S);
+        assert_non_null(strstr(run(&m), " still serves one that ends 20"));
+        assert_true(has_old(&m) && others_wait(&m) && !wants_restart(&m));
+        m.p.now += DAY_S;
+        assert_non_null(strstr(run(&m), "The new one stays"));
+        assert_true(!has_old(&m) && wants_restart(&m));
+        stop(&m); /* and it does not start with it */
+        assert_non_null(
+                strstr(run(&m), "is closed since. The one before is back in its place, but is not served"));
+        assert_true(has_old(&m));
+}
+
+static void test_broken_until_the_last_day(void **state) {
+        struct master m;
+
+        start(&m, *state, BREAKS, 2 * DAY_S);
+        assert_non_null(
+                strstr(run(&m), "no handshake since. The one before is back in its place, and is served"));
+        m.p.now += DAY_S;
+        assert_non_null(strstr(run(&m), "The new one stays"));
+        stop(&m);
+}
+
+/* At a boot there is nobody who could prove or refute anything. */
 static void test_nobody_listens(void **state) {
-        struct kube_server server;
-        struct pki_leaf leaf;
-        struct taken t;
-        char why[160];
+        struct master m;
 
-        server_make_pki(*state);
-        leaf = leaf_of(*state, "apiserver");
-        server_start(&server, *state, nothing);
-        t = of_server(&server, &leaf);
-        server_stop(&server);
-        taken_begin(&t);
-        taken_renewed(&t, &leaf);
-        taken_wait(&t, 60000); /* returns at once */
-        assert_false(taken_refused(&t.v[0], why));
+        start(&m, *state, TAKES, 100 * DAY_S);
+        stop(&m);
+        assert_string_equal(run(&m), "");
+        assert_false(has_old(&m));
+}
+
+/* As with tls-cert-file: the port has never served this file. */
+static void test_port_serves_another_file(void **state) {
+        struct pki_error e;
+        struct master m;
+
+        start(&m, *state, KEEPS, 100 * DAY_S);
+        assert_int_equal(pki_renew(&m.p, NAME, &e), PKI_RENEW_DONE);
+        m.old = fixture_leaf(&m.p, NAME);
+        m.p.now += 60;
+        assert_string_equal(run(&m), "");
+        assert_false(has_old(&m) || others_wait(&m));
+        stop(&m);
+}
+
+static void test_what_another_wrote_meanwhile_stays(void **state) {
+        struct pki_error e;
+        struct master m;
+
+        start(&m, *state, KEEPS, 100 * DAY_S);
+        begin_run(&m);
+        assert_int_equal(taken_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
+        assert_true(others_wait(&m) && !wants_restart(&m));
+        m.p.now += 60;
+        assert_int_equal(pki_renew(&m.p, NAME, &e), PKI_RENEW_DONE);
+        assert_string_equal(end_run(&m), "");
+        assert_int_equal(fixture_leaf(&m.p, NAME).ends, m.p.now + 365 * DAY_S);
+        assert_true(wants_restart(&m) && !others_wait(&m));
+        stop(&m);
+}
+
+/* False: the run has fewer points. */
+static bool run_into_fault(struct master *m, long point, bool full) {
+        pid_t child = fork();
+        int status;
+
+        if (child == 0) {
+                fault = (struct fault){ .countdown = point, .full = full, .log = -1 };
+                run(m);
+                _exit(fault.countdown == 1);
+        }
+        assert_int_equal(waitpid(child, &status, 0), child);
+        return status != 0;
+}
+
+static void stop_everywhere(void *state, bool full) {
+        struct master m;
+        long point = 1;
+
+        start(&m, state, BREAKS, 100 * DAY_S);
+        for (; point < 200 && run_into_fault(&m, point, full); point++) {
+                run(&m);
+                if (!has_old(&m) || !others_wait(&m))
+                        fail_msg("after point %ld the next run does not end the trial", point);
+                trial_remove(state, NAME);
+        }
+        print_message("%ld points\n", point - 1);
+        assert_uint_in_range(point, 20, 199);
+        stop(&m);
+}
+
+static void test_killed_at_each_write(void **state) {
+        stop_everywhere(*state, false);
+}
+
+static void test_disk_full_at_each_write(void **state) {
+        stop_everywhere(*state, true);
 }
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_taken_and_not_taken),
+                tmp_test(test_taken),
+                tmp_test(test_kept_until_the_last_weeks),
+                tmp_test(test_broken_until_the_last_day),
                 tmp_test(test_nobody_listens),
+                tmp_test(test_port_serves_another_file),
+                tmp_test(test_what_another_wrote_meanwhile_stays),
+                tmp_test(test_killed_at_each_write),
+                tmp_test(test_disk_full_at_each_write),
         };
 
         signal(SIGPIPE, SIG_IGN); /* of the servers here */

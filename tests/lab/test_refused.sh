@@ -1,0 +1,91 @@
+#!/bin/bash
+# An API server does not take its new certificate, and the renewal is killed while it waits for that. The next run takes it back
+# and tells; another master, whose own is due, waits. Once the first one is mended both go on.
+# TEST_LONG=1: nobody mends it. In its last two weeks the server is restarted in its turn, and serves the new one.
+source "$(dirname "$0")/upkeep.sh"
+lab_enter "$@"
+
+pki=/etc/kubernetes/pki
+
+in_file() { # MACHINE
+        on "$1" openssl x509 -in $pki/apiserver.crt
+}
+
+serves_file() { # MACHINE
+        [ "$(on_client openssl s_client -connect "${machine_address[$1]}:6443" </dev/null | openssl x509)" = "$(in_file "$1")" ]
+}
+
+# The same certificate, as if it were of a year and had so many days left.
+age() { # MACHINE DAYS
+        on "$1" bash -ec 'cd "$(mktemp -d)"; : >index
+                printf "%s\n" "[ca]" default_ca=ca database=index new_certs_dir=. rand_serial=yes default_md=sha256 \
+                        copy_extensions=copy policy=policy "[policy]" commonName=supplied >conf
+                openssl x509 -x509toreq -copy_extensions copy -in $1/apiserver.crt -key $1/apiserver.key -out csr
+                openssl ca -batch -notext -config conf -cert $1/ca.crt -keyfile $1/ca.key -in csr -out $1/aged -days $2 \
+                        -startdate "$(date -u -d "$(($2 - 365)) days" +%Y%m%d%H%M%SZ)" 2>log || { cat log; exit 1; }
+                mv $1/aged $1/apiserver.crt' - $pki "$2"
+        wait_until 90 serves_file "$1" || die "$1 does not serve the aged certificate"
+}
+
+server_with() { # MACHINE ENVIRONMENT
+        local before
+
+        before=$(container "$1" kube-apiserver)
+        on "$1" sh -c "mkdir -p /etc/triarch-lab; echo $2 >/etc/triarch-lab/environment; systemctl kill pod-kube-apiserver"
+        wait_until 60 restarted "$1" kube-apiserver "$before" && wait_until 60 livez "${machine_address[$1]}" ||
+                die "the API server of $1 does not come back"
+}
+
+logged() { # MACHINE PATTERN
+        wait_until 30 on "$1" journalctl -u triarch-certs --grep "$2"
+}
+
+cluster_ensure
+[ ! -x "${KUBE_BIN_DIR:-/nowhere}/kube-apiserver" ] || { say "  a real API server takes its certificate"; finish; }
+for name in host1 host2; do
+        on $name systemctl stop triarch-certs.timer
+        age $name 60
+done
+server_with host1 STANDIN_KEEPS_CERTIFICATE=1
+old1=$(in_file host1) old2=$(in_file host2)
+
+on host1 systemctl start triarch-certs
+expect "the others are told of the trial" wait_until 60 told 'host1["certificates"]["refused"][0]["name"] == "apiserver"'
+on host1 systemctl kill --signal KILL triarch-certs
+expect "killed with the new certificate in the file" [ "$(in_file host1)" != "$old1" ]
+unit_run host1 triarch-certs
+expect "the next run has taken it back" [ "$(in_file host1)" = "$old1" ]
+expect "told in the journal" logged host1 "port 6443 still serves .* back in its place, and is served"
+expect "by a failed unit" on host1 systemctl is-failed triarch-certs
+expect "and on another master" wait_until 60 told '"still serves" in host1["certificates"]["refused"][0]["why"]'
+
+unit_run host2 triarch-certs
+expect "host2 has begun nothing" [ "$(in_file host2)" = "$old2" ]
+expect "and says why" logged host2 "is due, and waits until .* on host1"
+expect "also to the others" wait_until 60 told 'host2["certificates"]["held"][0]["by"] == "host1"'
+upkeep_show
+
+server_with host1 ""
+expect "mended, host1 takes a new one" on host1 triarch certs renew apiserver
+expect "the refusal is over" wait_until 60 told 'not host1["certificates"]["refused"]'
+unit_run host2 triarch-certs
+expect "host2 goes on by itself" [ "$(in_file host2)" != "$old2" ]
+expect "and serves it" serves_file host2
+
+if [ "${TEST_LONG:-0}" = 1 ]; then
+        age host1 5
+        server_with host1 STANDIN_KEEPS_CERTIFICATE=1
+        runtime_start host1
+        server=$(container host1 kube-apiserver) old1=$(in_file host1)
+        on host1 systemctl start triarch-certs
+        expect "five days before the end the server is restarted" wait_until 200 restarted host1 kube-apiserver "$server"
+        expect "in its turn" told 's["turn"]["node"] == "host1"'
+        expect "the new one stays" [ "$(in_file host1)" != "$old1" ]
+        expect "and is served" wait_until 60 serves_file host1
+        expect "all is over without a person" wait_until 300 told 'not s["turn"] and not host1["certificates"]["refused"]'
+        upkeep_show
+        masters= # with such a server
+fi
+on host1 systemctl reset-failed
+for name in host1 host2; do on $name systemctl start triarch-certs.timer; done
+finish

@@ -1,0 +1,30 @@
+#!/bin/bash
+# What people say to the turn: `upkeep pause` and `resume`, `maintenance begin`, `status` and `end`. Whole turns take minutes:
+# test_restarts.sh and test_maintenance.sh have those.
+source "$(dirname "$0")/upkeep.sh"
+lab_enter "$@"
+
+cluster_ensure
+runtime_start host2
+scheduler=$(container host2 kube-scheduler)
+expect "paused on host1" on host1 triarch upkeep pause
+expect "host2 renews all the same" on host2 triarch certs renew scheduler.conf
+expect "but its restart waits, and host3 tells why" wait_until 60 told 's["paused"] and "paused" in host2["why"]'
+
+expect "a command goes before the pause" on host1 timeout 120 triarch maintenance begin
+expect "host1 has the turn" grep '^turn: host1 .* maintenance' <(on host3 triarch maintenance status)
+expect "and not the address" [ "$(vip_holders)" != host1 ]
+expect "resumed on host2" on host2 triarch upkeep resume
+expect "now it waits for host1" wait_until 90 told 'not s["paused"] and "host1" in host2["why"]'
+upkeep_show
+expect "its scheduler is untouched" [ "$(container host2 kube-scheduler)" = "$scheduler" ]
+
+expect "host1 ends its maintenance" on host1 triarch maintenance end
+expect "and keeps the turn until it is proven" wait_until 60 told 's["turn"]["node"] == "host1" and host1["phase"] == "proving"'
+machine_kill host1
+expect "dead, it still has the turn" wait_until 60 told 's["turn"]["node"] == "host1"'
+expect "until a person takes it away" wait_until 60 on host3 triarch maintenance end --node host1
+on host2 systemctl restart triarch-upkeep # as the timer would start it
+expect "then the scheduler of host2 is restarted" wait_until 120 restarted host2 kube-scheduler "$scheduler"
+masters=
+finish

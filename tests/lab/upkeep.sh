@@ -1,0 +1,40 @@
+# What the tests of upkeep share, sourced by them. See cluster.sh.
+source "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
+
+# The pods' containers, as a runtime tells them (cri.py).
+runtime_start() { # MACHINE
+        on "$1" mkdir -p /run/containerd /etc/triarch-lab
+        on "$1" systemd-run --quiet --unit=lab-cri /usr/lib/triarch-lab/standin-cri /run/containerd/containerd.sock /usr/lib/triarch-lab/cri.py
+        wait_until 30 on "$1" test -S /run/containerd/containerd.sock || die "$1: no runtime's socket"
+}
+
+container() { # MACHINE POD
+        on "$1" systemctl show -p InvocationID --value "pod-$2.service"
+}
+
+# Another one than that, and it runs.
+restarted() { # MACHINE POD ID
+        on "$1" systemctl -q is-active "pod-$2.service" && [ "$(container "$1" "$2")" != "$3" ]
+}
+
+# told EXPRESSION: of Python, about `triarch upkeep status` on host3. s is all of it, host1 and so on are the masters.
+told() {
+        on host3 triarch upkeep status -o json | python3 -c '
+import json, sys
+s = json.load(sys.stdin)
+sys.exit(not eval(sys.argv[1], {"s": s} | {m["name"]: m for m in s["masters"]}))' "$1"
+}
+
+upkeep_show() {
+        on host3 triarch upkeep status | sed 's/^/    /'
+}
+
+has_ended() { # MACHINE UNIT
+        [[ $(on "$1" systemctl is-active "$2" || true) =~ ^(inactive|failed)$ ]]
+}
+
+# As its timer does, and until it is over.
+unit_run() { # MACHINE UNIT
+        wait_until 300 has_ended "$@" && { on "$1" systemctl start "$2" || true; } && wait_until 300 has_ended "$@" ||
+                fail "$1: $2 does not end"
+}

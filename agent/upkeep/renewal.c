@@ -22,7 +22,7 @@ struct run {
         struct taken taken;
         bool asked;       /* for the other masters' news */
         bool news;        /* they wait for this master, or did */
-        bool kubelet_old; /* it goes on with a client certificate that ends soon */
+        bool kubelet_old; /* it goes on with a certificate that was renewed */
         json_t *list;
 };
 
@@ -41,13 +41,18 @@ static bool kubelet_runs(void) {
 }
 
 /* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. */
-static bool restart_kubelet(void) {
+static void restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
-        if (!kubelet_runs() || unit_bus_open(&b, NULL) < 0)
-                return false;
-        (void)unit_restart(b, UNIT_KUBELET, 0, NULL);
-        return true;
+        if (kubelet_runs() && unit_bus_open(&b, NULL) == 0)
+                (void)unit_restart(b, UNIT_KUBELET, 0, NULL);
+}
+
+/* It never reads its client certificate again, but gets the next one itself as long as the cluster answers.
+ * From 1.31 on it reads that of its port, and shows the new one only to clients that ask by name (SNI). */
+static bool kubelet_misses(const struct run *r, const struct pki_leaf *old) {
+        return !strcmp(old->name, PKI_LEAF_SERVING) ||
+               (!strcmp(old->name, PKI_LEAF_KUBELET) && r->p.now >= due_at(old, &r->due));
 }
 
 /* ---- what is told ---- */
@@ -135,8 +140,7 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
                 add_failure(r, leaf, &pe);
         } else if (k != PKI_RENEW_KEPT || !r->o->due) {
                 if (k == PKI_RENEW_DONE) {
-                        r->kubelet_old |=
-                                !strcmp(leaf->name, PKI_LEAF_KUBELET) && r->p.now >= due_at(leaf, &r->due);
+                        r->kubelet_old |= kubelet_misses(r, leaf);
                         pki_leaf_at(&r->p, i, leaf, &pe); /* its new end, and the kubelet's new file */
                 }
                 add(r, leaf, results[k], NULL);
@@ -209,15 +213,13 @@ static int check_name(const struct run *r, struct error *e) {
                 r->o->name);
 }
 
-/* No kubelet reads its client certificate again, and those before 1.31 not that of their port either. */
 static void prove(struct run *r) {
-        if (r->kubelet_old && !r->due.only_to_start)
+        if (!r->due.only_to_start &&
+            (r->kubelet_old || taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING))))
                 restart_kubelet();
         if (taken_wait(&r->taken, AT_ONCE_MS))
                 news_ask(0); /* so that no other master begins meanwhile */
         taken_wait(&r->taken, r->taken.limit_ms);
-        if (taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING)) && restart_kubelet())
-                taken_wait(&r->taken, r->taken.limit_ms);
         taken_judge(&r->taken);
         for (size_t i = 0; i < r->taken.n; i++)
                 if (*r->taken.v[i].refusal) {

@@ -278,7 +278,8 @@ machine_identity() {
                 >"$root/etc/systemd/network/10-host0.network"
 }
 
-# The clock may be read, as on any machine: nspawn forbids that together with setting it.
+# The clock may be read, as on any machine: nspawn forbids that together with setting it. Without bpf() systemd would pass
+# over the units' network filters in silence.
 machine_start() {
         local name=$1 dir=$lab_state/$1 cgroup=$lab_cgroup/$1 binds=()
 
@@ -293,7 +294,7 @@ machine_start() {
                 SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 exec setsid systemd-nspawn --quiet --boot \
                         --directory="$dir/root" --machine="$name" --register=no --keep-unit \
                         --network-bridge="$bridge" --capability=CAP_IPC_LOCK \
-                        --system-call-filter="adjtimex clock_adjtime" \
+                        --system-call-filter="adjtimex clock_adjtime bpf" \
                         --resolv-conf=off --timezone=off --link-journal=no --console=read-only \
                         "${binds[@]}" </dev/null >>"$lab_out/$name.console" 2>&1
         ) &

@@ -72,6 +72,12 @@ unit_run host2 triarch-certs
 expect "host2 goes on by itself" [ "$(in_file host2)" != "$old2" ]
 expect "and serves it" serves_file host2
 
+kubelet=$(on host2 systemctl show -p InvocationID kubelet)
+on host2 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=host2 -days 1 -CA $pki/ca.crt -CAkey $pki/ca.key \
+        -keyout /var/lib/kubelet/pki/kubelet.key -out /var/lib/kubelet/pki/kubelet.crt 2>/dev/null
+expect "the certificate of the kubelet's port is renewed" on host2 triarch certs renew kubelet-server
+expect "which takes a restart" wait_until 30 eval '[ "$(on host2 systemctl show -p InvocationID kubelet)" != "$kubelet" ]'
+
 if [ "${TEST_LONG:-0}" = 1 ]; then
         age host1 5
         server_with host1 STANDIN_KEEPS_CERTIFICATE=1

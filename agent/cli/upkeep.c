@@ -39,6 +39,16 @@ static void tell(char last[1024], const char *text) {
         snprintf(last, 1024, "%s", text);
 }
 
+static void tell_phase(char last[1024], const struct turn_journal *j) {
+        char text[1024];
+
+        if (j->phase == TURN_IDLE || j->phase == TURN_LATER)
+                return;
+        snprintf(text, sizeof text, "%s: %s%s", j->due.change, turn_phase_word(j->phase),
+                 j->outcome == TURN_PROVEN ? ", all is well" : "");
+        tell(last, text);
+}
+
 /* What is left needs no process of ours for now: the timer looks again. Another master's turn is waited for.
  */
 static bool may_leave(const struct runner *r, const struct turn_action *a) {
@@ -91,6 +101,7 @@ static int follow(struct runner *r, struct error *e) {
                                 return 0;
                         runner_rest(r, a.until_us, &stop);
                 } else if (a.what == TURN_KEEP) {
+                        tell_phase(last, &a.journal);
                         runner_tell(r, "");
                 }
         }

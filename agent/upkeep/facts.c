@@ -112,6 +112,7 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct tu
                 ret->random = ret->looked_us | 1;
         aside_read(c, &aside);
         aside_tell(c, &aside, turn_busy(j));
+        ret->lease = config_by_majority(c);
         ret->standby = aside.standby;
         ret->address = aside.address;
         look_around(c, look, &e);

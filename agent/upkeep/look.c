@@ -9,7 +9,7 @@
 #include <pthread.h>
 
 /* One question to one server; each has a thread of its own, for a dead machine answers nothing at all. */
-enum what { ASK_ETCD, ASK_API, ASK_COMPONENT };
+enum what { ASK_ETCD, ASK_API, ASK_COMPONENT, ASK_KUBELET };
 struct question {
         enum what what;
         const struct look_files *files;
@@ -23,7 +23,7 @@ struct look_files {
         struct etcd_files etcd;
         char ca[PATH_MAX]; /* of the API servers */
 };
-enum { QUESTIONS = 2 * ETCD_MAX_MEMBERS + COMPONENTS };
+enum { QUESTIONS = 2 * ETCD_MAX_MEMBERS + COMPONENTS + 1 };
 struct round {
         struct look_files files;
         struct question v[QUESTIONS];
@@ -38,7 +38,7 @@ static size_t drop(char *data, size_t size, size_t n, void *userdata) {
 }
 
 /* The API server is asked as the health check does it; the components' certificates are signed by nobody. */
-static void ask_https(struct question *q) {
+static void ask_http(struct question *q) {
         CLEANUP(curl_easy_cleanupp) CURL *c = curl_easy_init();
         char error[CURL_ERROR_SIZE] = "";
         long status = 0;
@@ -46,7 +46,7 @@ static void ask_https(struct question *q) {
 
         if (!c)
                 return;
-        curl_defaults(c, q->url, "https");
+        curl_defaults(c, q->url, q->what == ASK_KUBELET ? "http,https" : "https");
         curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)LOOK_MS);
         curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, drop);
         curl_easy_setopt(c, CURLOPT_ERRORBUFFER, error);
@@ -80,7 +80,7 @@ static void *ask(void *userdata) {
         if (q->what == ASK_ETCD)
                 ask_etcd(q);
         else
-                ask_https(q);
+                ask_http(q);
         return NULL;
 }
 
@@ -191,9 +191,11 @@ static void judge_self(const struct round *r, struct look *l) {
         else if (!l->external && !self->in_step)
                 snprintf(l->unwell, sizeof l->unwell, "etcd: %s", self->etcd_why);
         for (size_t i = 0; i < r->n && !*l->unwell; i++)
-                if (r->v[i].what == ASK_COMPONENT && !r->v[i].good)
+                if (r->v[i].what >= ASK_COMPONENT && !r->v[i].good)
                         snprintf(l->unwell, sizeof l->unwell, "%s: %s",
-                                 component_name((unsigned)r->v[i].master), r->v[i].why);
+                                 r->v[i].what == ASK_KUBELET ? "kubelet"
+                                                             : component_name((unsigned)r->v[i].master),
+                                 r->v[i].why);
         l->well = !*l->unwell;
 }
 
@@ -218,6 +220,8 @@ int look_around(const struct config *c, struct look *ret, struct error *e) {
         }
         for (ret->n = 0; ret->n < members.n; ret->n++)
                 add_master(r, c, &members.v[ret->n], own, ret->n, &ret->v[ret->n]);
+        if (c->health.kubelet.enabled) /* its pods outlive it */
+                snprintf(add(r, ASK_KUBELET, 0)->url, COMPONENT_URL_SIZE, "%s", c->health.kubelet.endpoint);
         ask_all(r);
         judge_etcd(r, ret);
         judge_api(r, ret);

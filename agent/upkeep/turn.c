@@ -3,7 +3,9 @@
 #include "agent/upkeep/turn_priv.h"
 
 void turn_wait(const struct turn_facts *f, struct turn_action *a, enum turn_why why, const char *whom) {
-        bool soon = why >= TURN_WHY_STANDBY && why < TURN_WHY_LATER;
+        /* What agents say changes within seconds, and no change in etcd tells of it. */
+        bool soon = (why >= TURN_WHY_STANDBY && why < TURN_WHY_LATER) || why == TURN_WHY_BUSY ||
+                    why == TURN_WHY_AGENTS;
 
         *a = (struct turn_action){ .what = TURN_WAIT, .why = why };
         a->until_us = f->now_us + (soon ? TURN_SOON_US : TURN_IDLE_US);

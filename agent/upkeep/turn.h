@@ -64,6 +64,7 @@ struct turn_facts {
 
         struct turn_master masters[TURN_MASTERS]; /* all that are listed, this one included */
         size_t n_masters;
+        bool lease; /* the address needs a majority of their agents */
 
         enum turn_read read;
         struct turn_record record;
@@ -104,6 +105,7 @@ enum turn_why {
         TURN_WHY_BUSY,      /* `whom` says that it is in the middle of a step */
         TURN_WHY_APISERVER, /* * no other API server answers */
         TURN_WHY_VOTERS,    /* * without this one etcd would have no majority: `whom` is not in step */
+        TURN_WHY_AGENTS,    /* * nor would the address: the agent of `whom` is not heard */
         TURN_WHY_COMMAND,   /* * only a command may do this here (rule 5) */
         TURN_WHY_PAUSED,    /* * */
         TURN_WHY_REFUTED,   /* * `whom` refuted this change */

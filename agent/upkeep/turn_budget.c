@@ -37,9 +37,24 @@ static enum turn_why voters(const struct turn_facts *f, const struct turn_due *d
         return rest + 1 < all ? TURN_WHY_VOTERS : TURN_WHY_NOTHING;
 }
 
+/* A machine takes its vote for the address along, also where etcd is elsewhere. Of two none can be spared. */
+static enum turn_why agents(const struct turn_facts *f, const char **whom) {
+        size_t rest = 0;
+
+        if (!f->lease || f->n_masters <= 2 || !TURN_RULE(AGENTS))
+                return TURN_WHY_NOTHING;
+        for (const struct turn_master *m = f->masters; m < f->masters + f->n_masters; m++) {
+                rest += !m->self && m->heard;
+                if (!m->self && !m->heard)
+                        *whom = m->name;
+        }
+        return rest > f->n_masters / 2 ? TURN_WHY_NOTHING : TURN_WHY_AGENTS;
+}
+
 enum turn_why turn_budget(const struct turn_facts *f, const struct turn_due *due, const char **whom) {
         enum turn_stops stops = turn_step_stops(due->step);
         const char *unused, **missing = whom ? whom : &unused;
+        enum turn_why why;
 
         *missing = "";
         if (stops < TURN_STOPS_APISERVER)
@@ -54,5 +69,6 @@ enum turn_why turn_budget(const struct turn_facts *f, const struct turn_due *due
         if (TURN_RULE(APISERVER) && !other_answers(f, missing))
                 return TURN_WHY_APISERVER;
         *missing = "";
-        return stops >= TURN_STOPS_ETCD && TURN_RULE(VOTERS) ? voters(f, due, missing) : TURN_WHY_NOTHING;
+        why = stops >= TURN_STOPS_ETCD && TURN_RULE(VOTERS) ? voters(f, due, missing) : TURN_WHY_NOTHING;
+        return why == TURN_WHY_NOTHING && stops == TURN_STOPS_MACHINE ? agents(f, missing) : why;
 }

@@ -12,7 +12,8 @@
  *   S2  no second master is touched while one is between "begun" and "proven or taken back", frozen and
  *       dead ones included. Only exception: the take-over of rule 4
  *   S4  what was refuted on one master begins on no second one; what somebody else changed stays
- *   S6  no API server stops while its master has the virtual address
+ *   S6  no API server stops while its master has the virtual address; of three or more no machine that
+ *       the address needs for its majority
  *   L3  when faults stop, everything is done or waits for a named act of a person; at most two stops per
  *       master, change and try
  *
@@ -54,6 +55,7 @@
  *       etcd, the machine               and another API server answers now, for this one stops, too; and the
  *                                       other voters, in step now, are a majority of the whole list. One or
  *                                       two voters: by command only
+ *       the machine                     and the other agents, heard now, are a majority for the address
  *
  *  6. Look, take the turn, look again. Who wants to stop something asks the others itself, at that moment:
  *     a look counts for 15 seconds. Act only if the plan is still the same step, and no other master says
@@ -97,6 +99,7 @@
         X(ORPHAN, 4, "a turn that the journal does not know is kept")                                        \
         X(APISERVER, 5, "no other API server need answer")                                                   \
         X(VOTERS, 5, "the other voters need be no majority")                                                 \
+        X(AGENTS, 5, "the other agents need be no majority")                                                 \
         X(COMMAND, 5, "one or two voters need no command")                                                   \
         X(AGAIN, 6, "nobody looks again after taking the turn")                                              \
         X(FRESH, 6, "a look counts for ever")                                                                \

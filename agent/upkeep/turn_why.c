@@ -25,6 +25,9 @@ static const struct {
         [TURN_WHY_VOTERS] = { "without this master etcd would have no majority: the member of %s is not in "
                               "step",
                               "repair the member of %s" },
+        [TURN_WHY_AGENTS] = { "without this master the virtual address would have no majority: %s is not "
+                              "heard",
+                              "start %s, or its triarch-agent" },
         [TURN_WHY_COMMAND] = { "this ends the service for a moment, so nobody begins it unasked",
                                "reboot the machine when it suits; an API server is restarted unasked in its "
                                "last week" },

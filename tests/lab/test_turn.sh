@@ -11,7 +11,13 @@ expect "paused on host1" on host1 triarch upkeep pause
 expect "host2 renews all the same" on host2 triarch certs renew scheduler.conf
 expect "but its restart waits, and host3 tells why" wait_until 60 told 's["paused"] and "paused" in host2["why"]'
 
-expect "a command goes before the pause" on host1 timeout 120 triarch maintenance begin
+on host3 systemctl stop triarch-agent
+wait_until 60 eval 'metrics host1 | grep "^triarch_member_session.*host3.* 0$"' || fail "host3 is still heard"
+on host1 timeout 240 triarch maintenance begin &
+begin=$!
+expect "no maintenance while the address needs host1" wait_until 60 told '"no majority: host3" in host1["why"]'
+on host3 systemctl start triarch-agent
+expect "then a command goes before the pause" wait $begin
 expect "host1 has the turn" grep '^turn: host1 .* maintenance' <(on host3 triarch maintenance status)
 expect "and not the address" [ "$(vip_holders)" != host1 ]
 expect "resumed on host2" on host2 triarch upkeep resume
@@ -19,8 +25,9 @@ expect "now it waits for host1" wait_until 90 told 'not s["paused"] and "host1" 
 upkeep_show
 expect "its scheduler is untouched" [ "$(container host2 kube-scheduler)" = "$scheduler" ]
 
-expect "host1 ends its maintenance" on host1 triarch maintenance end
-expect "and keeps the turn until it is proven" wait_until 60 told 's["turn"]["node"] == "host1" and host1["phase"] == "proving"'
+on host1 systemctl stop kubelet
+expect "host1 ends its maintenance, without a kubelet" on host1 triarch maintenance end
+expect "and keeps the turn until it is proven" wait_until 60 told 's["turn"]["node"] == "host1" and "(kubelet: " in host1["why"]'
 machine_kill host1
 expect "dead, it still has the turn" wait_until 60 told 's["turn"]["node"] == "host1"'
 expect "until a person takes it away" wait_until 60 on host3 triarch maintenance end --node host1

@@ -106,6 +106,7 @@ void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct turn_facts
                         d->saw |= (unsigned)(strcmp(f->record.node, ts_name(m)) == 0) << m;
         }
         f->due = next_due(w, n);
+        f->lease = true;
         f->paused = w->paused;
         f->well = ts_well(w, n);
         f->standby = d->standby;

@@ -36,11 +36,12 @@ static bool was_in_step(const struct ts_world *w, unsigned n) {
 }
 
 static void judge_rest(struct ts_world *w, unsigned n, const struct turn_due *due) {
-        unsigned listed = 0, answer = 0, in_step = 0, voters = ts_voters(w);
+        unsigned listed = 0, on = 0, answer = 0, in_step = 0, voters = ts_voters(w);
 
         for (unsigned m = 0; m < w->n; m++)
                 if (w->listed[m]) {
                         listed++;
+                        on += m != n && (ts_on(w, m) || answered(w, m) || was_in_step(w, m));
                         answer += m != n && answered(w, m);
                         in_step += m != n && !w->external && was_in_step(w, m);
                 }
@@ -49,6 +50,8 @@ static void judge_rest(struct ts_world *w, unsigned n, const struct turn_due *du
                         ts_violated(w, TS_S1, n, "the only master stops unasked");
                 return;
         }
+        if (turn_step_stops(due->step) == TURN_STOPS_MACHINE && listed > 2 && on <= listed / 2)
+                ts_violated(w, TS_S6, n, "the rest is no majority for the address");
         if (answer == 0 && ts_answers(w, n))
                 ts_violated(w, TS_S1, n, "the last API server stops");
         if (turn_step_stops(due->step) < TURN_STOPS_ETCD || w->external || !ts_in_step(w, n))

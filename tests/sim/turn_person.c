@@ -87,6 +87,7 @@ static void act(struct ts_world *w, unsigned n, const struct turn_action *a) {
                         repair(w, whom);
                 return;
         case TURN_WHY_LOST:
+        case TURN_WHY_AGENTS:
                 start(w, whom);
                 return;
         case TURN_WHY_ETCD:

@@ -15,7 +15,7 @@ enum { TS_NODES = 6, TS_CHANGES = 6, TS_PAST = 8 };
         X(S1, "the rest serves when something stops")                                                        \
         X(S2, "one master at a time")                                                                        \
         X(S4, "refuted changes begin nowhere else; what others did stays")                                   \
-        X(S6, "no API server stops under the virtual address")                                               \
+        X(S6, "no API server stops under the virtual address, which keeps its majority")                     \
         X(L1, "renewal goes on with one master dead for ever, and files without etcd")                       \
         X(L2, "all off for 400 days, then on: it serves without a person")                                   \
         X(L3, "all is done, or waits for a named act; two stops at most")

@@ -19,7 +19,7 @@ static const char usage[] =
         "take up its new certificate.\n\n"
         "  status   who has the turn, what each master waits for and why, what will be due, and what was\n"
         "           done, with the longest time without an answer through the virtual address\n"
-        "  pause    no restart begins by itself, on any master. Certificates are still renewed\n"
+        "  pause    none of these restarts begins, on any master. Certificates are still renewed\n"
         "  resume   ends the pause\n"
         "  run      what triarch-upkeep.service does: whatever is open or due on this machine";
 

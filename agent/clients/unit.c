@@ -1,5 +1,6 @@
 #include "agent/clients/unit.h"
 #include "agent/base/monotonic.h"
+#include <arpa/inet.h>
 #include <errno.h>
 #include <systemd/sd-bus.h>
 
@@ -205,6 +206,23 @@ int unit_unmask(struct unit_bus *b, const char *unit, struct error *e) {
                                    1, unit, false);
 
         return r < 0 ? bus_failed(e, r, &be, "unmask", unit) : unit_daemon_reload(b, e);
+}
+
+int unit_allow_address(struct unit_bus *b, const char *unit, const char *address, struct error *e) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        uint8_t a[16];
+        int r = -EINVAL;
+
+        if (inet_pton(AF_INET, address, a) == 1)
+                r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL,
+                                       "sba(sv)", unit, true, 1, "IPAddressAllow", "a(iayu)", 1, AF_INET, 4,
+                                       a[0], a[1], a[2], a[3], 32);
+        else if (inet_pton(AF_INET6, address, a) == 1)
+                r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL,
+                                       "sba(sv)", unit, true, 1, "IPAddressAllow", "a(iayu)", 1, AF_INET6, 16,
+                                       a[0], a[1], a[2], a[3], a[4], a[5], a[6], a[7], a[8], a[9], a[10],
+                                       a[11], a[12], a[13], a[14], a[15], 128);
+        return r < 0 ? bus_failed(e, r, &be, "allow an address to", unit) : 0;
 }
 
 int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e) {

@@ -30,6 +30,8 @@ int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct e
  * is disabled instead. Unmasking what is not masked is no error. */
 int unit_mask(struct unit_bus *b, const char *unit, struct error *e);
 int unit_unmask(struct unit_bus *b, const char *unit, struct error *e);
+/* One more address in its IPAddressAllow=, at once and until the next boot. */
+int unit_allow_address(struct unit_bus *b, const char *unit, const char *address, struct error *e);
 /* A signal to all its processes. */
 int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e);
 /* "active", "inactive", "failed", ...; "not-found" when there is no such unit file. */

@@ -27,16 +27,13 @@ static size_t heard_offsets(double out[VRRP_LIST_MEMBERS]) {
         return n;
 }
 
-int clock_may_sign(const char *root, const struct config *c, double *ret_slowest_s, struct error *e) {
+int clock_may_sign(const char *root, const struct config *c, double *ret_back_s, struct error *e) {
         static const char advice[] = "put the time right, then run this again";
-        double offsets[VRRP_LIST_MEMBERS];
+        double offsets[VRRP_LIST_MEMBERS] = { 0 };
         size_t n = *root ? 0 : heard_offsets(offsets);
         struct clock_state s;
 
-        *ret_slowest_s = 0;
-        for (size_t i = 0; i < n; i++)
-                if (offsets[i] < *ret_slowest_s)
-                        *ret_slowest_s = offsets[i];
+        *ret_back_s = due_clock_of_half(offsets, n);
         if (n > 0 && !due_clock_agrees(offsets, n))
                 return error_set(
                         e, EXIT_FAILED,
@@ -48,7 +45,7 @@ int clock_may_sign(const char *root, const struct config *c, double *ret_slowest
         clock_read(c->health.clock.port, CLOCK_TIMEOUT_MS, clock_limit_s, &s);
         if (s.verdict != CLOCK_OFFSET)
                 return 0;
-        *ret_slowest_s = s.correction < 0 ? s.correction : 0;
+        *ret_back_s = s.correction < 0 ? s.correction : 0;
         return error_set(e, EXIT_FAILED,
                          "no certificate is signed while this machine's clock is wrong: %s; %s", s.reason,
                          advice);

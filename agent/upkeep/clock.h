@@ -6,8 +6,8 @@
 #include "agent/base/error.h"
 #include "agent/config/settings.h"
 
-/* 0, or negative with *e: what is wrong. Under a root nobody is heard. *ret_slowest_s: the clock that is
- * furthest behind, minus this one: what ends soon by that, too, does so whoever is right. */
-int clock_may_sign(const char *root, const struct config *c, double *ret_slowest_s, struct error *e);
+/* 0, or negative with *e: what is wrong. Under a root nobody is heard. *ret_back_s: how far this clock must
+ * go back to be believed; 0 or less. */
+int clock_may_sign(const char *root, const struct config *c, double *ret_back_s, struct error *e);
 
 #endif

@@ -16,20 +16,20 @@
  *       three times at most
  *
  * S4 needs etcd to carry the news, and ends two weeks before the old certificate does: L1 goes first. Leaves
- * take no turn: masters that are overdue and begin within the same seconds do not hear of one another.
+ * take no turn: masters that are overdue and begin within the same minute may not hear of one another.
  *
  *  1. Leaves need nobody (due.c). They are due at two thirds of their life, each master later than the one
- *     before. Before the kubelet starts, what ends within a day is signed.
+ *     before. Before the kubelet starts, what ends within two days is signed.
  *
  *  2. Clocks (due.c). This clock must be that of most masters that are heard. Any clock signs what is in its
- *     last two weeks even by the slowest.
+ *     last two weeks by half of the clocks.
  *
  *  3. Proof is what the port serves (trial.c). The trial is on disk before the certificate is, so the next
  *     run ends what a killed one began. What its server does not take is taken back, and tried at the next
  *     run, three times in all. Until the proof the other masters wait with theirs.
  *     - In the last two weeks everybody tries again. A server that goes on with the old one is then
  *       restarted in its turn.
- *     - In the last day nothing is taken back.
+ *     - In the last two days nothing is taken back.
  *
  * Days are those of a certificate of a year; due.h has them for shorter ones. */
 #ifndef AGENT_UPKEEP_LEAF_RULES_H
@@ -40,7 +40,7 @@
 
 /* As TURN_RULES: name, rule, what happens without it */
 #define LEAF_RULES(X)                                                                                        \
-        X(EARLY, 1, "a leaf is due in its last day")                                                         \
+        X(EARLY, 1, "a leaf is due in its last days")                                                        \
         X(STAGGER, 1, "all masters are due on the same day")                                                 \
         X(BOOT, 1, "nothing is signed before the kubelet starts")                                            \
         X(CLOCK, 2, "each clock may sign")                                                                   \
@@ -52,8 +52,8 @@
         X(TRIES, 3, "what was refused is tried each day")                                                    \
         X(LAST, 3, "what was refused waits for ever")                                                        \
         X(RESTART, 3, "a server that reads no new file is never restarted")                                  \
-        X(UNJUDGED, 3, "a server is restarted for a certificate whose trial was interrupted")                \
-        X(SPENT, 3, "a certificate comes back in its last day")
+        X(NEEDLESS, 3, "a server is restarted while what it serves has time")                                \
+        X(SPENT, 3, "a certificate comes back in its last days")
 
 #define LEAF_RULE_NAME(name, rule, without) LEAF_RULE_##name,
 enum leaf_rule { LEAF_RULES(LEAF_RULE_NAME) LEAF_N_RULES };

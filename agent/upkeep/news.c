@@ -11,19 +11,27 @@
 #define HEARD_FILE   "refused.json" /* {"apiserver": NODE} */
 #define RENEWED_FILE "renewed.json"
 
-enum { KEY_SIZE = sizeof NEWS_KEYS + TURN_NODE, PAUSE_MS = 100 };
+enum { KEY_SIZE = sizeof NEWS_KEYS + TURN_NODE, PAUSE_MS = 100, LEAVING_MS = 2000 };
 
 /* ---- a renewal's side ---- */
 
-void news_ask(unsigned limit_ms) {
+static void wait_for_end(struct unit_bus *b, unsigned limit_ms) {
         struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32];
 
-        if (unit_bus_open(&b, NULL) < 0 || unit_start(b, UNIT_UPKEEP, limit_ms / 1000, NULL) < 0)
-                return;
         while (unit_state(b, UNIT_UPKEEP, state, NULL) == 0 && !strcmp(state, "active") && wait_more(&w))
                 ;
+}
+
+/* One that is just leaving would miss the call. One that stays carries the news within a minute. */
+void news_ask(unsigned limit_ms) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) < 0)
+                return;
+        wait_for_end(b, LEAVING_MS);
+        if (unit_start(b, UNIT_UPKEEP, limit_ms / 1000, NULL) == 0)
+                wait_for_end(b, limit_ms);
 }
 
 void news_note_renewed(time_t at, size_t count) {

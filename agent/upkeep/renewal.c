@@ -13,7 +13,7 @@
 
 enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
 /* An API server that has missed a new file looks again after a minute. */
-enum { AT_ONCE_MS = 1000, TAKEN_S = 75, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
+enum { AT_ONCE_MS = 1000, TAKEN_S = 75, START_S = 165, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
 
 struct run {
         const struct renewal_order *o;
@@ -48,11 +48,19 @@ static void restart_kubelet(void) {
                 (void)unit_restart(b, UNIT_KUBELET, 0, NULL);
 }
 
-/* It never reads its client certificate again, but gets the next one itself as long as the cluster answers.
- * From 1.31 on it reads that of its port, and shows the new one only to clients that ask by name (SNI). */
-static bool kubelet_misses(const struct run *r, const struct pki_leaf *old) {
-        return !strcmp(old->name, PKI_LEAF_SERVING) ||
-               (!strcmp(old->name, PKI_LEAF_KUBELET) && r->p.now >= due_at(old, &r->due));
+/* It never reads its client certificate again. From 1.31 on it reads that of its port, but shows the new one
+ * only to clients that ask by name (SNI). */
+static bool is_kubelets(const struct pki_leaf *leaf) {
+        return !strcmp(leaf->name, PKI_LEAF_SERVING) || !strcmp(leaf->name, PKI_LEAF_KUBELET);
+}
+
+/* The unit may speak with localhost alone. The servers listen at this machine's address, which no unit file
+ * of a package can know. */
+static void reach_own_ports(const struct config *c) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (c->advertise_address && unit_bus_open(&b, NULL) == 0)
+                (void)unit_allow_address(b, UNIT_CERTS, c->advertise_address, NULL);
 }
 
 /* ---- what is told ---- */
@@ -140,7 +148,7 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
                 add_failure(r, leaf, &pe);
         } else if (k != PKI_RENEW_KEPT || !r->o->due) {
                 if (k == PKI_RENEW_DONE) {
-                        r->kubelet_old |= kubelet_misses(r, leaf);
+                        r->kubelet_old |= is_kubelets(leaf);
                         pki_leaf_at(&r->p, i, leaf, &pe); /* its new end, and the kubelet's new file */
                 }
                 add(r, leaf, results[k], NULL);
@@ -175,8 +183,7 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
                 taken_add(&r->taken, leaf, &port);
         x = taken_find(&r->taken, leaf->name);
         r->news |= x && trial_holds_others(&x->trial, leaf);
-        /* Its trial ends first: one more would take the place of the last one that is known to work. */
-        if (taken_is_open(x) && r->p.now < x->trial.last_day_s) {
+        if (taken_is_open(x) && r->o->due && !due) { /* by an earlier run: this one ends its trial */
                 add(r, leaf, "renewed", NULL);
                 return false;
         }
@@ -220,6 +227,8 @@ static void prove(struct run *r) {
         if (taken_wait(&r->taken, AT_ONCE_MS))
                 news_ask(0); /* so that no other master begins meanwhile */
         taken_wait(&r->taken, r->taken.limit_ms);
+        if (taken_is_starting(&r->taken))
+                taken_wait(&r->taken, limit_ms(r, START_S, TAKEN_PART));
         taken_judge(&r->taken);
         for (size_t i = 0; i < r->taken.n; i++)
                 if (*r->taken.v[i].refusal) {
@@ -247,14 +256,14 @@ static void renew_at(struct run *r, size_t i) {
         renew(r, i, &leaf);
 }
 
-/* Of those that are wanted, what ends soon whichever clock is right. */
-static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double slowest_s) {
+/* Of those that are wanted, what ends soon even by a clock that is believed. */
+static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
         struct pki_leaf leaf;
         size_t kept = 0;
 
         for (size_t i = 0; i < n; i++)
                 if (pki_leaf_at(&r->p, wanted[i], &leaf, NULL) > 0 && !leaf.missing &&
-                    due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)slowest_s))
+                    due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)back_s))
                         wanted[kept++] = wanted[i];
         return kept;
 }
@@ -263,7 +272,7 @@ static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t
 static int go_through(struct run *r, struct error *e) {
         size_t wanted[MAX_LEAVES], n = 0;
         struct pki_leaf leaf;
-        double slowest_s;
+        double back_s;
         int k = 0;
 
         for (size_t i = 0; n < MAX_LEAVES && pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
@@ -274,8 +283,8 @@ static int go_through(struct run *r, struct error *e) {
                                 wanted[0] = i;
                         }
                 }
-        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &slowest_s, e)) < 0)
-                n = keep_ending(r, wanted, n, slowest_s);
+        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &back_s, e)) < 0)
+                n = keep_ending(r, wanted, n, back_s);
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);
         sd_notify(0, "READY=1"); /* the kubelet need not wait for the proof */
@@ -295,6 +304,8 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
 
         if (k < 0)
                 return k;
+        if (o->due && !*o->root)
+                reach_own_ports(o->config);
         r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
         r.taken = (struct taken){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
         if (!(r.list = json_array()))

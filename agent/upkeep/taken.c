@@ -71,6 +71,11 @@ int taken_renew(struct taken *t, const char *name, struct pki_error *e) {
 
         if (!b.x)
                 return pki_renew(t->p, name, e);
+        /* One that is not proven must not become "the one before". */
+        if (taken_is_open(b.x) && pki_renew_undo(t->p, &b.x->leaf, NULL) == 0) {
+                b.x->trial.refusals += b.x->trial.refusals == 0;
+                read_again(t, b.x);
+        }
         ask(b.x);
         r = pki_renew_watched(t->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
         read_again(t, b.x);
@@ -96,6 +101,14 @@ bool taken_wait(struct taken *t, unsigned limit_ms) {
 
         while (look(t))
                 if (!wait_more(&w))
+                        return true;
+        return false;
+}
+
+bool taken_is_starting(const struct taken *t) {
+        for (const struct taken_one *x = t->v; x < t->v + t->n; x++)
+                if (taken_is_open(x) && x->served.state != SERVED_CERT &&
+                    (x->trial.stays || t->due->only_to_start))
                         return true;
         return false;
 }

@@ -33,6 +33,8 @@ bool taken_is_open(const struct taken_one *x);
 int taken_renew(struct taken *t, const char *name, struct pki_error *e);
 /* Until no trial is open, at most limit_ms. True: one still is. */
 bool taken_wait(struct taken *t, unsigned limit_ms);
+/* Is a server with an open trial away that had to start anew, by a boot or in its turn? That takes longer. */
+bool taken_is_starting(const struct taken *t);
 /* Ends the trials by the last look. Waits until the ports serve what was put back, at most limit_ms. */
 void taken_judge(struct taken *t);
 

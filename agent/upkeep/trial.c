@@ -2,7 +2,7 @@
 #include "agent/upkeep/leaf_rules.h"
 
 enum trial_state trial_state(const struct trial *t, const struct pki_leaf *leaf) {
-        if (t->last_day_s == 0 || leaf->missing || leaf->unfit)
+        if (t->last_days_s == 0 || leaf->missing || leaf->unfit)
                 return TRIAL_NONE;
         if (memcmp(leaf->hash, t->old, sizeof t->old) == 0)
                 return t->refusals > 0 ? TRIAL_BACK : TRIAL_NONE;
@@ -42,7 +42,7 @@ bool trial_begin(struct trial *t, const struct pki_leaf *leaf, const struct due 
         memcpy(t->old, leaf->hash, sizeof t->old);
         memcpy(t->new, hash, sizeof t->new);
         t->last_weeks_s = due_last_weeks(leaf, d);
-        t->last_day_s = due_last_day(leaf, d);
+        t->last_days_s = due_last_days(leaf, d);
         t->stays = false;
         return true;
 }
@@ -54,7 +54,7 @@ enum trial_verdict trial_judge(struct trial *t, const struct served *port, time_
         if (port->state == SERVED_CERT)
                 t->stays = now >= t->last_weeks_s;
         else
-                t->stays = (now >= t->last_day_s && LEAF_RULE(SPENT)) || !LEAF_RULE(BACK);
+                t->stays = (now >= t->last_days_s && LEAF_RULE(SPENT)) || !LEAF_RULE(BACK);
         return t->stays ? TRIAL_STAYS : TRIAL_TAKE_BACK;
 }
 
@@ -63,7 +63,8 @@ bool trial_wants_restart(const struct trial *t, const struct pki_leaf *leaf, con
                          time_t now) {
         if (leaf->missing || leaf->unfit || leaf->begins > now || !LEAF_RULE(RESTART))
                 return false;
-        if (trial_state(t, leaf) == TRIAL_OPEN && !t->stays && LEAF_RULE(UNJUDGED))
+        if (trial_state(t, leaf) == TRIAL_OPEN && !t->stays) /* it may be about to take it */
                 return false;
-        return port->state == SERVED_CERT && port->ends < leaf->ends;
+        return port->state == SERVED_CERT && port->ends < leaf->ends &&
+               (port->ends - now <= DUE_WEEKS_S || !LEAF_RULE(NEEDLESS));
 }

@@ -8,9 +8,9 @@
 
 enum { TRIAL_TRIES = 3, TRIAL_WHY = 160 };
 
-struct trial {                            /* zeros: there is none */
-        unsigned char old[32], new[32];   /* as the hash of struct pki_leaf */
-        int64_t last_weeks_s, last_day_s; /* when those of the old one begin */
+struct trial {                             /* zeros: there is none */
+        unsigned char old[32], new[32];    /* as the hash of struct pki_leaf */
+        int64_t last_weeks_s, last_days_s; /* when those of the old one begin */
         int64_t refusals;
         bool stays;          /* refused, and too late to take it back */
         char why[TRIAL_WHY]; /* of the last refusal, for people */
@@ -42,7 +42,8 @@ enum trial_verdict {
 /* Of an open one, when its server has had its time. */
 enum trial_verdict trial_judge(struct trial *t, const struct served *port, time_t now);
 
-/* Does this server need a restart to take up its file, whoever wrote it? */
+/* Does this server need a restart to take up its file, whoever wrote it? Not before the last two weeks of
+ * what it serves: it may have reasons, or another file. */
 bool trial_wants_restart(const struct trial *t, const struct pki_leaf *leaf, const struct served *port,
                          time_t now);
 

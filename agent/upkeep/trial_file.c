@@ -8,7 +8,7 @@ struct trial trial_from_json(const json_t *o) {
                 { .name = "old", .type = JREAD_HEX, .target = t.old, .size = sizeof t.old },
                 { .name = "new", .type = JREAD_HEX, .target = t.new, .size = sizeof t.new },
                 { .name = "lastWeeks", .type = JREAD_INT, .target = &t.last_weeks_s, .max = INT64_MAX },
-                { .name = "lastDay", .type = JREAD_INT, .target = &t.last_day_s, .max = INT64_MAX },
+                { .name = "lastDays", .type = JREAD_INT, .target = &t.last_days_s, .max = INT64_MAX },
                 { .name = "refusals", .type = JREAD_INT, .target = &t.refusals, .max = INT64_MAX },
                 { .name = "stays", .type = JREAD_BOOL, .target = &t.stays },
                 { .name = "why", .type = JREAD_STRING, .target = t.why, .size = sizeof t.why },
@@ -24,7 +24,7 @@ json_t *trial_to_json(const struct trial *t) {
         hex_encode(t->old, sizeof t->old, old);
         hex_encode(t->new, sizeof t->new, new);
         return json_pack("{s:s, s:s, s:I, s:I, s:I, s:b, s:s}", "old", old, "new", new, "lastWeeks",
-                         (json_int_t)t->last_weeks_s, "lastDay", (json_int_t)t->last_day_s, "refusals",
+                         (json_int_t)t->last_weeks_s, "lastDays", (json_int_t)t->last_days_s, "refusals",
                          (json_int_t)t->refusals, "stays", t->stays, "why", t->why);
 }
 

@@ -1,6 +1,6 @@
 /* A trial on this machine's disk: UPKEEP_DIR/trial-NAME.json, written under the lock of `certs renew`.
  *
- *      {"old": HEX, "new": HEX, "lastWeeks": SECONDS, "lastDay": SECONDS, "refusals": 1, "stays": false,
+ *      {"old": HEX, "new": HEX, "lastWeeks": SECONDS, "lastDays": SECONDS, "refusals": 1, "stays": false,
  *       "why": "port 6443 is closed since"}
  */
 #ifndef AGENT_UPKEEP_TRIAL_FILE_H

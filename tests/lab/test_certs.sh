@@ -2,7 +2,7 @@
 # Certificates that live for a minute (TEST_LONG=1: ten minutes): twice all of them are renewed while a client opens a
 # new verified connection every 5 ms, one master without power meanwhile. Leaves are renewed without a quorum, too. Then all
 # machines are off until every certificate has ended: switched on again, the cluster serves without a person.
-source "$(dirname "$0")/cluster.sh"
+source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
 life=60
@@ -29,7 +29,7 @@ renewed() {
 }
 
 all_renewed() { # SECONDS MACHINE...
-        local seconds=$1 name before
+        local seconds=$(($1 + 15)) name before # the kubelet's is due in its last seconds, when another run may be at work
         local -A was
 
         shift
@@ -55,6 +55,8 @@ for name in host2 host3; do
 done
 cluster_settle
 
+# A turn takes two minutes: only the longer life has room for restarts.
+[ "$life" = 60 ] || for name in "${machines[@]}"; do runtime_start "$name"; done
 probe_log=
 capture_start
 probe_start 5
@@ -68,6 +70,9 @@ all_renewed "$life" $living
 measure
 say "  and again, while $off has no power: longest gap $gap_ms ms (with nothing happening $calm_ms ms), changes of owner $takeovers"
 [ "$gap_ms" != none ] && [ "${gap_ms%.*}" -lt 300 ] || fail "no new connection is refused for longer than a planned move takes"
+kill "$probe_pid" && wait "$probe_pid"
+say "  the client: $(cat "$lab_out/$test_name.probe.sum")"
+on "${living%%$'\n'*}" triarch upkeep status | sed 's/^/    /' || true
 
 second=$(tail -n 1 <<<"$living")
 machine_kill "$second"

@@ -26,6 +26,8 @@ expect "they are three" [ "$(voters)" = "host1 host2 host3" ]
 say "  the address is on: $(vip_holders)"
 expect "exactly one machine has it" one_holder
 expect "https://[$vip]:6443/livez from the client, verified against the cluster CA" livez
+on host1 systemctl start triarch-certs
+expect "renewal may ask the machine's own ports" grep -F "${machine_address6[host1]}/128" <(on host1 systemctl show -p IPAddressAllow triarch-certs)
 
 capture_start
 probe_start

@@ -48,15 +48,12 @@ static void switch_off(struct ls_node *d, time_t until) {
                 d->off_until = until;
 }
 
-/* Beside a clock at 1970 nobody knows that an end is near. Six minutes last for ever, and excuse nothing. */
 static void set_clock(struct ls_world *w, struct ls_node *d, time_t until) {
         static const time_t offsets[] = { -LS_BEGIN, 10 * LS_YEAR, 360 };
 
         d->offset = offsets[below(w, 3)];
-        d->offset_until = d->offset == 360 ? w->now + 10 * LS_YEAR : until;
+        d->offset_until = below(w, 2) ? w->now + 10 * LS_YEAR : until;
         w->late = true;
-        for (unsigned n = 0; n < w->n && d->offset != 360; n++)
-                excuse(&w->nodes[n], until);
 }
 
 static void befall(struct ls_world *w, struct ls_node *d, enum ls_counter what) {
@@ -119,8 +116,19 @@ static void fate(struct ls_world *w) {
 
 static void judge_down(struct ls_world *w, const struct ls_node *d) {
         if (d->disk.file.watched && !d->disk.before.bad && w->now > d->down_since + LS_DAY &&
-            d->disk.before.ends - w->now > 2 * LS_DAY)
+            d->disk.before.ends - w->now > 3 * LS_DAY)
                 ls_violated(w, d, LS_L3, "stays down, though the old one would do");
+}
+
+/* Its own clock is years off, or most stand at 1970: it cannot know what ends. */
+static bool is_misled(const struct ls_world *w, const struct ls_node *d) {
+        unsigned on = 0, behind = 0;
+
+        for (const struct ls_node *o = w->nodes; o < w->nodes + w->n; o++) {
+                on += !o->off;
+                behind += !o->off && o->offset < 0;
+        }
+        return labs(d->offset) > LS_DAY || 2 * behind > on;
 }
 
 static void judge(struct ls_world *w, struct ls_node *d) {
@@ -148,6 +156,8 @@ static void tick(struct ls_world *w) {
         for (struct ls_node *d = w->nodes; d < w->nodes + w->n; d++) {
                 if (w->now >= d->offset_until)
                         d->offset = 0;
+                if (is_misled(w, d))
+                        excuse(d, w->now);
                 if (d->off && w->now >= d->off_until) {
                         ls_tell(w, d, "boots");
                         d->off = false;

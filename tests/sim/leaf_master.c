@@ -44,16 +44,14 @@ static bool fails(struct ls_world *w, struct ls_node *d) {
 }
 
 static bool clock_signs(const struct ls_world *w, const struct ls_node *d, const struct due *due) {
-        time_t slowest = d->offset;
         double offsets[5];
         size_t n = 0;
 
         for (const struct ls_node *o = w->nodes; o < w->nodes + w->n; o++)
-                if (o != d && !o->off) {
+                if (o != d && !o->off)
                         offsets[n++] = (double)(o->offset - d->offset);
-                        slowest = o->offset < slowest ? o->offset : slowest;
-                }
-        return due_clock_agrees(offsets, n) || due_by_any_clock(leaf_of(d), due, w->now + slowest);
+        return due_clock_agrees(offsets, n) ||
+               due_by_any_clock(leaf_of(d), due, w->now + d->offset + (time_t)due_clock_of_half(offsets, n));
 }
 
 static void judge_signing(struct ls_world *w, struct ls_node *d, const struct ls_cert *cert) {
@@ -168,9 +166,8 @@ void ls_upkeep(struct ls_world *w, struct ls_node *d) {
         if (d->written && trial_wants_restart(&d->disk.trial, leaf_of(d), &port, w->now + d->offset)) {
                 ls_tell(w, d, "restarts its server");
                 w->count[LS_RESTARTS]++;
-                if (d->disk.file.bad && d->disk.file.watched && d->served.ends - w->now > LS_WEEKS &&
-                    w->now > d->offset_until + LS_DAY)
-                        ls_violated(w, d, LS_L3, "stops a server that had time to get the old one back");
+                if (d->served.ends - w->now > LS_WEEKS && !d->offset)
+                        ls_violated(w, d, LS_L3, "stops a server whose certificate has time");
                 start_server(d);
                 ls_renewal(w, d, false);
         }

@@ -51,14 +51,14 @@ static void test_short_and_long_lives(void **state) {
         assert_int_equal(days_before(&decade, &(struct due){ .life_s = 10 * YEAR }), 1216);
 }
 
-static void test_before_the_kubelet_only_what_ends_within_a_day(void **state) {
+static void test_before_the_kubelet_only_what_ends_within_two_days(void **state) {
         const struct pki_leaf l = leaf("etcd-server", NOW, NOW + YEAR),
                               kubelet = leaf(PKI_LEAF_KUBELET, NOW, NOW + YEAR);
 
         (void)state;
-        assert_int_equal(days_before(&l, &(struct due){ .only_to_start = true, .place = 3 }), 1);
+        assert_int_equal(days_before(&l, &(struct due){ .only_to_start = true, .place = 3 }), 2);
         assert_int_equal(days_before(&kubelet, &(struct due){ .place = 3 }),
-                         1); /* the kubelet's own matter until then */
+                         2); /* the kubelet's own matter until then */
 }
 
 static void test_last_weeks(void **state) {
@@ -106,7 +106,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_at_two_thirds_and_one_master_after_the_other),
                 cmocka_unit_test(test_short_and_long_lives),
-                cmocka_unit_test(test_before_the_kubelet_only_what_ends_within_a_day),
+                cmocka_unit_test(test_before_the_kubelet_only_what_ends_within_two_days),
                 cmocka_unit_test(test_last_weeks),
                 cmocka_unit_test(test_masters_without_a_list_are_apart),
                 cmocka_unit_test(test_clock_of_most_masters),

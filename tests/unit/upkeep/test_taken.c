@@ -119,6 +119,8 @@ static void test_kept_until_the_last_weeks(void **state) {
         assert_non_null(strstr(run(&m), "The new one stays"));
         assert_true(!has_old(&m) && wants_restart(&m));
         stop(&m); /* and it does not start with it */
+        begin_run(&m);
+        assert_true(taken_is_starting(&m.t));
         assert_non_null(
                 strstr(run(&m), "is closed since. The one before is back in its place, but is not served"));
         assert_true(has_old(&m));
@@ -127,7 +129,7 @@ static void test_kept_until_the_last_weeks(void **state) {
 static void test_broken_until_the_last_day(void **state) {
         struct master m;
 
-        start(&m, *state, BREAKS, 2 * DAY_S);
+        start(&m, *state, BREAKS, 3 * DAY_S);
         assert_non_null(
                 strstr(run(&m), "no handshake since. The one before is back in its place, and is served"));
         m.p.now += DAY_S;
@@ -155,7 +157,7 @@ static void test_port_serves_another_file(void **state) {
         m.old = fixture_leaf(&m.p, NAME);
         m.p.now += 60;
         assert_string_equal(run(&m), "");
-        assert_false(has_old(&m) || others_wait(&m));
+        assert_false(has_old(&m) || others_wait(&m) || wants_restart(&m));
         stop(&m);
 }
 
@@ -163,7 +165,7 @@ static void test_what_another_wrote_meanwhile_stays(void **state) {
         struct pki_error e;
         struct master m;
 
-        start(&m, *state, KEEPS, 100 * DAY_S);
+        start(&m, *state, KEEPS, 10 * DAY_S);
         begin_run(&m);
         assert_int_equal(taken_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
         assert_true(others_wait(&m) && !wants_restart(&m));
@@ -175,6 +177,20 @@ static void test_what_another_wrote_meanwhile_stays(void **state) {
         stop(&m);
 }
 
+static void test_renewed_again_in_the_middle_of_a_trial(void **state) {
+        struct pki_error e;
+        struct master m;
+
+        start(&m, *state, BREAKS, 100 * DAY_S);
+        for (int i = 0; i < 2; i++, m.p.now += 60) {
+                begin_run(&m);
+                assert_int_equal(taken_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
+        }
+        end_run(&m);
+        assert_true(has_old(&m));
+        stop(&m);
+}
+
 /* False: the run has fewer points. */
 static bool run_into_fault(struct master *m, long point, bool full) {
         pid_t child = fork();
@@ -183,9 +199,10 @@ static bool run_into_fault(struct master *m, long point, bool full) {
         if (child == 0) {
                 fault = (struct fault){ .countdown = point, .full = full, .log = -1 };
                 run(m);
-                _exit(fault.countdown == 1);
+                _exit(fault.countdown == 1 ? ENOSPC : 0);
         }
         assert_int_equal(waitpid(child, &status, 0), child);
+        assert_true(status == 0 || WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == ENOSPC);
         return status != 0;
 }
 
@@ -221,6 +238,7 @@ int main(void) {
                 tmp_test(test_nobody_listens),
                 tmp_test(test_port_serves_another_file),
                 tmp_test(test_what_another_wrote_meanwhile_stays),
+                tmp_test(test_renewed_again_in_the_middle_of_a_trial),
                 tmp_test(test_killed_at_each_write),
                 tmp_test(test_disk_full_at_each_write),
         };

@@ -32,6 +32,7 @@ static void use(struct agent *a, struct agent_keys *k) {
                 if (t->keys == k && t->sealed && vrrp_keyring_new(&k->keys, &ring) == 0)
                         vrrp_sealed_set_keys(t->sealed, ring);
         }
+        agent_exchange_changed(a);
 }
 
 static void take(struct agent *a, struct agent_keys *k, struct vrrp_keys *keys, int r,
@@ -71,6 +72,8 @@ static bool equal(const struct vrrp_keys *a, const struct vrrp_keys *b) {
         return same;
 }
 
+static void reload(struct agent *a, size_t index);
+
 /* triarch-reconcile.service has them read every 30 s: the same keys are no event. */
 static void reload_done(void *arg, int r) {
         struct reload *l = arg;
@@ -89,6 +92,8 @@ static void reload_done(void *arg, int r) {
                 agent_note(a, LOG_NOTICE, "keys", text);
         } else if (r < 0 && was_good)
                 agent_note(a, LOG_ERR, "keys", k->problem);
+        if (k->again)
+                reload(a, (size_t)(k - a->keys));
         agent_control_keys_read(a);
 }
 
@@ -96,6 +101,7 @@ static void reload(struct agent *a, size_t index) {
         struct agent_keys *k = &a->keys[index];
         struct reload *l = k->reading ? NULL : calloc(1, sizeof *l);
 
+        k->again = k->reading;
         if (!l)
                 return;
         l->a = a;
@@ -114,7 +120,8 @@ void agent_keys_reload(struct agent *a) {
 
 void agent_keys_retry(struct agent *a) {
         for (size_t i = 0; i < a->n_keys; i++)
-                if (!a->keys[i].good && agent_now_us(a) >= a->keys[i].read_us + RETRY_US)
+                if (!a->keys[i].good && !a->keys[i].reading &&
+                    agent_now_us(a) >= a->keys[i].read_us + RETRY_US)
                         reload(a, i);
 }
 

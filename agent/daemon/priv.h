@@ -23,6 +23,7 @@ struct agent_keys {
         const char *path; /* the configuration's */
         struct vrrp_keys keys;
         bool good, reading;
+        bool again;                  /* asked for while reading: the file may be newer than what is read */
         char problem[AGENT_PROBLEM]; /* why the newest file is not in use, "" */
         uint64_t read_us;            /* when it was last tried */
         unsigned loads;              /* how often with success */

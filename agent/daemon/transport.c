@@ -138,6 +138,7 @@ static void adopt(struct agent_transport *t, const struct vrrp_list *list) {
         for (size_t i = 0; i < a->n_groups; i++)
                 if (a->groups[i].router && a->groups[i].transport == t)
                         vrrp_router_list(a->groups[i].router, list);
+        agent_exchange_changed(a);
 }
 
 static void store_done(void *arg, int r) {

@@ -3,6 +3,12 @@ source "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
 
 # The pods' containers, as a runtime tells them (cri.py).
 runtime_start() { # MACHINE
+        local file
+
+        # A stand-in may start in the second in which init wrote its kubeconfig. That counts as a file that it has not read.
+        for file in /etc/kubernetes/{controller-manager,scheduler}.conf; do
+                on "$1" touch -r $file -d '-1 second' $file
+        done
         on "$1" mkdir -p /run/containerd /etc/triarch-lab
         on "$1" systemd-run --quiet --unit=lab-cri /usr/lib/triarch-lab/standin-cri /run/containerd/containerd.sock /usr/lib/triarch-lab/cri.py
         wait_until 30 on "$1" test -S /run/containerd/containerd.sock || die "$1: no runtime's socket"

@@ -6,6 +6,7 @@
 #include "agent/upkeep/clock.h"
 #include "agent/upkeep/leaves.h"
 #include "agent/upkeep/news.h"
+#include "agent/upkeep/state.h"
 #include "agent/upkeep/taken.h"
 #include "pki/renew.h"
 #include <errno.h>
@@ -14,6 +15,10 @@
 enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
 /* An API server that has missed a new file looks again after a minute. */
 enum { AT_ONCE_MS = 1000, TAKEN_S = 75, START_S = 165, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
+
+/* Is there from before the signing until the restart: no port shows which client certificate a kubelet has.
+ */
+#define KUBELET_NOTE "kubelet-restart.json"
 
 struct run {
         const struct renewal_order *o;
@@ -40,12 +45,30 @@ static bool kubelet_runs(void) {
                strcmp(state, "active") == 0;
 }
 
-/* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. */
-static void restart_kubelet(void) {
+/* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. False: it is still owed. */
+static bool restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
 
-        if (kubelet_runs() && unit_bus_open(&b, NULL) == 0)
-                (void)unit_restart(b, UNIT_KUBELET, 0, NULL);
+        if (!kubelet_runs())
+                return true;
+        if (unit_bus_open(&b, NULL) < 0)
+                return false;
+        r = unit_restart(b, UNIT_KUBELET, 0, NULL);
+        return r == 0 || r == -ETIMEDOUT; /* the job is not waited for */
+}
+
+/* A disk without room for the note is no reason not to renew. */
+static void note_kubelet(void) {
+        CLEANUP(jread_decref) json_t *o = json_object();
+
+        (void)upkeep_json_store("", KUBELET_NOTE, o);
+}
+
+static bool kubelet_is_noted(void) {
+        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", KUBELET_NOTE);
+
+        return o != NULL;
 }
 
 /* It never reads its client certificate again. From 1.31 on it reads that of its port, but shows the new one
@@ -140,8 +163,11 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
                 [PKI_RENEW_KEPT] = "kept", [PKI_RENEW_DONE] = "renewed", [PKI_RENEW_REQUESTED] = "requested"
         };
         struct pki_error pe = { 0 };
-        int k = taken_renew(&r->taken, leaf->name, &pe);
+        int k;
 
+        if (!*r->o->root && is_kubelets(leaf))
+                note_kubelet();
+        k = taken_renew(&r->taken, leaf->name, &pe);
         if (k == -EREMOTE && r->o->due) {
                 tell_ending(r, leaf);
         } else if (k < 0) {
@@ -221,9 +247,11 @@ static int check_name(const struct run *r, struct error *e) {
 }
 
 static void prove(struct run *r) {
-        if (!r->due.only_to_start &&
-            (r->kubelet_old || taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING))))
-                restart_kubelet();
+        bool owed = !r->due.only_to_start &&
+                    (r->kubelet_old || taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING)));
+
+        if (!owed || restart_kubelet())
+                upkeep_json_remove("", KUBELET_NOTE);
         if (taken_wait(&r->taken, AT_ONCE_MS))
                 news_ask(0); /* so that no other master begins meanwhile */
         taken_wait(&r->taken, r->taken.limit_ms);
@@ -307,6 +335,7 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
         if (o->due && !*o->root)
                 reach_own_ports(o->config);
         r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
+        r.kubelet_old = !*o->root && kubelet_is_noted();
         r.taken = (struct taken){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);

@@ -40,6 +40,13 @@ logged() { # MACHINE PATTERN
         wait_until 30 on "$1" journalctl -u triarch-certs --grep "$2"
 }
 
+# Which run of the kubelet it is, once no restart is under way.
+kubelet_settled() { # MACHINE
+        wait_until 60 on "$1" sh -c '[ -z "$(systemctl list-jobs --no-legend kubelet.service)" ]' || true
+        wait_until 120 has_ended "$1" triarch-certs || true # which each start of the kubelet brings along
+        on "$1" systemctl show -p InvocationID kubelet
+}
+
 cluster_ensure
 [ ! -x "${KUBE_BIN_DIR:-/nowhere}/kube-apiserver" ] || { say "  a real API server takes its certificate"; finish; }
 for name in host1 host2; do
@@ -77,6 +84,17 @@ on host2 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -s
         -keyout /var/lib/kubelet/pki/kubelet.key -out /var/lib/kubelet/pki/kubelet.crt 2>/dev/null
 expect "the certificate of the kubelet's port is renewed" on host2 triarch certs renew kubelet-server
 expect "which takes a restart" wait_until 30 eval '[ "$(on host2 systemctl show -p InvocationID kubelet)" != "$kubelet" ]'
+
+# This bus kills the renewal when it comes to ask for the restart.
+kubelet=$(kubelet_settled host2)
+on host2 sh -c 'printf "#!/bin/sh\nkill -KILL \$PPID\n" >/usr/local/bin/deadly-bus; chmod +x /usr/local/bin/deadly-bus'
+timed on host2 env DBUS_SYSTEM_BUS_ADDRESS=unixexec:path=/usr/local/bin/deadly-bus triarch certs renew kubelet.conf
+expect "killed before the kubelet's restart" [ "$status $(on host2 systemctl show -p InvocationID kubelet)" = "137 $kubelet" ]
+unit_run host2 triarch-certs
+expect "the next run restarts it" wait_until 30 eval '[ "$(on host2 systemctl show -p InvocationID kubelet)" != "$kubelet" ]'
+kubelet=$(kubelet_settled host2)
+unit_run host2 triarch-certs
+expect "and the one after it does not" [ "$(kubelet_settled host2)" = "$kubelet" ]
 
 if [ "${TEST_LONG:-0}" = 1 ]; then
         age host1 5

@@ -2,134 +2,35 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/render/in_force.h"
-#include "agent/setup/preflight.h"
 #include "pki/file.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 
-static int step_host(struct join *j, struct error *e) {
-        int r = preflight_run_joined(&j->ctx, e);
-
-        return r < 0 ? r : phase_run(&j->ctx, "host", e);
+static enum enroll_role role_asked(const struct join *j) {
+        return j->worker ? ENROLL_WORKER : ENROLL_MASTER;
 }
 
-static int step_runtime(struct join *j, struct error *e) {
-        return phase_run(&j->ctx, "runtime", e);
+const struct join_step *join_next_step(const struct join_state *s) {
+        for (const struct join_step *step = join_steps(s->role); step->word; step++)
+                if (!join_state_has(s, step->word))
+                        return step;
+        return NULL;
 }
 
-static int step_images(struct join *j, struct error *e) {
-        return phase_run(&j->ctx, "images", e);
-}
+static int check_words(const struct join_state *s, struct error *e) {
+        for (size_t i = 0; i < s->n_done; i++) {
+                const struct join_step *step = join_steps(s->role);
 
-static int step_certs(struct join *j, struct error *e) {
-        return phase_certs(&j->ctx, "all", e);
-}
-
-static int step_forget_bundle(struct join *j, struct error *e) {
-        int r = join_file_remove(j->root, JOIN_BUNDLE, e);
-
-        return r < 0 ? r : join_file_remove(j->root, JOIN_KEY, e);
-}
-
-static int step_kubeconfig(struct join *j, struct error *e) {
-        return phase_kubeconfig(&j->ctx, "all", e);
-}
-
-static int step_etcd_pod(struct join *j, struct error *e) {
-        return phase_etcd(&j->ctx, "local", e);
-}
-
-static int step_control_plane(struct join *j, struct error *e) {
-        return phase_control_plane(&j->ctx, "all", e);
-}
-
-static int step_kubelet(struct join *j, struct error *e) {
-        return phase_kubelet_start(&j->ctx, NULL, e);
-}
-
-static int step_agent(struct join *j, struct error *e) {
-        return phase_agent(&j->ctx, NULL, e);
-}
-
-static int step_api_server(struct join *j, struct error *e) {
-        return phase_wait_api_server(&j->ctx, e);
-}
-
-static int step_wait(struct join *j, struct error *e) {
-        return phase_wait(&j->ctx, NULL, e);
-}
-
-static int step_mark(struct join *j, struct error *e) {
-        return phase_mark_control_plane(&j->ctx, NULL, e);
-}
-
-/* The member is added before etcd's pod exists, which needs the list of members, and promoted after the
- * kubelet has started it. The API server comes when that etcd votes, which is when it has all data: before,
- * it would give up after 20 s and be held back by the kubelet. It starts while etcd may still wait some
- * seconds before it serves (join_etcd_serves()), and so does the agent, with the list of the address's
- * members as the others have it, without a vote; then this machine adds itself, and the others have somebody
- * to ask from their first claim on. Controller-manager and scheduler start beside all that, and are waited
- * for last. Journals have the word of a step, and for releases that know no words its number: it keeps both.
- */
-static const struct step {
-        const char *word;
-        int (*run)(struct join *j, struct error *e);
-} master_steps[] = {
-        { "enrol", join_enrol },
-        { "host", step_host },
-        { "runtime", step_runtime },
-        { "images", step_images },
-        { "shared-pki", join_shared_pki },
-        { "certs", step_certs },
-        { "forget-bundle", step_forget_bundle },
-        { "kubeconfig", step_kubeconfig },
-        { "etcd-add", join_etcd_add },
-        { "etcd-pod", step_etcd_pod },
-        { "kubelet", step_kubelet },
-        { "etcd-started", join_etcd_started },
-        { "etcd-promote", join_etcd_promote },
-        { "control-plane", step_control_plane },
-        { "members-fetch", join_members_fetch },
-        { "agent", step_agent },
-        { "etcd-serves", join_etcd_serves },
-        { "members-enter", join_members_enter },
-        { "api-server", step_api_server },
-        { "mark", step_mark },
-        { "wait", step_wait },
-};
-/* Without an agent: a worker votes on nothing and holds no address. */
-static const struct step worker_steps[] = {
-        { "enrol", join_enrol },
-        { "host", step_host },
-        { "runtime", step_runtime },
-        { "shared-pki", join_shared_pki },
-        { "worker-credentials", join_worker_credentials },
-        { "forget-bundle", step_forget_bundle },
-        { "kubelet", step_kubelet },
-        { "worker-wait", join_worker_wait },
-};
-
-static const struct step *steps_of(const struct join *j, size_t *ret_n) {
-        *ret_n = j->worker ? ARRAY_SIZE(worker_steps) : ARRAY_SIZE(master_steps);
-        return j->worker ? worker_steps : master_steps;
-}
-
-static int find_step(struct join *j, struct error *e) {
-        size_t n;
-        const struct step *steps = steps_of(j, &n);
-
-        for (size_t i = 0; i < n; i++)
-                if (!strcmp(steps[i].word, j->state.word)) {
-                        j->state.step = (unsigned)i;
-                        return 0;
-                }
-        if (!*j->state.word || j->state.finished)
-                return 0;
-        return error_set(e, EXIT_FAILED,
-                         "a newer triarch has begun to join this machine, and its next step (%s) is not "
-                         "known here; go "
-                         "on with that one, or take the machine back by `triarch reset`",
-                         j->state.word);
+                while (step->word && strcmp(step->word, s->done[i]) != 0)
+                        step++;
+                if (!step->word && !join_word_has_number(s->role, s->done[i]))
+                        return error_set(e, EXIT_FAILED,
+                                         "a newer triarch has begun to join this machine, and one of its "
+                                         "steps (%s) is not known here; go on with that one, or take the "
+                                         "machine back by `triarch reset`",
+                                         s->done[i]);
+        }
+        return 0;
 }
 
 static int load_state(struct join *j, struct error *e) {
@@ -143,7 +44,7 @@ static int load_state(struct join *j, struct error *e) {
                 j->state = (struct join_state){ 0 };
                 return 0;
         }
-        j->state = (struct join_state){ .role = j->worker ? ENROLL_WORKER : ENROLL_MASTER };
+        j->state = (struct join_state){ .role = role_asked(j) };
         if ((r = pki_x25519_generate(j->state.key, pub)) < 0)
                 return error_errno(e, r, NULL, "cannot make a key");
         return r;
@@ -162,13 +63,13 @@ static int check_same(const struct join *j, struct error *e) {
                         "this machine %s another cluster (its CA's hash begins with sha256:%s); `triarch "
                         "reset` takes it back to before",
                         s->finished ? "belongs to" : "is on its way into", s->cluster_id);
-        if (*s->cluster_id && (s->role == ENROLL_WORKER) != j->worker)
+        if (*s->cluster_id && s->role != role_asked(j))
                 return error_set(
                         e, EXIT_INPUT,
                         "this machine %s the cluster as a %s, not as a %s; `triarch reset` takes it back to "
                         "before",
                         s->finished ? "is in" : "is on its way into", enroll_role_name(s->role),
-                        enroll_role_name(j->worker ? ENROLL_WORKER : ENROLL_MASTER));
+                        enroll_role_name(role_asked(j)));
         if (*s->cluster_id && j->flags.node_name && strcasecmp(j->flags.node_name, s->node_name) != 0)
                 return error_set(
                         e, EXIT_INPUT,
@@ -200,24 +101,21 @@ static int check_needed(const struct join *j, struct error *e) {
 }
 
 static int run_steps(struct join *j, struct error *e) {
-        size_t n;
-        const struct step *steps = steps_of(j, &n);
+        const struct join_step *step;
         int r;
 
-        if (j->state.step > 0) {
+        if (j->state.n_done > 0) {
                 printf("[join] going on where an earlier run stopped, as %s at %s\n", j->state.node_name,
                        j->state.address);
                 if ((r = join_load_config(j, e)) < 0)
                         return r;
         }
-        while (j->state.step < n) {
+        while ((step = join_next_step(&j->state))) {
                 j->ctx.initial_cluster = *j->state.initial_cluster ? j->state.initial_cluster : NULL;
-                if ((r = steps[j->state.step].run(j, e)) < 0)
+                if ((r = step->run(j, e)) < 0)
                         return r;
-                j->state.step++;
-                j->state.finished = j->state.step == n;
-                snprintf(j->state.word, sizeof j->state.word, "%s",
-                         j->state.finished ? "done" : steps[j->state.step].word);
+                join_state_add(&j->state, step->word);
+                j->state.finished = !join_next_step(&j->state);
                 if ((r = join_state_save(j->root, &j->state, e)) < 0)
                         return r;
                 if (!j->config && ((r = join_load_config(j, e)) < 0 || (r = phase_validate(&j->ctx, e)) < 0))
@@ -272,7 +170,7 @@ int join_run(struct join *j, struct error *e) {
         phase_sweep(j->root, j->config ? j->config->cert_dir : NULL);
         if ((r = load_state(j, e)) < 0 || (r = check_same(j, e)) < 0)
                 return r;
-        j->state.role = j->worker ? ENROLL_WORKER : ENROLL_MASTER; /* nothing was done yet as another */
+        j->state.role = role_asked(j); /* nothing was done yet as another */
         if (j->state.finished) {
                 if ((r = complete(j, e)) < 0)
                         return r;
@@ -281,7 +179,7 @@ int join_run(struct join *j, struct error *e) {
                        j->ctx.made ? "only what was missing was made" : "nothing was changed");
                 return 0;
         }
-        if ((r = check_needed(j, e)) < 0 || (r = find_step(j, e)) < 0 || (r = run_steps(j, e)) < 0)
+        if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 || (r = run_steps(j, e)) < 0)
                 return r;
         if (j->worker)
                 printf("\nThis machine is a worker now: %s at %s.\n", j->state.node_name, j->state.address);

@@ -24,6 +24,16 @@ struct join {
         struct phase_ctx ctx;
 };
 
+/* The journal holds the words of the steps that are done, and a join runs the others in the order of the
+ * table. So a release may add steps and change their order; a word keeps its meaning. Any step may run twice,
+ * and a new one may run late: after those that an older release has done. */
+struct join_step {
+        const char *word;
+        int (*run)(struct join *j, struct error *e);
+};
+const struct join_step *join_steps(enum enroll_role role);          /* up to one without a word */
+const struct join_step *join_next_step(const struct join_state *s); /* NULL: all are done */
+
 /* All steps that are left. */
 int join_run(struct join *j, struct error *e);
 void join_done(struct join *j);

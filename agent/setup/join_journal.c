@@ -8,7 +8,7 @@
 
 #define JOIN_DIR TRIARCH_STATE_DIR "/join"
 #define STATE    "state.json"
-#define STEP     "step" /* "NUMBER WORD": beside STATE, whose fields are fixed */
+#define DONE     "done" /* a word in each line: beside STATE, whose fields are fixed */
 enum { FILE_MAX = 256 * 1024, STEPS_MAX = 32, JOURNAL_VERSION = 2 };
 
 static int fail(struct error *e, int r, const char *name, const char *what) {
@@ -67,7 +67,7 @@ bool join_base_exists(const char *root) {
 }
 
 void join_journal_remove(const char *root, bool base_too) {
-        static const char *const names[] = { JOIN_BUNDLE, JOIN_CONFIG, JOIN_KEY, STEP, STATE };
+        static const char *const names[] = { JOIN_BUNDLE, JOIN_CONFIG, JOIN_KEY, DONE, STATE };
         char path[PATH_MAX];
 
         for (size_t i = 0; i < ARRAY_SIZE(names); i++)
@@ -78,25 +78,75 @@ void join_journal_remove(const char *root, bool base_too) {
                 rmdir(path);
 }
 
-static int word_save(const char *root, const struct join_state *s, struct error *e) {
-        char text[64];
-        int n = snprintf(text, sizeof text, "%u %s\n", s->step, s->word);
-
-        return *s->word ? join_file_put(root, STEP, text, (size_t)n, e) : 0;
+bool join_state_has(const struct join_state *s, const char *word) {
+        for (size_t i = 0; i < s->n_done; i++)
+                if (!strcmp(s->done[i], word))
+                        return true;
+        return false;
 }
 
-/* Of another step than STATE has: the power was cut between the two, or a release that knows no words went
- * on. */
-static void word_load(const char *root, struct join_state *s) {
-        CLEANUP(freep) char *text = NULL;
-        unsigned number;
-        size_t size;
-        int at = 0;
+void join_state_add(struct join_state *s, const char *word) {
+        if (!join_state_has(s, word) && s->n_done < JOIN_STEPS_MAX)
+                snprintf(s->done[s->n_done++], JOIN_WORD_SIZE, "%s", word);
+}
 
-        *s->word = '\0';
-        if (join_file_get(root, STEP, &text, &size, NULL) == 0 && sscanf(text, "%u %n", &number, &at) == 1 &&
-            at > 0 && number == s->step)
-                snprintf(s->word, sizeof s->word, "%.*s", (int)strcspn(text + at, "\n"), text + at);
+/* What "step" of STATE counts. These lists never change. */
+static const char *const *numbered(enum enroll_role role) {
+        static const char *const master[] = {
+                "enrol",   "host",          "runtime",       "images",        "shared-pki",
+                "certs",   "forget-bundle", "kubeconfig",    "etcd-add",      "etcd-pod",
+                "kubelet", "etcd-started",  "etcd-promote",  "control-plane", "members-fetch",
+                "agent",   "etcd-serves",   "members-enter", "wait",          "mark",
+                NULL,
+        };
+        static const char *const worker[] = {
+                "enrol",         "host",    "runtime",     "shared-pki", "worker-credentials",
+                "forget-bundle", "kubelet", "worker-wait", NULL,
+        };
+
+        return role == ENROLL_WORKER ? worker : master;
+}
+
+bool join_word_has_number(enum enroll_role role, const char *word) {
+        for (const char *const *w = numbered(role); *w; w++)
+                if (!strcmp(*w, word))
+                        return true;
+        return false;
+}
+
+/* Up to the first that is not done. The last one counts only with the end: who reads the number has to run a
+ * step to finish. */
+static int number_of(const struct join_state *s) {
+        const char *const *words = numbered(s->role);
+        int n = 0;
+
+        while (words[n] && join_state_has(s, words[n]) && (words[n + 1] || s->finished))
+                n++;
+        return n;
+}
+
+static int words_save(const char *root, const struct join_state *s, struct error *e) {
+        char text[sizeof s->done + 1] = "";
+        size_t at = 0;
+
+        for (size_t i = 0; i < s->n_done; i++)
+                at += (size_t)snprintf(text + at, sizeof text - at, "%s\n", s->done[i]);
+        return join_file_put(root, DONE, text, at, e);
+}
+
+/* Beside those of the number, which is ahead when the power was cut between the two files, or when a release
+ * without words went on. */
+static int words_load(const char *root, struct join_state *s, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char *rest;
+        size_t size;
+        int r = join_file_get(root, DONE, &text, &size, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        for (char *word = strtok_r(text, "\n", &rest); word; word = strtok_r(NULL, "\n", &rest))
+                join_state_add(s, word);
+        return 0;
 }
 
 int join_state_save(const char *root, const struct join_state *s, struct error *e) {
@@ -110,7 +160,7 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
                         return fail(e, -ENOMEM, STATE, "cannot write the join journal");
         hex_encode(s->key, sizeof s->key, key);
         o = json_pack("{s:i, s:s, s:i, s:b, s:s, s:s, s:s, s:i, s:O, s:s, s:s}", "version", JOURNAL_VERSION,
-                      "role", enroll_role_name(s->role), "step", (int)s->step, "finished", s->finished,
+                      "role", enroll_role_name(s->role), "step", number_of(s), "finished", s->finished,
                       "node", s->node_name, "address", s->address, "cluster", s->cluster_id, "position",
                       (int)s->position, "endpoints", endpoints, "initial_cluster", s->initial_cluster, "key",
                       key);
@@ -120,7 +170,7 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
                 return fail(e, -ENOMEM, STATE, "cannot write the join journal");
         r = join_file_put(root, STATE, text, strlen(text), e);
         pki_wipe_free(text);
-        return r < 0 ? r : word_save(root, s, e);
+        return r < 0 ? r : words_save(root, s, e);
 }
 
 static int endpoints_from_json(const json_t *list, struct join_state *s) {
@@ -167,7 +217,9 @@ static int state_from_text(const char *text, size_t size, struct join_state *s) 
 
         if (r < 0 || (r = enroll_role_parse(role, &s->role)) < 0)
                 return r;
-        s->step = (unsigned)step;
+        s->n_done = 0;
+        for (const char *const *w = numbered(s->role); *w && step > 0; w++, step--)
+                join_state_add(s, *w);
         s->position = (unsigned)position;
         return endpoints_from_json(endpoints, s);
 }
@@ -183,6 +235,5 @@ int join_state_load(const char *root, struct join_state *ret, struct error *e) {
         pki_wipe_free(text);
         if (r < 0)
                 return fail(e, r, STATE, "not a join journal of this version; `triarch reset` starts over");
-        word_load(root, ret);
-        return 0;
+        return *ret->cluster_id ? words_load(root, ret, e) : 0;
 }

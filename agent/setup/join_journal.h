@@ -9,11 +9,11 @@
 #include "pki/pki.h"
 #include "pki/proof.h"
 
+enum { JOIN_STEPS_MAX = 64, JOIN_WORD_SIZE = 32 };
+
 struct join_state {
-        /* The first that is not done (join.c): its number, as releases that know no words have it, and its
-         * word, which counts; "": the journal has none. */
-        unsigned step;
-        char word[32];
+        char done[JOIN_STEPS_MAX][JOIN_WORD_SIZE]; /* the words of the steps that are done (join.h) */
+        size_t n_done;
         bool finished;
         enum enroll_role role;
         char node_name[254], address[46];
@@ -27,6 +27,11 @@ struct join_state {
 
 int join_state_load(const char *root, struct join_state *ret, struct error *e); /* -ENOENT: no join */
 int join_state_save(const char *root, const struct join_state *s, struct error *e);
+
+bool join_state_has(const struct join_state *s, const char *word);
+void join_state_add(struct join_state *s, const char *word);
+/* Release 0.1.0 counts steps. Its number is read and written beside the words. */
+bool join_word_has_number(enum enroll_role role, const char *word);
 
 #define JOIN_BUNDLE "bundle.json"
 #define JOIN_CONFIG "config.yaml"

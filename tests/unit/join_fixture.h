@@ -11,7 +11,7 @@
 
 enum {
         EMPTY = 2,     /* var, var/lib: what the tree has before */
-        STEP_ETCD = 7, /* in join.c's table */
+        STEP_ETCD = 7, /* in the table of join_steps.c */
         PATIENCE_US = 100000000,
 };
 
@@ -71,7 +71,7 @@ static inline void kill_at(const struct fixture *f, pid_t pid, unsigned step) {
         int64_t deadline = monotonic_us() + PATIENCE_US;
         struct join_state s = { 0 };
 
-        while (join_state_load(f->root, &s, NULL) < 0 || (s.step < step && !s.finished)) {
+        while (join_state_load(f->root, &s, NULL) < 0 || (s.n_done < step && !s.finished)) {
                 assert_true(monotonic_us() < deadline);
                 nanosleep(&(struct timespec){ 0, 500000 }, NULL);
         }

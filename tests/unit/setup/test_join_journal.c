@@ -87,7 +87,7 @@ static void test_key_is_kept_before_the_request(void **state) {
         kill(f->service->pid, SIGSTOP);
         run_until(f, 0);
         assert_int_equal(join_state_load(f->root, &s, NULL), 0);
-        assert_int_equal(s.step, 0);
+        assert_int_equal(s.n_done, 0);
         assert_memory_not_equal(s.key, none, sizeof none);
         kill(f->service->pid, SIGCONT);
         run_until(f, STEP_ETCD);
@@ -104,8 +104,7 @@ static void test_lost_answer_is_asked_for_again(void **state) {
         world_edit_token(&f->service->w, f->service->token, "uses", json_integer(1));
         run_until(f, 1);
         assert_int_equal(join_state_load(f->root, &s, NULL), 0);
-        s.step = 0;
-        *s.word = '\0'; /* as a release that knows numbers only */
+        s.n_done = 0;
         memset(s.cluster_id, 0, sizeof s.cluster_id);
         assert_int_equal(join_state_save(f->root, &s, NULL), 0);
         assert_int_equal(join_file_remove(f->root, JOIN_BUNDLE, NULL), 0);
@@ -168,8 +167,6 @@ static void finish(struct fixture *f) {
         assert_int_equal(pki_file_write(path, 0640, (gid_t)-1, text, size, 0), 0);
         free(text);
         assert_int_equal(join_state_load(f->root, &s, NULL), 0);
-        s.step = 20;
-        *s.word = '\0'; /* as a release that knows numbers only */
         s.finished = true;
         assert_int_equal(join_state_save(f->root, &s, NULL), 0);
 }
@@ -200,42 +197,31 @@ static void test_finished_join_makes_only_what_is_gone(void **state) {
         fixture_end(f);
 }
 
-/* Kill a join when its journal has come to that word. */
-static void run_until_word(struct fixture *f, const char *word, struct join_state *ret) {
-        int64_t deadline = monotonic_us() + PATIENCE_US;
-        pid_t pid = fork();
-
-        if (pid == 0) {
-                prctl(PR_SET_PDEATHSIG, SIGKILL);
-                _exit(join_run(&f->join, NULL) < 0);
-        }
-        while (join_state_load(f->root, ret, NULL) < 0 || strcmp(ret->word, word) != 0) {
-                assert_true(monotonic_us() < deadline);
-                nanosleep(&(struct timespec){ 0, 2000000 }, NULL);
-        }
-        kill(pid, SIGKILL);
-        waitpid(pid, NULL, 0);
-}
-
-/* A later release has other steps: their words tell, where the numbers would lead to the wrong one. */
-static void test_steps_have_words(void **state) {
+static void test_unknown_word_is_refused(void **state) {
         struct fixture *f = fixture_begin(state);
         struct error e = { 0 };
-        struct join_state s;
-        char text[64];
 
-        run_until_word(f, "etcd-add", &s);
-        snprintf(text, sizeof text, "%u witness\n", s.step);
-        assert_int_equal(join_file_put(f->root, "step", text, strlen(text), NULL), 0);
+        run_until(f, STEP_ETCD);
+        assert_int_equal(join_file_put(f->root, "done", "enrol\nfuture\n", 13, NULL), 0);
         assert_true(join_run(&f->join, &e) < 0);
         assert_non_null(strstr(e.message, "newer triarch"));
-        assert_non_null(strstr(e.message, "(witness)"));
-        /* Of another step: then the number counts. */
-        snprintf(text, sizeof text, "%u witness\n", s.step - 1);
-        assert_int_equal(join_file_put(f->root, "step", text, strlen(text), NULL), 0);
-        assert_int_equal(join_state_load(f->root, &s, NULL), 0);
-        assert_string_equal(s.word, "");
+        assert_non_null(strstr(e.message, "(future)"));
         fixture_end(f);
+}
+
+/* Release 0.1.0 has no words: it sees the steps up to the first gap in its own order, and leaves no more. */
+static void test_number_stands_beside_the_words(void **state) {
+        struct join_state s = { .cluster_id = "c", .done = { "enrol", "certs", "host" }, .n_done = 3 };
+        char root[PATH_MAX];
+
+        tmp_path(*state, "joiner", root);
+        assert_int_equal(join_state_save(root, &s, NULL), 0);
+        assert_int_equal(join_state_load(root, &s, NULL), 0);
+        assert_int_equal(s.n_done, 3);
+        assert_int_equal(join_file_remove(root, "done", NULL), 0);
+        assert_int_equal(join_state_load(root, &s, NULL), 0);
+        assert_int_equal(s.n_done, 2);
+        assert_true(join_state_has(&s, "enrol") && join_state_has(&s, "host"));
 }
 
 static void test_damaged_journal_is_named(void **state) {
@@ -259,7 +245,8 @@ int main(void) {
                 tmp_test(test_finished_join_makes_only_what_is_gone),
                 tmp_test(test_initial_cluster_names_every_member),
                 tmp_test(test_damaged_journal_is_named),
-                tmp_test(test_steps_have_words),
+                tmp_test(test_unknown_word_is_refused),
+                tmp_test(test_number_stands_beside_the_words),
         };
 
         if (lacks_network())

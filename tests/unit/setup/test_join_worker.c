@@ -98,8 +98,7 @@ static void test_lost_answer_is_asked_for_again(void **state) {
 
         run(f);
         assert_int_equal(join_state_load(f->root, &s, NULL), 0);
-        s.step = 0;
-        *s.word = '\0'; /* as a release that knows numbers only */
+        s.n_done = 0;
         s.finished = false;
         *s.cluster_id = '\0';
         assert_int_equal(join_state_save(f->root, &s, NULL), 0);

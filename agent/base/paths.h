@@ -16,6 +16,9 @@
 #define TRIARCH_SNAPSHOT_DIR TRIARCH_STATE_DIR "/snapshots"
 #define TRIARCH_MEMBER_ID    "/etc/triarch/member.id" /* of who joins: its place in a list that is to come */
 #define TRIARCH_MEMBERS_FILE "/etc/triarch/members.json" /* of the virtual address: lease rule 12 */
+#define TRIARCH_GONE_FILE    "/etc/triarch/gone.json"    /* agent/members/gone.h */
+#define TRIARCH_MASTER_ID    "/etc/triarch/master.id"    /* as etcd last listed this machine */
+#define TRIARCH_RETIRED_FILE "/etc/triarch/retired.json" /* it is no master any more, until `reset` */
 #define TRIARCH_VIP_KEY      "/etc/triarch/vip.key"
 #define TRIARCH_VIP_BOX_KEY  "/etc/triarch/vip.box.key" /* opens the one above where etcd hands it on */
 #define TRIARCH_AGENT_DIR    "/var/lib/triarch-agent"

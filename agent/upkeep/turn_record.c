@@ -18,6 +18,21 @@ int turn_record_clear(struct turn_record *r, const char *node, uint64_t seen) {
         return 0;
 }
 
+bool turn_record_drop(struct turn_record *r, const char *node) {
+        size_t before = r->n_refuted;
+        bool had = *node && turn_same(r->node, node);
+
+        if (had) { /* the number stays: a higher one could hide that etcd was set back */
+                *r->node = '\0';
+                r->held = false;
+        }
+        r->n_refuted = 0;
+        for (size_t i = 0; i < before; i++)
+                if (!turn_same(r->refuted[i].node, node))
+                        r->refuted[r->n_refuted++] = r->refuted[i];
+        return had || r->n_refuted < before;
+}
+
 void turn_record_refute(struct turn_record *r, const char *change, const char *node) {
         if (turn_record_refuted(r, change))
                 return;

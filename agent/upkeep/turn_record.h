@@ -56,5 +56,8 @@ const char *turn_record_refuted(const struct turn_record *r, const char *change)
  * (`maintenance end --node`). `seen` is that of this machine's journal. -ENOENT: that node does not have it.
  */
 int turn_record_clear(struct turn_record *r, const char *node, uint64_t seen);
+/* That master was removed: its turn is free, and what it has refuted holds nobody back. False: the record
+ * does not name it. */
+bool turn_record_drop(struct turn_record *r, const char *node);
 
 #endif

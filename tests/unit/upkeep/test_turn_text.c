@@ -147,8 +147,29 @@ static void test_journal_of_a_later_release(void **state) {
         assert_int_equal(j.phase, TURN_STRANGE);
 }
 
+static void test_a_removed_master_is_dropped(void **state) {
+        struct turn_record r = { .number = 7,
+                                 .node = "a",
+                                 .held = true,
+                                 .n_refuted = 3,
+                                 .refuted = { { "one", "a" }, { "two", "b" }, { "three", "c" } } };
+
+        (void)state;
+        assert_false(turn_record_drop(&r, "d"));
+        assert_true(turn_record_drop(&r, "b"));
+        assert_string_equal(r.node, "a");
+        assert_true(turn_record_drop(&r, "a"));
+        assert_string_equal(r.node, "");
+        assert_false(r.held);
+        assert_int_equal(r.n_refuted, 1);
+        assert_string_equal(turn_record_refuted(&r, "three"), "c");
+        assert_false(turn_record_drop(&r, "a"));
+        assert_false(turn_record_drop(&r, ""));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_a_removed_master_is_dropped),
                 cmocka_unit_test(test_record_is_this_text),
                 cmocka_unit_test(test_largest_record_fits),
                 cmocka_unit_test(test_record_of_a_later_release),

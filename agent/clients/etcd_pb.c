@@ -82,6 +82,21 @@ static const struct field status_reply[] = { { "header", 1, MESSAGE, .sub = head
                                              { "isLearner", 10, FLAG, .many = false },
                                              END };
 
+static const char *const actions[] = { "GET", "ACTIVATE", "DEACTIVATE", NULL };
+static const char *const alarms[] = { "NONE", "NOSPACE", NULL };
+static const struct field alarm_request[] = { { "action", 1, WORD, .words = actions },
+                                              { "memberID", 2, NUMBER, .many = false },
+                                              { "alarm", 3, WORD, .words = alarms },
+                                              END };
+static const struct field alarm_member[] = { { "memberID", 1, NUMBER, .many = false }, END };
+static const struct field alarm_reply[] = { { "header", 1, MESSAGE, .sub = header },
+                                            { "alarms", 2, MESSAGE, .many = true, .sub = alarm_member },
+                                            END };
+static const struct field compaction[] = { { "revision", 1, NUMBER, .many = false },
+                                           { "physical", 2, FLAG, .many = false },
+                                           END };
+static const struct field move_leader[] = { { "targetID", 1, NUMBER, .many = false }, END };
+
 static const struct call {
         const char *name, *method;
         const struct field *request, *reply;
@@ -93,6 +108,11 @@ static const struct call {
         { "member/list", "/etcdserverpb.Cluster/MemberList", list, list_reply },
         { "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", none, none }, /* read as they come */
         { "maintenance/status", "/etcdserverpb.Maintenance/Status", none, status_reply },
+        { "maintenance/alarm", "/etcdserverpb.Maintenance/Alarm", alarm_request, alarm_reply },
+        { "maintenance/defragment", "/etcdserverpb.Maintenance/Defragment", none, header_alone },
+        { "maintenance/transfer-leadership", "/etcdserverpb.Maintenance/MoveLeader", move_leader,
+          header_alone },
+        { "kv/compaction", "/etcdserverpb.KV/Compact", compaction, header_alone },
 };
 
 static const struct call *find_call(const char *name) {

@@ -11,6 +11,17 @@ static const char call_name[] = "maintenance/status";
  * some thousand a second. Who was away for longer, or is fed with a snapshot, lacks more. */
 enum { NEAR = 5000 };
 
+static void read_errors(const json_t *errors, struct etcd_status *s) {
+        for (size_t i = 0; i < json_array_size(errors); i++) {
+                const char *text = json_string_value(json_array_get(errors, i));
+
+                if (text && strstr(text, "NOSPACE"))
+                        s->full = true;
+                else if (!*s->problem)
+                        snprintf(s->problem, sizeof s->problem, "%s", text && *text ? text : "an alarm");
+        }
+}
+
 int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         struct etcd_status s = { 0 };
@@ -26,11 +37,7 @@ int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, st
                 return -EBADMSG;
         }
         s.learner = json_is_true(json_object_get(o, "isLearner"));
-        if (json_array_size(json_object_get(o, "errors")) > 0) {
-                const char *first = json_string_value(json_array_get(json_object_get(o, "errors"), 0));
-
-                snprintf(s.problem, sizeof s.problem, "%s", first && *first ? first : "an alarm");
-        }
+        read_errors(json_object_get(o, "errors"), &s);
         *ret = s;
         return 0;
 }

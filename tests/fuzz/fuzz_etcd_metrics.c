@@ -1,4 +1,5 @@
 /* What the port that should be etcd's metrics listener answers: as metrics, and as the reply of /health. */
+#include "agent/clients/etcd_space.h"
 #include "agent/health/probe.h"
 #include <stdlib.h>
 #include <string.h>
@@ -6,10 +7,13 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+        struct etcd_space s = etcd_space_parse((const char *)data, size);
         struct etcd_facts f;
         char detail[HEALTH_REASON];
         enum health_outcome o;
 
+        if (s.size > ETCD_SPACE_MAX || s.in_use > ETCD_SPACE_MAX || s.quota > ETCD_SPACE_MAX)
+                abort();
         etcd_metrics_parse((const char *)data, size, &f);
         if (f.has_leader < ETCD_FLAG_UNKNOWN || f.has_leader > ETCD_FLAG_YES)
                 abort();

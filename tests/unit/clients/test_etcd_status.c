@@ -27,11 +27,12 @@ static void test_parse(void **state) {
         assert_false(s.learner);
         assert_string_equal(s.problem, "");
         assert_int_equal(parse("{\"header\":{},\"raftIndex\":\"21\",\"isLearner\":true,"
-                               "\"errors\":[\"memberID:7 alarm:NOSPACE \",\"x\"]}",
+                               "\"errors\":[\"memberID:7 alarm:NOSPACE \",\"alarm:CORRUPT\",\"x\"]}",
                                &s),
                          0);
         assert_true(s.learner && s.leader == 0 && s.applied == 0);
-        assert_string_equal(s.problem, "memberID:7 alarm:NOSPACE ");
+        assert_true(s.full);
+        assert_string_equal(s.problem, "alarm:CORRUPT");
         assert_int_equal(parse("{\"header\":{}}", &s), -EBADMSG);
         assert_int_equal(parse("{\"raftIndex\":\"x\"}", &s), -EBADMSG);
         assert_int_equal(parse("{\"error\":\"etcdserver: not ready\",\"code\":14}", &s), -EAGAIN);
@@ -47,7 +48,7 @@ static void test_in_step(void **state) {
                 { { .leader = 7, .applied = 99000, .learner = true }, "it does not vote yet" },
                 { { .leader = 0, .applied = 99000 }, "it has no leader" },
                 { { .leader = 8, .applied = 99000 }, "it follows another leader" },
-                { { .leader = 7, .applied = 99000, .problem = "NOSPACE" }, "NOSPACE" },
+                { { .leader = 7, .applied = 99000, .problem = "CORRUPT" }, "CORRUPT" },
                 { { .leader = 7, .applied = 90000 }, "it is 10000 entries behind" },
         };
         char why[ETCD_STATUS_WHY];

@@ -58,6 +58,10 @@ struct kube_ref {
 int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 int kube_create(struct kube *k, const json_t *object, json_t **ret, struct error *e);
 int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
+/* Without a period of grace, which only a living kubelet would end. */
+int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
+/* All objects of a kind, read page by page, as one array. */
+int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 
 enum kube_patch { KUBE_PATCH_STRATEGIC, KUBE_PATCH_MERGE, KUBE_PATCH_JSON };
 int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how, const json_t *patch,

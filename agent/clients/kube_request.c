@@ -86,6 +86,47 @@ int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct er
         return r < 0 ? r : send_to(k, &to, NULL, NULL, ret, e);
 }
 
+/* The page after *page (NULL: the first), into its place. 1: another follows. */
+static int next_page(struct kube *k, const struct kube_ref *ref, json_t **page, struct error *e) {
+        char *from = curl_easy_escape(k->easy, json_text(json_object_get(*page, "metadata"), "continue"), 0);
+        struct target to = { .method = "GET" };
+        char query[KUBE_PATH_SIZE / 2];
+        int r;
+
+        if (!from)
+                return no_memory(ref->kind, e);
+        snprintf(query, sizeof query, "?limit=500%s%s", *from ? "&continue=" : "", from);
+        curl_free(from);
+        json_decref(*page);
+        *page = NULL;
+        if ((r = address(ref, true, query, &to, e)) < 0 || (r = send_to(k, &to, NULL, NULL, page, e)) < 0)
+                return r;
+        return *json_text(json_object_get(*page, "metadata"), "continue") != '\0';
+}
+
+int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *all = json_array(), *page = NULL;
+
+        for (int more = 1; more;) {
+                json_t *items;
+
+                if ((more = next_page(k, ref, &page, e)) < 0)
+                        return more;
+                items = json_object_get(page, "items");
+                if (json_is_array(items) && json_array_extend(all, items) < 0)
+                        return no_memory(ref->kind, e);
+        }
+        *ret = TAKE_PTR(all);
+        return 0;
+}
+
+int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e) {
+        struct target to = { .method = "DELETE" };
+        int r = address(ref, false, "?gracePeriodSeconds=0", &to, e);
+
+        return r < 0 ? r : send_to(k, &to, NULL, NULL, NULL, e);
+}
+
 int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e) {
         struct target to = { .method = "DELETE" };
         int r = address(ref, false, "", &to, e);

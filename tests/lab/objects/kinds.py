@@ -38,6 +38,7 @@ KINDS = [
     Kind("", "services", "Service", True, ("svc",), key="services/specs", has_status=True),
     Kind("apps", "daemonsets", "DaemonSet", True, ("ds",), has_status=True, generation=True),
     Kind("apps", "deployments", "Deployment", True, ("deploy",), has_status=True, generation=True),
+    Kind("certificates.k8s.io", "certificatesigningrequests", "CertificateSigningRequest", False),
     Kind("coordination.k8s.io", "leases", "Lease", True),
     Kind("policy", "poddisruptionbudgets", "PodDisruptionBudget", True, ("pdb",), has_status=True, generation=True),
     Kind(RBAC, "clusterroles", "ClusterRole", False),

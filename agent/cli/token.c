@@ -1,4 +1,4 @@
-#include "agent/enroll/token.h"
+#include "agent/cli/token.h"
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
 #include "agent/base/duration.h"
@@ -9,10 +9,10 @@
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/fields.h"
+#include "agent/enroll/token_command.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
-#include <openssl/crypto.h>
 #include <time.h>
 
 enum { DEFAULT_TTL_S = 30 * 60 };
@@ -22,7 +22,7 @@ static const char usage[] =
         "                            [--print-join-command]\n"
         "       triarch token list [-o json]\n"
         "       triarch token delete ID\n\n"
-        "Enrolment tokens live on the master that made them; joining machines name that master.";
+        "Enrolment tokens live in etcd. A joining machine names any master, or the virtual address.";
 
 struct token_args {
         struct common common;
@@ -30,7 +30,7 @@ struct token_args {
         bool worker, print_command;
 };
 
-static int parse_ttl(const char *text, unsigned *ret, struct error *e) {
+int token_parse_ttl(const char *text, unsigned *ret, struct error *e) {
         uint64_t us;
 
         *ret = DEFAULT_TTL_S;
@@ -94,54 +94,39 @@ static int load_config(const char *root, struct config **ret, struct error *e) {
         return r < 0 || *root ? r : config_resolve(*ret, e);
 }
 
-static int print_line(const char *text, struct error *e) {
-        if (puts(text) == EOF || fflush(stdout) == EOF)
-                return error_set(e, EXIT_FAILED, "the token could not be written to the output");
-        return 0;
-}
-
-static enum enroll_role role_of(const struct token_args *a) {
-        return a->worker ? ENROLL_WORKER : ENROLL_MASTER;
-}
-
-static int print_created(const struct token_args *a, const struct config *c, const char *token,
-                         const char *ca_crt, struct error *e) {
-        char *command;
-        int r;
-
-        if (!a->print_command)
-                return print_line(token, e);
-        if (!c->advertise_address)
-                return error_set(e, EXIT_FAILED, "%s names no advertiseAddress to join at",
-                                 TRIARCH_CONFIG_FILE);
-        if ((r = token_join_command(c, role_of(a), token, ca_crt, &command, e)) < 0)
-                return r;
-        r = print_line(command, e);
-        OPENSSL_cleanse(command, strlen(command));
-        free(command);
-        return r;
-}
-
 static int create(const struct token_args *a, struct error *e) {
-        char token[PKI_TOKEN_SIZE], name[254], address[46], key[PATH_MAX], crt[PATH_MAX];
+        char name[254], address[46];
         CLEANUP(config_freep) struct config *c = NULL;
-        struct token_terms terms = { .role = role_of(a), .node = name, .address = address };
+        struct token_terms terms = { .role = a->worker ? ENROLL_WORKER : ENROLL_MASTER,
+                                     .node = name,
+                                     .address = address };
         int r;
 
-        if ((r = parse_ttl(a->ttl, &terms.ttl_s, e)) < 0 || (r = parse_uses(a->uses, &terms.uses, e)) < 0 ||
+        if ((r = token_parse_ttl(a->ttl, &terms.ttl_s, e)) < 0 ||
+            (r = parse_uses(a->uses, &terms.uses, e)) < 0 ||
             (r = parse_node(a->node, name, address, e)) < 0 || (r = load_config(a->common.root, &c, e)) < 0)
                 return r;
-        if (root_path_below(key, a->common.root, c->cert_dir, "ca.key") < 0 ||
-            root_path_below(crt, a->common.root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
-        if ((r = token_create(a->common.root, key, &terms, token, e)) < 0)
+        return token_print_new(a->common.root, c, &terms, "", a->print_command, e);
+}
+
+/* A machine without a configuration has files at most. */
+static int open_store(const char *root, struct config **c, struct token_access *ret, struct error *e) {
+        int r = *root || !root_has(root, TRIARCH_CONFIG_FILE) ? 0 : load_config(root, c, e);
+
+        return r < 0 ? r : token_access_open(ret, root, *c, e);
+}
+
+static int each(const struct token_args *a, token_fn fn, void *userdata, struct error *e) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct token_access x;
+        int r;
+
+        if ((r = open_store(a->common.root, &c, &x, e)) < 0 ||
+            (r = token_list(&x.store, fn, userdata, e)) < 0)
                 return r;
-        if ((r = print_created(a, c, token, crt, e)) < 0) {
-                token[PKI_TOKEN_ID] = '\0';
-                token_delete(a->common.root, token, NULL); /* nobody has seen it */
-        }
-        OPENSSL_cleanse(token, sizeof token);
-        return r;
+        if (r == TOKEN_HERE_ONLY)
+                error_print(e);
+        return 0;
 }
 
 static const char *expiry(const struct token *t, char out[TIME_TEXT_SIZE]) {
@@ -157,8 +142,9 @@ static int print_one(void *userdata, const struct token *t) {
         char when[TIME_TEXT_SIZE];
 
         (void)userdata;
-        clean_line(stdout, "%-8s %-7s %-22s %-5u %s%s%s%s", t->id, enroll_role_name(t->role), expiry(t, when),
-                   t->uses_left, *t->node ? t->node : "any", *t->address ? "=" : "", t->address,
+        clean_line(stdout, "%-8s %-7s %-22s %-5u %s%s%s%s%s%s", t->id, enroll_role_name(t->role),
+                   expiry(t, when), t->uses_left, *t->node ? t->node : "any", *t->address ? "=" : "",
+                   t->address, t->replaces.id ? ", replaces " : "", t->replaces.name,
                    t->expires_s <= time(NULL) ? " (expired)" : "");
         return 0;
 }
@@ -169,10 +155,10 @@ static int collect_one(void *userdata, const struct token *t) {
 
         for (unsigned i = 0; i < t->n_bound; i++)
                 json_array_append_new(used_by, json_string(t->bound[i].node));
-        o = json_pack("{s:s, s:s, s:s, s:b, s:i, s:s, s:s, s:o}", "id", t->id, "role",
+        o = json_pack("{s:s, s:s, s:s, s:b, s:i, s:s, s:s, s:o, s:s*}", "id", t->id, "role",
                       enroll_role_name(t->role), "expires", expiry(t, when), "expired",
                       t->expires_s <= time(NULL), "usesLeft", (int)t->uses_left, "node", t->node, "address",
-                      t->address, "usedBy", used_by);
+                      t->address, "usedBy", used_by, "replaces", t->replaces.id ? t->replaces.name : NULL);
         return json_array_append_new(userdata, o) < 0 ? -ENOMEM : 0;
 }
 
@@ -182,10 +168,10 @@ static int list(const struct token_args *a, struct error *e) {
 
         if (!a->common.json) {
                 printf("%-8s %-7s %-22s %-5s %s\n", "ID", "ROLE", "EXPIRES", "USES", "NODE");
-                return token_list(a->common.root, print_one, NULL, e);
+                return each(a, print_one, NULL, e);
         }
         all = json_array();
-        if ((r = token_list(a->common.root, collect_one, all, e)) == 0)
+        if ((r = each(a, collect_one, all, e)) == 0)
                 return print_json(all, e);
         json_decref(all);
         return r;
@@ -193,11 +179,15 @@ static int list(const struct token_args *a, struct error *e) {
 
 static int delete_one(const struct token_args *a, const char *id, struct error *e) {
         char given[PKI_TOKEN_ID + 1];
-        int r;
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct token_access x;
+        int r = open_store(a->common.root, &c, &x, e);
 
+        if (r < 0)
+                return r;
         /* The whole token is as good a name as its first six characters. */
         snprintf(given, sizeof given, "%s", id);
-        r = token_delete(a->common.root, pki_token_check(id) == 0 ? given : id, e);
+        r = token_delete(&x.store, pki_token_check(id) == 0 ? given : id, e);
         if (r == 0)
                 printf("token %s deleted\n", given);
         return r;

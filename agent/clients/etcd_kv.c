@@ -50,10 +50,21 @@ static int malformed(const char *call, struct error *e) {
         return -EBADMSG;
 }
 
+static int read_value(const json_t *kv, struct etcd_value *v, struct error *e) {
+        const json_t *value = json_object_get(kv, "value"); /* an empty value does not come at all */
+        int r;
+
+        if (etcd_reply_u64(json_object_get(kv, "mod_revision"), &v->revision) < 0 || v->revision == 0 ||
+            etcd_reply_u64(json_object_get(kv, "lease"), &v->lease) < 0 || (value && !json_is_string(value)))
+                return malformed(range_call, e);
+        r = from_base64(json_text(kv, "value"), v);
+        return r == -EBADMSG ? malformed(range_call, e) : r;
+}
+
 int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         struct etcd_value v = { 0 };
-        const json_t *kvs, *kv, *value;
+        const json_t *kvs;
         int r;
 
         if ((r = etcd_reply_open(range_call, body, size, &o, e)) < 0)
@@ -66,13 +77,8 @@ int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, s
                 *ret = v;
                 return 0;
         }
-        kv = json_array_get(kvs, 0);
-        value = json_object_get(kv, "value"); /* an empty value does not come at all */
-        if (etcd_reply_u64(json_object_get(kv, "mod_revision"), &v.revision) < 0 || v.revision == 0 ||
-            (value && !json_is_string(value)))
-                return malformed(range_call, e);
-        if ((r = from_base64(value ? json_string_value(value) : "", &v)) < 0)
-                return r == -ENOMEM ? r : malformed(range_call, e);
+        if ((r = read_value(json_array_get(kvs, 0), &v, e)) < 0)
+                return r;
         *ret = v;
         return 0;
 }
@@ -106,17 +112,24 @@ int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *re
 
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e) {
+        return etcd_put_over(c, key, &(struct etcd_value){ .revision = revision }, data, size, e);
+}
+
+int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
+                  const void *data, size_t size, struct error *e) {
         CLEANUP(freep) char *key64 = base64(key, strlen(key)), *data64 = base64(data, size), *reply = NULL;
         CLEANUP(jread_decref) json_t *request = NULL;
-        char text[24];
+        char text[24], lease[24];
         size_t reply_size;
         bool done;
         int r;
 
-        snprintf(text, sizeof text, "%" PRIu64, revision);
-        request = json_pack("{s:[{s:s, s:s, s:s, s:s}], s:[{s:{s:s, s:s}}]}", "compare", "target", "MOD",
-                            "result", "EQUAL", "key", key64, "mod_revision", text, "success", "request_put",
-                            "key", key64, "value", data64);
+        snprintf(text, sizeof text, "%" PRIu64, before->revision);
+        snprintf(lease, sizeof lease, "%" PRIu64, before->lease);
+        request =
+                json_pack("{s:[{s:s, s:s, s:s, s:s}], s:[{s:{s:s, s:s, s:s*}}]}", "compare", "target", "MOD",
+                          "result", "EQUAL", "key", key64, "mod_revision", text, "success", "request_put",
+                          "key", key64, "value", data64, "lease", before->lease ? lease : NULL);
         r = etcd_call(c, txn_call, request, &reply, &reply_size, e);
         if (data64)
                 OPENSSL_cleanse(data64, strlen(data64));
@@ -132,6 +145,69 @@ static char *prefix_end(const char *prefix) {
         if (end && *end)
                 end[strlen(end) - 1]++;
         return end;
+}
+
+static int ask(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,
+               struct error *e) {
+        CLEANUP(freep) char *reply = NULL;
+        size_t size;
+        int r = etcd_call(c, call, request, &reply, &size, e);
+
+        return r < 0 ? r : etcd_reply_open(call, reply, size, ret, e);
+}
+
+int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *request = json_pack("{s:o}", "TTL", json_sprintf("%u", ttl_s)), *o = NULL;
+        int r = ask(c, "lease/grant", request, &o, e);
+
+        if (r < 0)
+                return r;
+        return etcd_reply_u64(json_object_get(o, "ID"), ret) < 0 || !*ret ? malformed("lease/grant", e) : 0;
+}
+
+/* At most `limit` keys with the prefix that come after the key `after` (its data NULL: from the first). */
+static int read_page(const struct etcd_client *c, const char *prefix, const struct etcd_value *after,
+                     unsigned limit, json_t **ret, struct error *e) {
+        CLEANUP(freep) char *end = prefix_end(prefix), *end64 = end ? base64(end, strlen(end)) : NULL;
+        CLEANUP(freep)
+        char *key64 = after->data ? base64(after->data, after->size + 1) : base64(prefix, strlen(prefix));
+        CLEANUP(jread_decref)
+        json_t *request = json_pack("{s:s, s:s, s:o}", "key", key64, "range_end", end64, "limit",
+                                    json_sprintf("%u", limit));
+
+        return ask(c, range_call, request, ret, e);
+}
+
+int etcd_any(const struct etcd_client *c, const char *prefix, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        int r = read_page(c, prefix, &(struct etcd_value){ 0 }, 1, &o, e);
+
+        return r < 0 ? r : json_array_size(json_object_get(o, "kvs")) > 0;
+}
+
+int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn, void *userdata,
+              struct error *e) {
+        enum { PAGE = 128 };
+        CLEANUP(etcd_value_done) struct etcd_value last = { 0 };
+
+        for (;;) {
+                CLEANUP(jread_decref) json_t *o = NULL;
+                int r = read_page(c, prefix, &last, PAGE, &o, e);
+                const json_t *kvs = json_object_get(o, "kvs");
+
+                for (size_t i = 0; i < json_array_size(kvs) && r == 0; i++) {
+                        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+
+                        if ((r = read_value(json_array_get(kvs, i), &v, e)) == 0)
+                                r = fn(userdata, &v);
+                }
+                if (r != 0 || json_array_size(kvs) != PAGE)
+                        return r;
+                etcd_value_done(&last);
+                if (from_base64(json_text(json_array_get(kvs, PAGE - 1), "key"), &last) < 0)
+                        return malformed(range_call, e);
+        }
 }
 
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
@@ -159,15 +235,11 @@ int etcd_put_own(const struct etcd_client *c, const char *key, const char *text,
 
 /* end64 NULL: that key alone. */
 static int delete_range(const struct etcd_client *c, const char *key, const char *end64, struct error *e) {
-        CLEANUP(freep) char *key64 = base64(key, strlen(key)), *reply = NULL;
+        CLEANUP(freep) char *key64 = base64(key, strlen(key));
         CLEANUP(jread_decref) json_t *request = json_pack("{s:s, s:s*}", "key", key64, "range_end", end64);
         CLEANUP(jread_decref) json_t *o = NULL;
-        size_t size;
-        int r;
 
-        if ((r = etcd_call(c, delete_call, request, &reply, &size, e)) < 0)
-                return r;
-        return etcd_reply_open(delete_call, reply, size, &o, e);
+        return ask(c, delete_call, request, &o, e);
 }
 
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {

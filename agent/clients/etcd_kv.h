@@ -11,6 +11,7 @@ struct etcd_value {
         uint64_t revision; /* of its last change; 0: there is no such key */
         uint64_t at;       /* the whole store's when it was read */
         uint64_t from;     /* id of the member that answered */
+        uint64_t lease;    /* with which the key ends; 0: none */
 };
 void etcd_value_done(struct etcd_value *v);
 
@@ -20,6 +21,18 @@ int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *re
  * faster; errors as in agent/clients/etcd.h: after -EAGAIN it may have been written. */
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e);
+/* The same by before->revision, and the key ends with before->lease. */
+int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
+                  const void *data, size_t size, struct error *e);
+/* A lease that nobody renews. A new leader lets its time begin again. */
+int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e);
+/* Does a key begin with prefix? 1, 0. */
+int etcd_any(const struct etcd_client *c, const char *prefix, struct error *e);
+/* The values of all such keys, of some kilobytes each, in the order of the keys. A result of fn that is not 0
+ * ends it and is returned. */
+typedef int (*etcd_value_fn)(void *userdata, const struct etcd_value *v);
+int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn, void *userdata,
+              struct error *e);
 /* Of a key that has one writer: this text, unless it is there. Errors as in agent/clients/etcd.h. */
 int etcd_put_own(const struct etcd_client *c, const char *key, const char *text, struct error *e);
 /* Wait until a key that begins with prefix was changed after the store's revision `after`. 1 it was, 0 not

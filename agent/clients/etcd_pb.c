@@ -28,16 +28,18 @@ static const struct field header[] = { { "cluster_id", 1, NUMBER, .many = false 
                                        { "revision", 3, NUMBER, .many = false },
                                        { "raft_term", 4, NUMBER, .many = false },
                                        END };
-static const struct field key_value[] = {
-        { "key", 1, BYTES, .many = false },           { "create_revision", 2, NUMBER, .many = false },
-        { "mod_revision", 3, NUMBER, .many = false }, { "version", 4, NUMBER, .many = false },
-        { "value", 5, BYTES, .many = false },         END
+static const struct field key_value[] = { { "key", 1, BYTES, .many = false },
+                                          { "create_revision", 2, NUMBER, .many = false },
+                                          { "mod_revision", 3, NUMBER, .many = false },
+                                          { "version", 4, NUMBER, .many = false },
+                                          { "value", 5, BYTES, .many = false },
+                                          { "lease", 6, NUMBER, .many = false },
+                                          END };
+static const struct field range[] = {
+        { "key", 1, BYTES, .many = false },       { "range_end", 2, BYTES, .many = false },
+        { "limit", 3, NUMBER, .many = false },    { "serializable", 7, FLAG, .many = false },
+        { "count_only", 9, FLAG, .many = false }, END
 };
-static const struct field range[] = { { "key", 1, BYTES, .many = false },
-                                      { "range_end", 2, BYTES, .many = false },
-                                      { "serializable", 7, FLAG, .many = false },
-                                      { "count_only", 9, FLAG, .many = false },
-                                      END };
 static const struct field range_reply[] = { { "header", 1, MESSAGE, .sub = header },
                                             { "kvs", 2, MESSAGE, .many = true, .sub = key_value },
                                             { "count", 4, NUMBER, .many = false },
@@ -49,6 +51,7 @@ static const struct field compare[] = { { "result", 1, WORD, .words = results },
                                         END };
 static const struct field put[] = { { "key", 1, BYTES, .many = false },
                                     { "value", 2, BYTES, .many = false },
+                                    { "lease", 3, NUMBER, .many = false },
                                     END };
 static const struct field operation[] = { { "request_put", 2, MESSAGE, .sub = put }, END };
 static const struct field txn[] = { { "compare", 1, MESSAGE, .many = true, .sub = compare },
@@ -57,6 +60,10 @@ static const struct field txn[] = { { "compare", 1, MESSAGE, .many = true, .sub 
 static const struct field txn_reply[] = { { "header", 1, MESSAGE, .sub = header },
                                           { "succeeded", 2, FLAG, .many = false },
                                           END };
+static const struct field grant[] = { { "TTL", 1, NUMBER, .many = false }, END };
+static const struct field grant_reply[] = { { "header", 1, MESSAGE, .sub = header },
+                                            { "ID", 2, NUMBER, .many = false },
+                                            END };
 static const struct field header_alone[] = { { "header", 1, MESSAGE, .sub = header }, END };
 static const struct field create[] = { { "key", 1, BYTES, .many = false },
                                        { "range_end", 2, BYTES, .many = false },
@@ -104,6 +111,7 @@ static const struct call {
         { "kv/range", "/etcdserverpb.KV/Range", range, range_reply },
         { "kv/txn", "/etcdserverpb.KV/Txn", txn, txn_reply },
         { "kv/deleterange", "/etcdserverpb.KV/DeleteRange", range, header_alone },
+        { "lease/grant", "/etcdserverpb.Lease/LeaseGrant", grant, grant_reply },
         { "watch", "/etcdserverpb.Watch/Watch", watch, header_alone },
         { "member/list", "/etcdserverpb.Cluster/MemberList", list, list_reply },
         { "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", none, none }, /* read as they come */

@@ -85,9 +85,10 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
                                  enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                                  b->config, "certificate", b->certificate);
-        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o}", "version", ENROLL_VERSION, "role",
+        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*}", "version", ENROLL_VERSION, "role",
                          enroll_role_name(b->role), "entries", entries_to_json(b), "config", b->config,
-                         "position", (int)b->position, "members", members_to_json(&b->members));
+                         "position", (int)b->position, "members", members_to_json(&b->members), "replaces",
+                         leaver_to_json(&b->replaces));
 }
 
 int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {
@@ -165,7 +166,8 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         fields[n] = (struct jread_field){
                 .name = "members", .type = JREAD_ARRAY, .target = &members, .size = ETCD_MAX_MEMBERS
         };
-        if ((r = jread_object(o, fields, NULL)) < 0)
+        if ((r = jread_object(o, fields, NULL)) < 0 ||
+            (r = leaver_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
                 return r;
         b->position = (unsigned)position;
         return members_from_json(members, &b->members);

@@ -23,11 +23,20 @@ static int64_t host_clock_ns(void *userdata) {
         return enroll_clock_now(clock.correction);
 }
 
-static int host_members(void *userdata, struct etcd_members *ret, struct error *e) {
-        const struct enroll_host *h = userdata;
+static struct etcd_client host_etcd(void *userdata, bool pick) {
+        struct enroll_host *h = userdata;
         struct etcd_client client = etcd_client_with(&h->etcd, h->etcd_endpoint, ETCD_TIMEOUT_MS);
 
-        etcd_own_pick(h->config, &client);
+        if (pick)
+                etcd_own_pick(h->config, &client);
+        h->etcd_endpoint = client.endpoint; /* a silent one costs a connection its time once */
+        return client;
+}
+
+static int host_members(void *userdata, struct etcd_members *ret, struct error *e) {
+        const struct enroll_host *h = userdata;
+        struct etcd_client client = host_etcd(userdata, true);
+
         return masters_list(h->config, &client, ret, e);
 }
 
@@ -108,7 +117,8 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
                                     .node = host_node,
                                     .audit = host_audit,
                                     .userdata = h,
-                                    .config = host_config };
+                                    .config = host_config,
+                                    .etcd = host_etcd };
         return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
+#include "agent/clients/etcd_kv.h"
 #include "agent/config/settings.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -12,6 +13,7 @@
 
 #define POSITIONS_FILE TRIARCH_STATE_DIR "/positions.json"
 #define POSITIONS_LOCK TRIARCH_STATE_DIR "/.positions.lock"
+#define POSITIONS_KEY  "/triarch/enroll/positions"
 enum { HELD_S = 3600, RIVAL_S = 120 };
 
 static bool is_member(const struct etcd_members *members, const char *name) {
@@ -142,48 +144,64 @@ static char *positions_to_text(const struct enroll_positions *p) {
         return json_dumps(list, JSON_INDENT(1));
 }
 
-static int update(const char *file, const char *name, const char *address, const struct etcd_members *members,
-                  unsigned *ret, struct error *e) {
+/* The note as it was (NULL: none) with the newcomer in it. */
+static int update(const char *text, const struct enroll_newcomer *who, unsigned *ret, char **ret_text,
+                  struct error *e) {
         const struct enroll_position *rival;
-        CLEANUP(freep) char *text = NULL, *new = NULL;
-        CLEANUP(freep) struct enroll_positions *p = calloc(1, sizeof *p);
+        struct enroll_positions p = { 0 };
+        struct enroll_position *old;
+
+        if (text && positions_from_text(text, strlen(text), &p) < 0)
+                return error_file(e, -EBADMSG, NULL,
+                                  "the masters' positions cannot be read; delete " POSITIONS_FILE
+                                  " and etcd's " POSITIONS_KEY);
+        if ((old = find(&p, who->replaces)))
+                *old = p.v[--p.n];
+        if ((rival = enroll_position_rival(&p, who->members, who->name, who->address, time(NULL))))
+                return error_file(
+                        e, -EBUSY, NULL,
+                        "a machine at %s joins as %s just now; choose another --node-name (if it was this "
+                        "machine, before it was reset: this passes in %d s)",
+                        rival->address, who->name, RIVAL_S);
+        *ret = enroll_position_pick(&p, who->members, who->name, who->address, time(NULL));
+        return (*ret_text = positions_to_text(&p)) ? 0 : error_memory(e);
+}
+
+static int take_in_etcd(const struct etcd_client *etcd, const char *first, const struct enroll_newcomer *who,
+                        unsigned *ret, struct error *e) {
+        for (;;) {
+                CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+                CLEANUP(freep) char *text = NULL;
+                int r;
+
+                if ((r = etcd_get(etcd, POSITIONS_KEY, &v, e)) < 0 ||
+                    (r = update(v.data ? v.data : first, who, ret, &text, e)) < 0 || !text)
+                        return r;
+                if ((r = etcd_put_if(etcd, POSITIONS_KEY, v.revision, text, strlen(text), e)) != 0)
+                        return r < 0 ? r : 0;
+        }
+}
+
+int enroll_position_take(const struct token_store *s, const struct enroll_newcomer *who, unsigned *ret,
+                         struct error *e) {
+        CLEANUP(freep) char *before = NULL, *text = NULL;
+        char file[PATH_MAX], lock[PATH_MAX];
+        CLEANUP(closep) int fd = -1;
         size_t size;
         int r;
 
-        if (!p)
-                return -ENOMEM;
-        r = pki_file_read(file, 65536, &text, &size);
-        if (r == 0)
-                r = positions_from_text(text, size, p);
-        else if (r == -ENOENT)
-                r = 0;
-        if (r < 0)
+        if ((r = root_path(file, s->root, POSITIONS_FILE)) < 0 ||
+            (r = root_path(lock, s->root, POSITIONS_LOCK)) < 0)
+                return error_errno(e, r, s->root, "cannot name the file of the masters' positions");
+        if (!s->etcd && ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
+                         flock(fd, LOCK_EX) < 0))
+                return error_errno(e, -errno, lock, "cannot lock the masters' positions");
+        if ((r = pki_file_read(file, 65536, &before, &size)) < 0 && r != -ENOENT)
+                return error_errno(e, r, file, "cannot read the masters' positions");
+        if (s->etcd)
+                return take_in_etcd(s->etcd, before, who, ret, e);
+        if ((r = update(before, who, ret, &text, e)) < 0 || !text)
                 return r;
-        if ((rival = enroll_position_rival(p, members, name, address, time(NULL)))) {
-                error_set(e, EXIT_FAILED,
-                          "a machine at %s joins as %s just now; choose another --node-name (if it was this "
-                          "machine, before it was reset: this passes in %d s)",
-                          rival->address, name, RIVAL_S);
-                return -EBUSY;
-        }
-        *ret = enroll_position_pick(p, members, name, address, time(NULL));
-        if (!(new = positions_to_text(p)))
-                return -ENOMEM;
-        return pki_file_write(file, 0600, (gid_t)-1, new, strlen(new), 0);
-}
-
-int enroll_position_take(const char *root, const char *name, const char *address,
-                         const struct etcd_members *members, unsigned *ret, struct error *e) {
-        char file[PATH_MAX], lock[PATH_MAX];
-        CLEANUP(closep) int fd = -1;
-        int r;
-
-        if ((r = root_path(file, root, POSITIONS_FILE)) == 0 &&
-            (r = root_path(lock, root, POSITIONS_LOCK)) == 0) {
-                fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-                r = fd < 0 || flock(fd, LOCK_EX) < 0 ? -errno : update(file, name, address, members, ret, e);
-        }
-        if (r < 0 && r != -EBUSY)
-                return error_errno(e, r, NULL, "cannot note the joiner's position in %s", file);
-        return r;
+        r = pki_file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+        return r < 0 ? error_errno(e, r, file, "cannot note the joiner's position") : 0;
 }

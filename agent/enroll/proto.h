@@ -21,7 +21,8 @@
  *
  *   { "version": 2, "role": "master", "entries": { "ca.crt": PEM, ... },  (enroll_entry_place())
  *     "config": YAML without what is a machine's own, "position": N,
- *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ] }
+ *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
+ *     "replaces": only by a token of `master replace` (agent/members/leaver.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
  *
@@ -32,6 +33,7 @@
 
 #include "agent/clients/etcd.h"
 #include "agent/enroll/role.h"
+#include "agent/members/leaver.h"
 #include "pki/pki.h"
 #include "pki/proof.h"
 #include <limits.h>
@@ -59,7 +61,7 @@ enum enroll_type { ENROLL_HELLO, ENROLL_REQUEST, ENROLL_GRANT, ENROLL_REFUSAL };
 enum enroll_code {
         ENROLL_DENIED,   /* token unknown or proof wrong: the same answer for both, 1 s after the
                             request */
-        ENROLL_NO_TOKEN, /* this master holds none: instead of hello */
+        ENROLL_NO_TOKEN, /* there is none: instead of hello */
         ENROLL_EXPIRED,
         ENROLL_USED_UP,
         ENROLL_BOUND,       /* the token is for another node or address */
@@ -153,6 +155,7 @@ struct enroll_bundle {
         char *certificate;             /* worker: of its kubelet, PEM; owned */
         unsigned position;             /* master: of the new member; 250 - 20 * position is its priority */
         struct etcd_members members;   /* master: as they are before the joiner */
+        struct leaver replaces;        /* master: whom it is to take out */
 };
 /* Does a bundle of that role have the entry? (Those of an external etcd: if they are configured.) */
 bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entry i);

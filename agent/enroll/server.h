@@ -8,7 +8,7 @@
 
 #include "agent/config/settings.h"
 #include "agent/enroll/tls.h"
-#include "agent/enroll/token.h"
+#include "agent/enroll/token_store.h"
 #include <stdatomic.h>
 
 /* Under this id the decoy is wrapped; a token that happens to have it is in no way affected. */
@@ -27,6 +27,9 @@ struct enroll_ops {
         /* The configuration for a joiner, as it is in force by now: malloc'ed, NULL for that of
          * enroll_server_init(). Not wanted: NULL. */
         int (*config)(void *userdata, enum enroll_role role, char **ret, struct error *e);
+        /* The etcd that has tokens and positions; pick: one of its endpoints that answers, which may take
+         * seconds. NULL: there are only this master's files. */
+        struct etcd_client (*etcd)(void *userdata, bool pick);
 };
 
 enum { ENROLL_TOLD_MAX = 20 }; /* refusals in the journal, each minute */

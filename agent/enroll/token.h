@@ -1,5 +1,5 @@
-/* Enrolment tokens of this master: one file each in /var/lib/triarch/tokens (0700, files 0600), holding
- * the wrapped Kp, never the secret. Changes are compare-and-set under a lock file. */
+/* An enrolment token as it is kept (token_store.h): the wrapped Kp, never the secret, and whom it lets in.
+ * Pure. */
 #ifndef AGENT_ENROLL_TOKEN_H
 #define AGENT_ENROLL_TOKEN_H
 
@@ -22,7 +22,9 @@ struct token {
                 char node[254];
         } bound[TOKEN_MAX_USES];
         unsigned n_bound;
+        struct leaver replaces; /* whom its joiner takes out of the cluster */
 };
+typedef int (*token_fn)(void *userdata, const struct token *t);
 
 /* Whom a new token lets in. */
 struct token_terms {
@@ -30,26 +32,22 @@ struct token_terms {
         unsigned ttl_s;
         unsigned uses;              /* 1 to TOKEN_MAX_USES */
         const char *node, *address; /* NULL or "": any */
+        struct leaver replaces;
 };
-/* Make and store a token; the printable secret goes to out. Expired ones are purged. */
-int token_create(const char *root, const char *ca_key_path, const struct token_terms *terms,
-                 char out[PKI_TOKEN_SIZE], struct error *e);
-/* Calls fn for each token (expired ones too, unless purged). */
-int token_list(const char *root, int (*fn)(void *userdata, const struct token *t), void *userdata,
-               struct error *e);
-int token_delete(const char *root, const char *id, struct error *e);                 /* -ENOENT */
-int token_get(const char *root, const char *id, struct token *ret, struct error *e); /* -ENOENT */
-/* Would token_consume() let the joiner in, by its name, address and key? Pure; 0 or its errors. */
+
+/* Ids reach us from the wire: nothing but six letters and digits may name a file or a key. */
+bool token_id_ok(const char *id);
+int token_unknown(const char *id, struct error *e); /* says so; -ENOENT */
+/* One JSON object. */
+char *token_render(const struct token *t);                       /* malloc'ed; NULL: no memory */
+int token_parse(const char *text, size_t size, struct token *t); /* -EBADMSG, -EPROTO */
+
+/* Would token_use() let the joiner in, by its name, address and key? 0 or its errors. */
 int token_usable(const struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e);
 /* That name and key have used the token before (a join that is being resumed). */
 bool token_was_used_by(const struct token *t, const struct enroll_request *q);
-/* Use the request's token for it: 0 also when that name and key have used it before; -EKEYEXPIRED, -ENOENT,
- * -EDQUOT (used up), -EPERM (bound to another node or address). */
-int token_consume(const char *root, int64_t now_s, const struct enroll_request *q, struct error *e);
-/* "triarch join [--worker] 172.18.0.154:7644 --token ... --discovery-token-ca-cert-hash sha256:..."; where
- * standard output is a terminal, for a person's shell: with the token on standard input (<<<), where no list
- * of processes shows it. malloc'ed. */
-int token_join_command(const struct config *c, enum enroll_role role, const char *token,
-                       const char *ca_crt_path, char **ret, struct error *e);
+/* 1: a use was taken; 0: that name and key have one already; -EKEYEXPIRED, -EDQUOT (used up), -EPERM (bound
+ * to another node or address). */
+int token_use(struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e);
 
 #endif

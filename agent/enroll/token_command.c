@@ -1,25 +1,66 @@
-#include "agent/enroll/token.h"
-#include <errno.h>
+#include "agent/enroll/token_command.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/etcd_own.h"
+#include <openssl/crypto.h>
 
-int token_join_command(const struct config *c, enum enroll_role role, const char *token,
-                       const char *ca_crt_path, char **ret, struct error *e) {
-        bool pasted = isatty(STDOUT_FILENO);
+enum { CALL_TIMEOUT_MS = 9000 };
+
+int token_access_open(struct token_access *a, const char *root, const struct config *c, struct error *e) {
+        a->store = (struct token_store){ .root = root };
+        if (*root || !c || !c->cluster)
+                return 0;
+        a->store.etcd = &a->client;
+        return etcd_own_client(c, root, CALL_TIMEOUT_MS, &a->files, &a->client, e);
+}
+
+static int find_pin(const char *root, const struct config *c, char out[PKI_PIN_SIZE], struct error *e) {
         struct pki_error pe = { 0 };
-        char pin[PKI_PIN_SIZE], host[CONFIG_HOST_PORT_SIZE];
-        int r = pki_ca_pin(ca_crt_path, pin, &pe);
+        char crt[PATH_MAX];
 
-        if (r < 0) {
-                error_from_pki(e, EXIT_FAILED, &pe);
+        if (!c->advertise_address)
+                return error_set(e, EXIT_FAILED, "%s names no advertiseAddress to join at",
+                                 TRIARCH_CONFIG_FILE);
+        if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
+                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+        return pki_ca_pin(crt, out, &pe) < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
+}
+
+static void print_command(const struct config *c, const struct token_terms *terms, const char *token,
+                          const char *pin) {
+        const char *as = terms->role == ENROLL_WORKER ? "--worker "
+                         : terms->replaces.witness    ? "--witness "
+                                                      : "";
+        bool pasted = isatty(STDOUT_FILENO);
+        char host[CONFIG_HOST_PORT_SIZE];
+
+        printf("triarch join %s%s %s %s --discovery-token-ca-cert-hash %s%s%s\n", as,
+               config_host_port(c->advertise_address, c->enroll_port, host),
+               pasted ? "--token-file" : "--token", pasted ? "-" : token, pin, pasted ? " <<<" : "",
+               pasted ? token : "");
+}
+
+int token_print_new(const char *root, const struct config *c, const struct token_terms *terms,
+                    const char *lead, bool whole, struct error *e) {
+        char token[PKI_TOKEN_SIZE], key[PATH_MAX], pin[PKI_PIN_SIZE];
+        struct token_access a;
+        int r;
+
+        if (root_path_below(key, root, c->cert_dir, "ca.key") < 0)
+                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+        if ((whole && (r = find_pin(root, c, pin, e)) < 0) || (r = token_access_open(&a, root, c, e)) < 0 ||
+            (r = token_create(&a.store, key, terms, token, e)) < 0)
                 return r;
-        }
-        if (asprintf(ret, "triarch join %s%s %s %s --discovery-token-ca-cert-hash %s%s%s",
-                     role == ENROLL_WORKER ? "--worker " : "",
-                     config_host_port(c->advertise_address, c->enroll_port, host),
-                     pasted ? "--token-file" : "--token", pasted ? "-" : token, pin, pasted ? " <<<" : "",
-                     pasted ? token : "") < 0) {
-                *ret = NULL;
-                error_set(e, EXIT_FAILED, "out of memory");
-                return -ENOMEM;
-        }
-        return 0;
+        if (r == TOKEN_HERE_ONLY)
+                error_print(e);
+        fputs(lead, stdout);
+        if (whole)
+                print_command(c, terms, token, pin);
+        else
+                puts(token);
+        OPENSSL_cleanse(token + PKI_TOKEN_ID, sizeof token - PKI_TOKEN_ID); /* leaves the id */
+        if (fflush(stdout) == 0 && !ferror(stdout))
+                return 0;
+        token_delete(&a.store, token, e);
+        return error_set(e, EXIT_FAILED, "the token could not be written to the output");
 }

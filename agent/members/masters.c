@@ -147,8 +147,11 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
 /* What another cluster in this etcd would take for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
         static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, MASTERS_KEY };
-        int r = etcd_delete_prefix(client, "/triarch/upkeep/", e);
+        static const char *const prefixes[] = { "/triarch/upkeep/", "/triarch/enroll/", "/triarch/leaving/" };
+        int r = 0;
 
+        for (size_t i = 0; i < ARRAY_SIZE(prefixes) && r == 0; i++)
+                r = etcd_delete_prefix(client, prefixes[i], e);
         for (size_t i = 0; i < ARRAY_SIZE(keys) && r == 0; i++)
                 r = etcd_delete(client, keys[i], e);
         return r;

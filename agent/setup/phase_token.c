@@ -1,10 +1,8 @@
 #include "agent/base/duration.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "agent/enroll/token.h"
+#include "agent/enroll/token_command.h"
 #include "agent/setup/phase.h"
-#include <errno.h>
-#include <openssl/crypto.h>
 
 enum { TOKEN_USES = 2 }; /* the two other masters of a cluster of three */
 
@@ -19,26 +17,16 @@ static int print_command(struct phase_ctx *ctx, struct error *e) {
         const struct token_terms terms = { .role = ENROLL_MASTER,
                                            .ttl_s = c->token_ttl_s,
                                            .uses = TOKEN_USES };
-        CLEANUP(freep) char *command = NULL;
-        char key[PATH_MAX], crt[PATH_MAX], token[PKI_TOKEN_SIZE], ttl[DURATION_SIZE];
+        char lead[128 + DURATION_SIZE], ttl[DURATION_SIZE];
         int r;
 
-        if (root_path_below(key, ctx->root, c->cert_dir, "ca.key") < 0 ||
-            root_path_below(crt, ctx->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "--cert-dir is too long");
-        if ((r = token_create(ctx->root, key, &terms, token, e)) < 0)
-                return r;
-        r = token_join_command(c, ENROLL_MASTER, token, crt, &command, e);
-        OPENSSL_cleanse(token, sizeof token);
-        if (r < 0)
-                return r;
         duration_format(c->token_ttl_s * UINT64_C(1000000), ttl);
-        printf("\nThis machine is a master. On each of the two others, as root, within %s:\n\n  "
-               "%s\n\n"
-               "The command for workers is printed by: triarch token create --worker --print-join-command\n",
-               ttl, command);
-        OPENSSL_cleanse(command, strlen(command));
-        return 0;
+        snprintf(lead, sizeof lead,
+                 "\nThis machine is a master. On each of the two others, as root, within %s:\n\n  ", ttl);
+        if ((r = token_print_new(ctx->root, c, &terms, lead, true, e)) == 0)
+                puts("\nThe command for workers is printed by: triarch token create --worker "
+                     "--print-join-command");
+        return r;
 }
 
 int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {

@@ -1,6 +1,6 @@
-/* What a peer may send: an enrolment message, and a bundle. What decodes must encode to what decodes to
- * the same. */
-#include "agent/enroll/proto.h"
+/* What a peer may send: an enrolment message and a bundle; and a token as it is kept. What decodes must
+ * encode to what decodes to the same. */
+#include "agent/enroll/token.h"
 #include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -44,10 +44,22 @@ static void check_bundle(const uint8_t *data, size_t size) {
         enroll_bundle_done(&again);
 }
 
+static void check_token(const uint8_t *data, size_t size) {
+        CLEANUP(freep) char *text = NULL, *second = NULL;
+        struct token t, again;
+
+        if (token_parse((const char *)data, size, &t) < 0)
+                return;
+        if (!(text = token_render(&t)) || token_parse(text, strlen(text), &again) < 0 ||
+            !(second = token_render(&again)) || strcmp(text, second) != 0)
+                abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (size > ENROLL_FRAME_MAX)
                 return 0;
         check_message(data, size);
         check_bundle(data, size);
+        check_token(data, size);
         return 0;
 }

@@ -80,11 +80,11 @@ join_watched host2 $once
 expect "join of the second says what a death does" grep -q "warning: two members: the death of either" "$log"
 
 # ---- what is refused ----
-line=$(join_line)
-to=$(cut -d' ' -f3 <<<"$line")
+line=$(join_line host2)
+to=$vip
+expect "the token is host2's, and host1 answers at the address" holder_is host1
 token=$(token_of "$line")
 hash=$(grep -o 'sha256:[0-9a-f]*' <<<"$line")
-short=$(on host1 triarch token create --ttl 1s)
 wait_until 120 clock_beyond host3 3000000 || fail "chronyd of host3 does not follow"
 refused "a clock 1 h off" 'clock|time' "$to" --token "$token" --discovery-token-ca-cert-hash "$hash"
 both_times
@@ -97,6 +97,7 @@ bend host3
 compared host1 # while the clock comes back
 [ "${TEST_LONG:-0}" != 1 ] || compared host2
 wait_clocks host3
+short=$(on host1 triarch token create --ttl 1s) # over after the two wrong tries, a second each
 last=${token: -1}
 if [ "$last" = a ]; then other=b; else other=a; fi
 refused "a wrong token" 'token' "$to" --token "${token%?}$other" --discovery-token-ca-cert-hash "$hash"

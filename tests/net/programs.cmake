@@ -2,6 +2,10 @@
 add_executable(etcdclient net/etcdclient.c)
 target_link_libraries(etcdclient PRIVATE triarch-agent-cli)
 
+# Tokens in a real etcd, through agent/enroll/token_store.h.
+add_executable(tokenclient net/tokenclient.c)
+target_link_libraries(tokenclient PRIVATE triarch-agent-cli)
+
 # What a container runtime goes by, through agent/runtime/cri.h.
 add_executable(cristatus net/cristatus.c)
 target_link_libraries(cristatus PRIVATE triarch-agent-cli)

@@ -131,7 +131,7 @@ expect "reset: somebody is left" '^others are left$'
 kill $looking; wait $looking 2>/dev/null
 masters
 expect "reset: the other master is still there" '^host1 https://10.78.0.1:2380$'
-upkeep=$(echo /triarch/upkeep/{turn,node/host2,leaves/host1})
+upkeep=$(echo /triarch/upkeep/{turn,node/host2,leaves/host1} /triarch/enroll/{positions,tokens/abcdef} /triarch/leaving/00000000000000a2)
 for key in $upkeep /triarch/upkeeper; do etcd_call put $key 0 x >/dev/null; done
 out=$("$client" reset "$dir/1" 2>&1)
 expect "reset of the last: what stays is said" 'kept in the external etcd.*etcdctl --endpoints https://127.0.0.1:2379 del /registry/ --prefix$'

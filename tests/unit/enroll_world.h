@@ -10,6 +10,7 @@
 #include "agent/enroll/client.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/server.h"
+#include "agent/enroll/token_file.h"
 #include "agent/members/vip_key.h"
 #include "agent/setup/phase.h"
 #include "pki/file.h"
@@ -104,7 +105,7 @@ static inline void world_pki(struct world *w) {
 }
 
 static inline void world_open(struct world *w, const char *root) {
-        const struct enroll_ops ops = { world_clock, world_members, world_node, world_audit, w, NULL };
+        const struct enroll_ops ops = { world_clock, world_members, world_node, world_audit, w, NULL, NULL };
         char path[PATH_MAX];
         struct error e = { 0 };
 
@@ -132,10 +133,10 @@ static inline void world_close(struct world *w) {
 
 static inline void world_role_token(struct world *w, enum enroll_role role, unsigned uses, const char *node,
                                     const char *address, char out[PKI_TOKEN_SIZE]) {
-        const struct token_terms terms = { role, 600, uses, node, address };
+        const struct token_terms terms = { role, 600, uses, node, address, { 0 } };
         struct error e = { 0 };
 
-        if (token_create(w->root, w->server.ca_key, &terms, out, &e) < 0)
+        if (token_create(&(struct token_store){ .root = w->root }, w->server.ca_key, &terms, out, &e) < 0)
                 fail_msg("%s: %s", e.file, e.message);
 }
 
@@ -197,7 +198,7 @@ static inline __attribute__((unused)) unsigned world_uses_left(const struct worl
         struct token t;
 
         snprintf(id, sizeof id, "%.6s", token);
-        assert_int_equal(token_get(w->root, id, &t, NULL), 0);
+        assert_int_equal(token_file_get(w->root, id, &t, NULL), 0);
         return t.uses_left;
 }
 

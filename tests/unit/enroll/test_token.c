@@ -2,12 +2,14 @@
 #include "tests/unit/tmpdir.h"
 
 #include "agent/base/jread.h"
-#include "agent/enroll/token.h"
+#include "agent/enroll/token_store.h"
 #include "pki/file.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <pthread.h>
+
+#define FILES(dir) (&(struct token_store){ .root = (dir) })
 
 /* A key to wrap under, in *state/ca.key. */
 static const char *make_key(void *state, char out[PATH_MAX]) {
@@ -25,14 +27,14 @@ static const char *make_key(void *state, char out[PATH_MAX]) {
 
 static void create(void *state, unsigned ttl_s, unsigned uses, const char *node, const char *address,
                    char token[PKI_TOKEN_SIZE], char id[PKI_TOKEN_ID + 1]) {
-        const struct token_terms terms = { ENROLL_MASTER, ttl_s, uses, node, address };
+        const struct token_terms terms = { ENROLL_MASTER, ttl_s, uses, node, address, { 0 } };
         char key[PATH_MAX];
         struct error e = { 0 };
 
         tmp_path(state, "ca.key", key);
         if (access(key, F_OK) < 0)
                 make_key(state, key);
-        assert_int_equal(token_create(state, key, &terms, token, &e), 0);
+        assert_int_equal(token_create(FILES(state), key, &terms, token, &e), 0);
         snprintf(id, PKI_TOKEN_ID + 1, "%.6s", token);
 }
 
@@ -46,7 +48,7 @@ static struct enroll_request joiner(const char *id, const char *name, const char
 }
 
 static int consume(void *state, int64_t now_s, struct enroll_request q, struct error *e) {
-        return token_consume(state, now_s, &q, e);
+        return token_consume(FILES(state), now_s, &q, e);
 }
 
 static void token_file(void *state, const char *id, char out[PATH_MAX]) {
@@ -71,7 +73,7 @@ static void test_created_token_is_stored_without_its_secret(void **state) {
         assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
         assert_null(strstr(text, token + PKI_TOKEN_ID + 1));
         free(text);
-        assert_int_equal(token_get(*state, id, &t, NULL), 0);
+        assert_int_equal(token_get(FILES(*state), id, &t, NULL), 0);
         assert_int_equal(t.uses_left, 2);
         assert_string_equal(t.node, "n2");
         assert_string_equal(t.address, "172.18.0.155");
@@ -101,7 +103,7 @@ static void test_uses_are_consumed_and_a_resumed_join_is_free(void **state) {
         create(*state, 600, 2, NULL, NULL, token, id);
         assert_int_equal(consume(*state, now, joiner(id, "n2", "172.18.0.155", 1), &e), 0);
         assert_int_equal(consume(*state, now, joiner(id, "n2", "172.18.0.155", 1), &e), 0);
-        assert_int_equal(token_get(*state, id, &t, NULL), 0);
+        assert_int_equal(token_get(FILES(*state), id, &t, NULL), 0);
         assert_int_equal(t.uses_left, 1);
         assert_int_equal(consume(*state, now, joiner(id, "n3", "172.18.0.156", 2), &e), 0);
         assert_int_equal(consume(*state, now, joiner(id, "n4", "172.18.0.157", 3), &e), -EDQUOT);
@@ -119,10 +121,10 @@ static void test_expiry_is_exact(void **state) {
 
         create(*state, 60, 1, NULL, NULL, token, id);
         q = joiner(id, "n2", "172.18.0.155", 1);
-        assert_int_equal(token_get(*state, id, &t, NULL), 0);
+        assert_int_equal(token_get(FILES(*state), id, &t, NULL), 0);
         assert_int_equal(token_usable(&t, t.expires_s - 1, &q, &e), 0);
         assert_int_equal(token_usable(&t, t.expires_s, &q, &e), -EKEYEXPIRED);
-        assert_int_equal(token_consume(*state, t.expires_s, &q, &e), -EKEYEXPIRED);
+        assert_int_equal(token_consume(FILES(*state), t.expires_s, &q, &e), -EKEYEXPIRED);
         assert_non_null(strstr(e.message, "expired"));
 }
 
@@ -149,8 +151,8 @@ static void test_ids_never_leave_the_directory(void **state) {
                 pki_file_write(tmp_path(*state, "var/lib/triarch/x.json", path), 0600, (gid_t)-1, "{}", 2, 0),
                 0);
         for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
-                assert_int_equal(token_get(*state, bad[i], &t, NULL), -ENOENT);
-                assert_int_equal(token_delete(*state, bad[i], NULL), -ENOENT);
+                assert_int_equal(token_get(FILES(*state), bad[i], &t, NULL), -ENOENT);
+                assert_int_equal(token_delete(FILES(*state), bad[i], NULL), -ENOENT);
         }
 }
 
@@ -163,7 +165,7 @@ static int count_one(void *userdata, const struct token *t) {
 static unsigned count(void *state) {
         unsigned n = 0;
 
-        assert_int_equal(token_list(state, count_one, &n, NULL), 0);
+        assert_int_equal(token_list(FILES(state), count_one, &n, NULL), 0);
         return n;
 }
 
@@ -174,8 +176,8 @@ static void test_list_and_delete(void **state) {
         create(*state, 600, 1, NULL, NULL, token, id);
         create(*state, 600, 1, NULL, NULL, token, second);
         assert_int_equal(count(*state), 2);
-        assert_int_equal(token_delete(*state, id, NULL), 0);
-        assert_int_equal(token_delete(*state, id, NULL), -ENOENT);
+        assert_int_equal(token_delete(FILES(*state), id, NULL), 0);
+        assert_int_equal(token_delete(FILES(*state), id, NULL), -ENOENT);
         assert_int_equal(count(*state), 1);
 }
 
@@ -207,7 +209,7 @@ static void test_create_purges_expired_ones(void **state) {
         rewrite(*state, id, "expires", "1000");
         assert_int_equal(count(*state), 1);
         create(*state, 600, 1, NULL, NULL, token, other);
-        assert_int_equal(token_get(*state, id, &t, NULL), -ENOENT);
+        assert_int_equal(token_get(FILES(*state), id, &t, NULL), -ENOENT);
         assert_int_equal(count(*state), 1);
 }
 
@@ -228,9 +230,9 @@ static void test_files_that_are_none_are_named(void **state) {
                 create(*state, 600, 1, NULL, NULL, token, id);
                 rewrite(*state, id, changes[i].key, changes[i].value);
                 e = (struct error){ 0 };
-                assert_int_equal(token_get(*state, id, &t, &e), -EBADMSG);
+                assert_int_equal(token_get(FILES(*state), id, &t, &e), -EBADMSG);
                 assert_non_null(strstr(e.file, id));
-                assert_int_equal(token_delete(*state, id, &e), 0);
+                assert_int_equal(token_delete(FILES(*state), id, &e), 0);
         }
 }
 
@@ -272,8 +274,9 @@ static void test_uses_have_limits(void **state) {
         struct error e = { 0 };
 
         make_key(*state, key);
-        assert_int_equal(token_create(*state, key, &(struct token_terms){ .ttl_s = 60 }, token, &e), -EINVAL);
-        assert_int_equal(token_create(*state, key,
+        assert_int_equal(token_create(FILES(*state), key, &(struct token_terms){ .ttl_s = 60 }, token, &e),
+                         -EINVAL);
+        assert_int_equal(token_create(FILES(*state), key,
                                       &(struct token_terms){ .ttl_s = 60, .uses = TOKEN_MAX_USES + 1 }, token,
                                       &e),
                          -EINVAL);
@@ -284,7 +287,7 @@ static void test_missing_ca_key_is_named_and_leaves_no_token(void **state) {
         char token[PKI_TOKEN_SIZE];
         struct error e = { 0 };
 
-        assert_true(token_create(*state, "/nonexistent/ca.key",
+        assert_true(token_create(FILES(*state), "/nonexistent/ca.key",
                                  &(struct token_terms){ .ttl_s = 60, .uses = 1 }, token, &e) < 0);
         assert_string_equal(e.file, "/nonexistent/ca.key");
         assert_non_null(strstr(e.message, "external"));

@@ -77,7 +77,7 @@ static void test_foreign_ca_is_found_before_the_token_is_used(void **state) {
         assert_true(join_run(&f->join, &e) < 0);
         assert_non_null(strstr(e.message, "another cluster"));
         snprintf(id, sizeof id, "%.6s", f->service->token);
-        assert_int_equal(token_get(f->service->w.root, id, &t, NULL), 0);
+        assert_int_equal(token_file_get(f->service->w.root, id, &t, NULL), 0);
         assert_int_equal(t.uses_left, 3);
         fixture_end(f);
 }

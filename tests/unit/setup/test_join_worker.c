@@ -122,7 +122,7 @@ static void test_killed_at_any_step_it_goes_on(void **state) {
         assert_true(s.finished);
         assert_int_equal(s.role, ENROLL_WORKER);
         snprintf(id, sizeof id, "%.6s", f->token);
-        assert_int_equal(token_get(f->service->w.root, id, &t, NULL), 0);
+        assert_int_equal(token_file_get(f->service->w.root, id, &t, NULL), 0);
         assert_int_equal(t.n_bound, 1); /* however often it has asked */
         fixture_end(f);
 }

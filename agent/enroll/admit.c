@@ -1,0 +1,331 @@
+#include "agent/enroll/admit.h"
+#include "agent/base/ports.h"
+#include "agent/enroll/clock.h"
+#include "agent/enroll/position.h"
+#include "pki/file.h"
+#include "pki/node.h"
+#include <errno.h>
+#include <syslog.h>
+#include <time.h>
+
+enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10 };
+
+static int refuse(struct session *x, enum enroll_code code, unsigned retry_s, const struct error *e) {
+        x->refusal.code = code;
+        x->refusal.retry_s = retry_s;
+        snprintf(x->refusal.message, sizeof x->refusal.message, "%s", e->message);
+        return -EACCES;
+}
+
+/* Our own trouble: the joiner learns that there is one, the journal which. */
+static int refuse_failed(struct session *x, const struct error *e) {
+        char line[PATH_MAX + 1200];
+
+        snprintf(line, sizeof line, "enrolment failed here: %s%s%s", e->file, *e->file ? ": " : "",
+                 e->message);
+        x->s->ops.audit(x->s->ops.userdata, LOG_ERR, line);
+        x->refusal = (struct enroll_refusal){ .code = ENROLL_FAILED,
+                                              .message = "the master failed; `journalctl -u triarch-enroll` "
+                                                         "there says why" };
+        return -EACCES;
+}
+
+/* Without etcd's own words: the joiner may have proven nothing yet. */
+static int refuse_without_etcd(struct session *x) {
+        struct error e;
+
+        error_set(&e, EXIT_FAILED, "cannot ask etcd just now; `triarch status` on that master says why");
+        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+}
+
+/* Unknown ids take the same path with the decoy, whose Kp nobody has. */
+static int check_proof(struct session *x) {
+        struct error e = { 0 };
+        int known = token_get(&x->store, x->q.token_id, &x->token, &e), r;
+        const char *id = known == 0 ? x->token.id : ENROLL_DECOY_ID;
+
+        if (known == -EAGAIN)
+                return refuse_without_etcd(x);
+        if (known < 0 && known != -ENOENT)
+                return refuse_failed(x, &e);
+        r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
+        if (r < 0) {
+                error_set(&e, EXIT_FAILED, "cannot unwrap the token with the CA's key: %s", strerror(-r));
+                return refuse_failed(x, &e);
+        }
+        r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
+        if (known == 0 && r == 0)
+                return 0;
+        x->wrong = true;
+        error_set(&e, EXIT_FAILED,
+                  "the token is not valid here: mistyped, deleted, long expired, or known only to the master "
+                  "that made it; `triarch token create --print-join-command` on a master makes a new one");
+        return refuse(x, ENROLL_DENIED, 0, &e);
+}
+
+static int check_address(struct session *x) {
+        struct error e;
+
+        if (!strcmp(x->q.node_address, x->peer))
+                return 0;
+        error_set(
+                &e, EXIT_FAILED,
+                "the joiner names the address %s, but its connection comes from %s; join from the advertised "
+                "address (--apiserver-advertise-address), without address translation between",
+                x->q.node_address, x->peer);
+        return refuse(x, ENROLL_ADDRESS, 0, &e);
+}
+
+static int check_role(struct session *x) {
+        bool worker = x->token.role == ENROLL_WORKER;
+        struct error e;
+
+        if (x->q.role == x->token.role)
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  worker ? "the token %s is for workers: join with --worker, or make one for a master with "
+                           "`triarch token create --print-join-command`"
+                         : "the token %s is for masters: a worker's is made with `triarch token create "
+                           "--worker --print-join-command`",
+                  x->token.id);
+        return refuse(x, ENROLL_ROLE, 0, &e);
+}
+
+static int check_token(struct session *x) {
+        struct error e = { 0 };
+
+        switch (token_usable(&x->token, time(NULL), &x->q, &e)) {
+        case 0:
+                return 0;
+        case -EKEYEXPIRED:
+                return refuse(x, ENROLL_EXPIRED, 0, &e);
+        case -EDQUOT:
+                return refuse(x, ENROLL_USED_UP, 0, &e);
+        default:
+                return refuse(x, ENROLL_BOUND, 0, &e);
+        }
+}
+
+/* A learner that has never started has no name, data or vote: the joiner at its address may take it over. */
+static bool is_taken_by(const struct etcd_member *m, const struct enroll_request *q) {
+        char url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+
+        snprintf(url, sizeof url, "https://%s", config_host_port(q->node_address, PORT_ETCD_MEMBERS, host));
+        return *m->name && (!strcmp(m->name, q->node_name) || !strcmp(m->peer_url, url));
+}
+
+/* A node that is Ready is somebody; so is a master that is not. One that is gone for good may come back
+ * under its name. Who joins as a master need not wait for an API server: etcd's members are asked anyhow. */
+static int check_node(struct session *x) {
+        struct error e = { 0 }, why = { 0 };
+        int r = x->s->ops.node ? x->s->ops.node(x->s->ops.userdata, x->q.node_name, &why) : 0;
+
+        if (r == 0 || (r < 0 && x->q.role == ENROLL_MASTER))
+                return 0;
+        if (r < 0) {
+                error_set(&e, EXIT_FAILED, "cannot ask the API server whether the name is taken: %.900s",
+                          why.message);
+                return refuse(x, ENROLL_BUSY, 5, &e);
+        }
+        error_set(&e, EXIT_FAILED,
+                  "the name is taken: the cluster has a node %s; choose another --node-name, or `triarch "
+                  "reset` the machine that has it and `kubectl delete node %s`",
+                  x->q.node_name, x->q.node_name);
+        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+}
+
+/* The old machine's certificates are good for its name and its address until they end. */
+static int check_successor(struct session *x) {
+        const struct leaver *old = &x->token.replaces;
+        bool named = !strcmp(old->name, x->q.node_name);
+        struct error e;
+
+        if (!old->id || old->destroyed || (!named && strcmp(old->address, x->q.node_address) != 0))
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "this machine has the %s of %s, which it replaces; choose another %s. If the old machine "
+                  "never runs again, use the line of `triarch master replace %s --old-machine-destroyed`",
+                  named ? "name" : "address", old->name, named ? "--node-name" : "address", old->name);
+        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+}
+
+/* The joiner shall not ask the master that it replaces, and may have its name and its place. */
+static void omit_replaced(struct session *x) {
+        size_t kept = 0;
+
+        if (!x->token.replaces.id || x->members.n == 1)
+                return;
+        for (size_t i = 0; i < x->members.n; i++)
+                if (x->members.v[i].id != x->token.replaces.id)
+                        x->members.v[kept++] = x->members.v[i];
+        x->members.n = kept;
+}
+
+static int check_name(struct session *x) {
+        struct error e = { 0 };
+
+        if (x->s->ops.members(x->s->ops.userdata, &x->members, &e) < 0) {
+                char line[1200];
+
+                snprintf(line, sizeof line, "cannot ask etcd for its members: %.1000s", e.message);
+                error_set(&e, EXIT_FAILED, "%s", line);
+                return refuse(x, ENROLL_BUSY, 5, &e);
+        }
+        omit_replaced(x);
+        if (token_was_used_by(&x->token, &x->q))
+                return 0;
+        for (size_t i = 0; i < x->members.n; i++) {
+                const struct etcd_member *m = &x->members.v[i];
+
+                if (!is_taken_by(m, &x->q))
+                        continue;
+                error_set(&e, EXIT_FAILED,
+                          "the %s is taken: the cluster has the member %s at %s; choose another --node-name, "
+                          "or `triarch reset` the machine that has it. If that one is lost: `triarch master "
+                          "replace %s`",
+                          strcmp(m->name, x->q.node_name) ? "address" : "name", m->name, m->peer_url,
+                          m->name);
+                return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+        }
+        return strcmp(x->token.replaces.name, x->q.node_name) ? check_node(x) : 0;
+}
+
+static int check_clock(struct session *x) {
+        double off = enroll_clock_distance(x->q.clock_ns, x->sent_ns, x->received_ns);
+        char theirs[TIME_TEXT_SIZE], ours[TIME_TEXT_SIZE];
+        struct error e;
+
+        if (x->received_ns - x->sent_ns > MAX_ROUND_TRIP_MS * INT64_C(1000000)) {
+                error_set(&e, EXIT_FAILED, "the joiner took %.1f s to answer: too long to compare the clocks",
+                          (double)(x->received_ns - x->sent_ns) / 1e9);
+                return refuse(x, ENROLL_BUSY, 2, &e);
+        }
+        if (off <= x->s->max_offset_s && off >= -x->s->max_offset_s)
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "the clocks differ by %.3f s, the limit is %.3f s: the joiner says %s, the master %s; set "
+                  "the wrong "
+                  "one right (chrony) and join again",
+                  off < 0 ? -off : off, x->s->max_offset_s, enroll_time_text(x->q.clock_ns, theirs),
+                  enroll_time_text(x->received_ns, ours));
+        return refuse(x, ENROLL_CLOCK, 0, &e);
+}
+
+static int (*const checks[])(struct session *x) = { check_proof,     check_address, check_role, check_token,
+                                                    check_successor, check_name,    check_clock };
+
+/* The bundle. */
+
+static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        bool external = s->external_etcd->endpoints.n > 0;
+
+        for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
+                char path[PATH_MAX] = "";
+                size_t size;
+                int r;
+
+                if (!enroll_entry_of(b->role, external, i))
+                        continue;
+                r = enroll_entry_path(i, s->root, s->cert_dir, s->external_etcd, path);
+                if (r == -ENOENT)
+                        continue;
+                if (r < 0 || (r = pki_file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size)) < 0) {
+                        error_set(e, EXIT_FAILED, "cannot read %s for the joiner: %s%s", path, strerror(-r),
+                                  r == -ENOENT && i == ENROLL_VIP_KEY
+                                          ? "; `triarch init phase certs vip-key` makes one"
+                                          : "");
+                        return r;
+                }
+        }
+        return 0;
+}
+
+/* The certificate of a worker's kubelet: its name is the one that was proven with the token. */
+static int sign_worker(struct session *x, struct enroll_bundle *b, struct error *e) {
+        const struct pki_params p = { .root = x->s->root,
+                                      .cert_dir = x->s->cert_dir,
+                                      .now = (time_t)(x->received_ns / 1000000000) };
+        struct pki_error pe = { 0 };
+
+        if (pki_node_issue(&p, x->q.csr, x->q.node_name, &b->certificate, &pe) < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        return 0;
+}
+
+static int find_config(const struct enroll_server *s, enum enroll_role role, char **ret, struct error *e) {
+        int r = s->ops.config ? s->ops.config(s->ops.userdata, role, ret, e) : 0;
+
+        if (r < 0) {
+                char why[sizeof e->message];
+
+                snprintf(why, sizeof why, "%.200s%s%.700s", e->file, *e->file ? ": " : "", e->message);
+                error_set(e, EXIT_FAILED, "this master has no configuration for the joiner: %s", why);
+                return -ENOTSUP;
+        }
+        if (*ret)
+                return 0;
+        *ret = strdup(role == ENROLL_WORKER ? s->worker_config : s->shared_config);
+        return *ret ? 0 : -ENOMEM;
+}
+
+static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct error *e) {
+        struct enroll_bundle b = { .role = x->token.role,
+                                   .members = x->members,
+                                   .replaces = x->token.replaces };
+        int r = read_entries(x->s, &b, e);
+
+        if (r == 0 && b.role == ENROLL_WORKER)
+                r = sign_worker(x, &b, e);
+        else if (r == 0)
+                r = enroll_position_take(&x->store,
+                                         &(struct enroll_newcomer){ x->q.node_name, x->q.node_address,
+                                                                    b.replaces.name, &x->members },
+                                         &b.position, e);
+        if (r == 0)
+                r = find_config(x->s, b.role, &b.config, e);
+        if (r == 0 && (r = enroll_bundle_encode(&b, ret, ret_size)) < 0)
+                error_set(e, EXIT_FAILED, "cannot write the bundle: %s", strerror(-r));
+        enroll_bundle_done(&b);
+        return r;
+}
+
+/* Everything that can fail comes before the use is consumed, and that before the bundle leaves. */
+static int grant(struct session *x, struct enroll_grant *ret) {
+        struct error e = { 0 };
+        char *plain = NULL;
+        size_t size = 0;
+        int r = make_bundle(x, &plain, &size, &e);
+
+        if (r == -EAGAIN)
+                return refuse_without_etcd(x);
+        if (r < 0)
+                return r == -EBUSY     ? refuse(x, ENROLL_BUSY, RIVAL_RETRY_S, &e)
+                       : r == -ENOTSUP ? refuse(x, ENROLL_FAILED, 0, &e)
+                                       : refuse_failed(x, &e);
+        r = pki_bundle_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
+        pki_wipe_free(plain);
+        if (r < 0) {
+                error_set(&e, EXIT_FAILED, "cannot seal the bundle: %s", strerror(-r));
+                return refuse_failed(x, &e);
+        }
+        r = token_consume(&x->store, time(NULL), &x->q, &e);
+        if (r == 0)
+                return 0;
+        free(ret->sealed);
+        ret->sealed = NULL;
+        if (r == -EAGAIN) /* perhaps consumed: the same joiner comes again for nothing */
+                return refuse_without_etcd(x);
+        return refuse(x,
+                      r == -EDQUOT        ? ENROLL_USED_UP
+                      : r == -EKEYEXPIRED ? ENROLL_EXPIRED
+                                          : ENROLL_FAILED,
+                      0, &e);
+}
+
+int enroll_admit(struct session *x, struct enroll_grant *ret) {
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(checks) && r == 0; i++)
+                r = checks[i](x);
+        return r < 0 ? r : grant(x, ret);
+}

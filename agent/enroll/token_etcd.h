@@ -1,0 +1,19 @@
+/* Tokens of all masters: one key each in etcd, with the text of token.h. A lease deletes it a minute after it
+ * has expired, so nobody sweeps. The calls are those of token_store.h. */
+#ifndef AGENT_ENROLL_TOKEN_ETCD_H
+#define AGENT_ENROLL_TOKEN_ETCD_H
+
+#include "agent/enroll/token.h"
+
+#define TOKEN_ETCD_PREFIX "/triarch/enroll/tokens/" /* + id */
+
+int token_etcd_add(const struct etcd_client *c, const struct token *t,
+                   struct error *e); /* -EEXIST without *e */
+int token_etcd_list(const struct etcd_client *c, token_fn fn, void *userdata, struct error *e);
+bool token_etcd_any(const struct etcd_client *c);
+int token_etcd_get(const struct etcd_client *c, const char *id, struct token *ret, struct error *e);
+int token_etcd_delete(const struct etcd_client *c, const char *id, struct error *e);
+int token_etcd_consume(const struct etcd_client *c, int64_t now_s, const struct enroll_request *q,
+                       struct error *e);
+
+#endif

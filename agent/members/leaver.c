@@ -1,0 +1,46 @@
+#include "agent/members/leaver.h"
+#include "agent/base/jread.h"
+#include "pki/util.h"
+#include <endian.h>
+#include <errno.h>
+#include <inttypes.h>
+
+json_t *leaver_to_json(const struct leaver *l) {
+        char id[17];
+
+        if (!l->id)
+                return NULL;
+        snprintf(id, sizeof id, "%016" PRIx64, l->id);
+        return json_pack("{s:s, s:s, s:s, s:b, s:b}", "id", id, "name", l->name, "address", l->address,
+                         "witness", l->witness, "destroyed", l->destroyed);
+}
+
+int leaver_from_json(const json_t *o, struct leaver *ret) {
+        struct leaver l = { 0 };
+        const struct jread_field fields[] = {
+                { .name = "id", .type = JREAD_HEX, .target = &l.id, .size = sizeof l.id },
+                { .name = "name", .type = JREAD_STRING, .target = l.name, .size = sizeof l.name },
+                { .name = "address", .type = JREAD_STRING, .target = l.address, .size = sizeof l.address },
+                { .name = "witness", .type = JREAD_BOOL, .target = &l.witness },
+                { .name = "destroyed", .type = JREAD_BOOL, .target = &l.destroyed },
+                { 0 },
+        };
+
+        if (o && (jread_object(o, fields, NULL) < 0 || !l.id))
+                return -EBADMSG;
+        l.id = be64toh(l.id);
+        *ret = l;
+        return 0;
+}
+
+char *leaver_render(const struct leaver *l) {
+        CLEANUP(jread_decref) json_t *o = leaver_to_json(l);
+
+        return o ? json_dumps(o, JSON_COMPACT) : NULL;
+}
+
+int leaver_parse(const char *text, size_t size, struct leaver *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+
+        return o ? leaver_from_json(o, ret) : -EBADMSG;
+}

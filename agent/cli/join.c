@@ -15,12 +15,12 @@ static const char usage[] =
         "[OPTIONS]\n\n"
         "Makes this machine one more master, or a worker, of the cluster that HOST is a master of. `triarch\n"
         "token create [--worker] --print-join-command` there prints the whole command. A run that was\n"
-        "interrupted is completed by running it again; `triarch reset` takes it back.";
+        "interrupted is completed by running it again; `triarch join --undo` takes it back.";
 
 struct args {
         struct common common;
         const char *token, *token_file, *pins, *config_file;
-        bool control_plane;
+        bool undo, control_plane;
         struct config_join file;
         char host[256], secret[PKI_TOKEN_SIZE];
 };
@@ -127,6 +127,7 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                   "the container runtime's socket" },
                 { "patches", 0, OPT_STRING, &j->flags.patches, "DIR",
                   "patches of the static pods and of the kubelet" },
+                { "undo", 0, OPT_FLAG, &a->undo, NULL, "take back a join that has not finished" },
                 { "dry-run", 0, OPT_FLAG, &j->flags.dry_run, NULL,
                   "print what would be done, and do nothing; the token is not used" },
                 { "ignore-preflight-errors", 0, OPT_LIST, &j->flags.ignore_preflight_errors, "NAME,...",
@@ -142,6 +143,11 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                 return r;
         if (j->worker && a->control_plane)
                 return error_set(e, EXIT_INPUT, "--worker and --control-plane are opposites; give one");
+        j->root = a->common.root;
+        if (a->undo) { /* it may be added to the line of the join, of which nothing else counts then */
+                join_token_hide(argc, argv);
+                return j->flags.dry_run ? error_set(e, EXIT_INPUT, "--undo has no --dry-run; give one") : 0;
+        }
         if ((r = take_token(a, argc, argv, e)) < 0)
                 return r;
         if (a->pins && (r = enroll_pins_parse(a->pins, &j->pins, e)) < 0)
@@ -154,7 +160,6 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                         return r;
                 a->token = a->secret;
         }
-        j->root = a->common.root;
         j->token = a->token;
         j->verbose = a->common.verbose;
         return 0;
@@ -171,7 +176,7 @@ int cmd_join(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         if (r == 0)
-                r = join_run(&j, &e);
+                r = a.undo ? join_undo(&j, &e) : join_run(&j, &e);
         join_done(&j);
         config_join_done(&a.file);
         OPENSSL_cleanse(a.secret, sizeof a.secret);

@@ -6,7 +6,6 @@
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/clients/unit.h"
-#include "agent/host/parts.h"
 #include "agent/setup/phase.h"
 #include <errno.h>
 
@@ -37,18 +36,6 @@ static int confirm(const struct reset *r, struct error *e) {
         return 0;
 }
 
-static void on_warning(void *userdata, const char *text) {
-        reset_warn(userdata, "%s", text);
-}
-
-static int undo_host(struct reset *r, struct unit_bus *b, struct error *e) {
-        unsigned n = 0;
-        int k = host_undo(r->root, b, on_warning, r, &n, e);
-
-        r->removed += n;
-        return k;
-}
-
 /* The address moves to another master first, while this one still serves; the API server ends before its
  * etcd, without which it takes half a minute for it; the manifests go while the kubelet still runs, for it
  * ends their pods; the data goes when etcd has ended. */
@@ -57,30 +44,21 @@ static int reset_live(struct reset *r, struct error *e) {
         int k;
 
         reset_vip_member(r);
-        if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_agent_off(r, b, e)) < 0 ||
-            (k = reset_manifests(r, false, e)) < 0)
+        if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
-        reset_wait_for_pods(r, b, false);
         reset_etcd_member(r);
         reset_node(r);
-        if ((k = reset_manifests(r, true, e)) < 0)
-                return k;
-        reset_wait_for_pods(r, b, true);
-        if ((k = reset_kubelet_off(b, e)) < 0)
+        if ((k = reset_etcd_off(r, b, e)) < 0)
                 return k;
         reset_node_not_ready(r);
         adopt_tell_reset(r->root);
-        if ((k = undo_host(r, b, e)) < 0 || (k = reset_files(r, e)) < 0)
-                return k;
-        return unit_daemon_reload(b, e);
+        return reset_machine(r, b, e);
 }
 
 static int reset_tree(struct reset *r, struct error *e) {
-        int k = reset_manifests(r, true, e);
+        int k = reset_etcd_off(r, NULL, e);
 
-        if (k < 0 || (k = undo_host(r, NULL, e)) < 0)
-                return k;
-        return reset_files(r, e);
+        return k < 0 ? k : reset_machine(r, NULL, e);
 }
 
 static int reset_run(const struct common *common, const char *cert_dir, bool force, struct error *e) {

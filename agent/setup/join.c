@@ -38,12 +38,16 @@ static int load_state(struct join *j, struct error *e) {
         int r = join_state_load(j->root, &j->state, e);
 
         j->resumed = r == 0;
+        if (r == 0 && join_has(j->root, JOIN_UNDO))
+                return error_set(e, EXIT_FAILED,
+                                 "an earlier join is half taken back; `triarch join --undo` completes that");
         if (r != -ENOENT)
                 return r;
         if (j->flags.dry_run) {
                 j->state = (struct join_state){ 0 };
                 return 0;
         }
+        join_journal_remove(j->root, false); /* what a killed undo may have left */
         j->state = (struct join_state){ .role = role_asked(j) };
         if ((r = pki_x25519_generate(j->state.key, pub)) < 0)
                 return error_errno(e, r, NULL, "cannot make a key");
@@ -100,6 +104,12 @@ static int check_needed(const struct join *j, struct error *e) {
         return 0;
 }
 
+static int before_first_change(struct join *j, struct error *e) {
+        int r = phase_validate(&j->ctx, e);
+
+        return r < 0 || join_has(j->root, JOIN_FOUND) ? r : join_found_save(j, e);
+}
+
 static int run_steps(struct join *j, struct error *e) {
         const struct join_step *step;
         int r;
@@ -107,10 +117,12 @@ static int run_steps(struct join *j, struct error *e) {
         if (j->state.n_done > 0) {
                 printf("[join] going on where an earlier run stopped, as %s at %s\n", j->state.node_name,
                        j->state.address);
-                if ((r = join_load_config(j, e)) < 0)
+                if ((r = join_load_config(j, e)) < 0 || (r = join_etcd_resume(j, e)) < 0)
                         return r;
         }
         while ((step = join_next_step(&j->state))) {
+                if (j->state.n_done == 1 && (r = before_first_change(j, e)) < 0)
+                        return r;
                 j->ctx.initial_cluster = *j->state.initial_cluster ? j->state.initial_cluster : NULL;
                 if ((r = step->run(j, e)) < 0)
                         return r;
@@ -118,7 +130,7 @@ static int run_steps(struct join *j, struct error *e) {
                 j->state.finished = !join_next_step(&j->state);
                 if ((r = join_state_save(j->root, &j->state, e)) < 0)
                         return r;
-                if (!j->config && ((r = join_load_config(j, e)) < 0 || (r = phase_validate(&j->ctx, e)) < 0))
+                if (!j->config && (r = join_load_config(j, e)) < 0)
                         return r;
         }
         return 0;

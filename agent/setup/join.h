@@ -36,6 +36,10 @@ const struct join_step *join_next_step(const struct join_state *s); /* NULL: all
 
 /* All steps that are left. */
 int join_run(struct join *j, struct error *e);
+/* Takes an unfinished join back; needs j->root alone. A run that was killed is completed by the next. */
+int join_undo(struct join *j, struct error *e);
+/* Its part in etcd alone, with the journal and its configuration loaded. Half a minute at most. */
+int join_leave_etcd(struct join *j, struct error *e);
 void join_done(struct join *j);
 
 enum { JOIN_CONNECT_MS = 10000 }; /* to the master that is asked */
@@ -59,6 +63,8 @@ int join_worker_key(struct join *j, char **ret_key_pem, char **ret_csr_pem, stru
 int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e);
 /* Make this machine a learner, or take over the member that an earlier run added. */
 int join_etcd_add(struct join *j, struct error *e);
+/* Before a join is taken up: back to that step, if its learner was removed meanwhile or cannot start. */
+int join_etcd_resume(struct join *j, struct error *e);
 int join_etcd_started(struct join *j, struct error *e);
 int join_etcd_promote(struct join *j, struct error *e);
 /* Until this machine's own etcd answers its clients. */
@@ -67,6 +73,9 @@ int join_etcd_serves(struct join *j, struct error *e);
  * address is not elected by majority. */
 int join_members_fetch(struct join *j, struct error *e);
 int join_members_enter(struct join *j, struct error *e);
+/* JOIN_FOUND, before the first change. Of a journal without it, *ret names what must stay in any case. */
+int join_found_save(const struct join *j, struct error *e);
+int join_found_load(const char *root, char **ret, struct error *e);
 /* JOIN_CONFIG into j->config. */
 int join_load_config(struct join *j, struct error *e);
 

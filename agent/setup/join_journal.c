@@ -3,12 +3,12 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "pki/file.h"
+#include <dirent.h>
 #include <errno.h>
 #include <openssl/crypto.h>
 
-#define JOIN_DIR TRIARCH_STATE_DIR "/join"
-#define STATE    "state.json"
-#define DONE     "done" /* a word in each line: beside STATE, whose fields are fixed */
+#define STATE "state.json"
+#define DONE  "done" /* a word in each line: beside STATE, whose fields are fixed */
 enum { FILE_MAX = 256 * 1024, STEPS_MAX = 32, JOURNAL_VERSION = 2 };
 
 static int fail(struct error *e, int r, const char *name, const char *what) {
@@ -62,18 +62,37 @@ int join_file_remove(const char *root, const char *name, struct error *e) {
         return r < 0 ? fail(e, r, name, "cannot remove from the join journal") : 0;
 }
 
+bool join_has(const char *root, const char *name) {
+        return root_has_below(root, JOIN_DIR, name);
+}
+
+int join_mark(const char *root, const char *name, struct error *e) {
+        return join_has(root, name) ? 0 : join_file_put(root, name, "", 0, e);
+}
+
+/* Release 0.1.0 writes neither file, and asks after that step. */
+bool join_may_be_member(const char *root, const struct join_state *s) {
+        return join_has(root, JOIN_MEMBER) || *s->initial_cluster ||
+               (!join_has(root, JOIN_FOUND) && join_state_has(s, "kubeconfig"));
+}
+
 bool join_base_exists(const char *root) {
         return root_has(root, TRIARCH_STATE_DIR);
 }
 
+/* STATE goes first: without it the rest means nothing. */
 void join_journal_remove(const char *root, bool base_too) {
-        static const char *const names[] = { JOIN_BUNDLE, JOIN_CONFIG, JOIN_KEY, DONE, STATE };
+        const struct dirent *entry;
         char path[PATH_MAX];
+        DIR *d;
 
-        for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-                join_file_remove(root, names[i], NULL);
-        if (root_path(path, root, JOIN_DIR) == 0)
+        join_file_remove(root, STATE, NULL);
+        if (root_path(path, root, JOIN_DIR) == 0 && (d = opendir(path))) {
+                while ((entry = readdir(d)))
+                        unlinkat(dirfd(d), entry->d_name, 0);
+                closedir(d);
                 rmdir(path);
+        }
         if (base_too && root_path(path, root, TRIARCH_STATE_DIR) == 0)
                 rmdir(path);
 }
@@ -88,6 +107,12 @@ bool join_state_has(const struct join_state *s, const char *word) {
 void join_state_add(struct join_state *s, const char *word) {
         if (!join_state_has(s, word) && s->n_done < JOIN_STEPS_MAX)
                 snprintf(s->done[s->n_done++], JOIN_WORD_SIZE, "%s", word);
+}
+
+void join_state_drop(struct join_state *s, const char *word) {
+        for (size_t i = 0; i < s->n_done; i++)
+                if (!strcmp(s->done[i], word))
+                        memmove(s->done[i], s->done[--s->n_done], JOIN_WORD_SIZE);
 }
 
 /* What "step" of STATE counts. These lists never change. */

@@ -4,10 +4,13 @@
 #define AGENT_SETUP_JOIN_JOURNAL_H
 
 #include "agent/base/error.h"
+#include "agent/base/paths.h"
 #include "agent/clients/etcd.h"
 #include "agent/enroll/role.h"
 #include "pki/pki.h"
 #include "pki/proof.h"
+
+#define JOIN_DIR TRIARCH_STATE_DIR "/join"
 
 enum { JOIN_STEPS_MAX = 64, JOIN_WORD_SIZE = 32 };
 
@@ -30,15 +33,25 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
 
 bool join_state_has(const struct join_state *s, const char *word);
 void join_state_add(struct join_state *s, const char *word);
+void join_state_drop(struct join_state *s, const char *word);
 /* Release 0.1.0 counts steps. Its number is read and written beside the words. */
 bool join_word_has_number(enum enroll_role role, const char *word);
 
 #define JOIN_BUNDLE "bundle.json"
 #define JOIN_CONFIG "config.yaml"
 #define JOIN_KEY    "kubelet.key" /* a worker's, until it is where the kubelet looks */
+#define JOIN_FOUND  "found"       /* what the machine had before: a path, or an enabled unit, in each line */
 int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e);
 int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size, struct error *e);
 int join_file_remove(const char *root, const char *name, struct error *e);
+
+/* Empty files. */
+#define JOIN_MEMBER "member" /* etcd is about to be asked to take this machine in */
+#define JOIN_UNDO   "undo"   /* the join is being taken back */
+#define JOIN_LEFT   "left"   /* and the cluster has nothing of it any more */
+int join_mark(const char *root, const char *name, struct error *e);
+bool join_has(const char *root, const char *name);
+bool join_may_be_member(const char *root, const struct join_state *s);
 
 /* Is /var/lib/triarch there? What join makes, and nothing else, goes when it is refused. */
 bool join_base_exists(const char *root);

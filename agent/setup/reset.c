@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/host/parts.h"
 #include "agent/setup/join_journal.h"
 #include <openssl/crypto.h>
 #include <stdarg.h>
@@ -19,10 +20,21 @@ void reset_warn(struct reset *r, const char *fmt, ...) {
 
 void reset_done(struct reset *r) {
         config_free(r->config);
+        free(r->found);
 }
 
-/* A worker has no agent, and so no config.yaml: the journal of its join tells what it was made from. */
-static void load_worker(struct reset *r) {
+bool reset_keeps(const struct reset *r, const char *name) {
+        size_t n = strlen(name);
+
+        for (const char *at = r->found; n && at && (at = strstr(at, name)); at++)
+                if ((at == r->found || at[-1] == '\n') && at[n] == '\n')
+                        return true;
+        return false;
+}
+
+/* A worker has no config.yaml, and a master gets it late: the journal of its join tells what it was made
+ * from. */
+static void load_journal(struct reset *r) {
         const struct config_flags none = { 0 };
         CLEANUP(freep) char *text = NULL;
         struct join_state s;
@@ -34,7 +46,7 @@ static void load_worker(struct reset *r) {
         OPENSSL_cleanse(s.key, sizeof s.key);
         r->worker = s.role == ENROLL_WORKER;
         snprintf(r->node_name, sizeof r->node_name, "%s", s.node_name);
-        if (!r->worker || r->config || join_file_get(r->root, JOIN_CONFIG, &text, &size, &why) < 0)
+        if (r->config || join_file_get(r->root, JOIN_CONFIG, &text, &size, &why) < 0)
                 return;
         if (config_parse(text, size, JOIN_CONFIG, &none, &r->config, &why) < 0)
                 reset_warn(r,
@@ -55,7 +67,7 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
         if (access(path, F_OK) == 0 && config_load(path, &none, &ret->config, &why) < 0)
                 reset_warn(ret, "%s cannot be read (%s); the usual places are reset", TRIARCH_CONFIG_FILE,
                            why.message);
-        load_worker(ret);
+        load_journal(ret);
         snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s",
                  cert_dir                               ? cert_dir
                  : ret->config && ret->config->cert_dir ? ret->config->cert_dir
@@ -63,4 +75,18 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
         snprintf(ret->etcd_dir, sizeof ret->etcd_dir, "%s",
                  ret->config && ret->config->etcd_data_dir ? ret->config->etcd_data_dir : KUBE_ETCD_DIR);
         return 0;
+}
+
+static void on_warning(void *userdata, const char *text) {
+        reset_warn(userdata, "%s", text);
+}
+
+int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
+        unsigned n = 0;
+        int k = host_undo(r->root, b, on_warning, r, &n, e);
+
+        r->removed += n;
+        if (k < 0 || (k = reset_files(r, e)) < 0)
+                return k;
+        return b ? unit_daemon_reload(b, e) : 0;
 }

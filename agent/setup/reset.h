@@ -15,12 +15,14 @@ struct reset {
         bool worker; /* by the journal of its join */
         bool left;   /* etcd's other members do not count it any more */
         char node_name[254];
+        char *found; /* owned; what stays, as JOIN_FOUND has it. NULL: all goes */
         unsigned removed, warnings;
 };
 
 /* Read from config.yaml and the static pod of etcd. cert_dir: of --cert-dir, or NULL. */
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
 void reset_done(struct reset *r);
+bool reset_keeps(const struct reset *r, const char *name); /* is it in r->found? */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* This node's member, through the other members. Never fails: what cannot be done is a loud warning. */
@@ -28,23 +30,29 @@ void reset_etcd_member(struct reset *r);
 /* A master's Node object, once it has left etcd and its own API server has ended, through which its kubelet
  * would go on reporting. Never fails, as above. */
 void reset_node(struct reset *r);
+int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, and fails */
 /* A worker's Node, by its kubelet's own credentials; to be called when the kubelet has ended, which would say
  * otherwise. Never fails, as above; twenty seconds at most. */
 void reset_node_not_ready(struct reset *r);
 /* This machine out of the list of the virtual address's members, before etcd loses it (lease rule 12). Never
  * fails, as above; waits half a minute at most. */
 void reset_vip_member(struct reset *r);
-/* Agent and enrolment off, the address off the interface. */
-int reset_agent_off(struct reset *r, struct unit_bus *b, struct error *e);
+/* Agent and enrolment off, the address off the interface, the static pods ended but for etcd. b: NULL under a
+ * root, here and below. */
+int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
+/* Then etcd, and the kubelet. */
+int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
+/* Then the host's settings, and reset_files(). */
+int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
 /* The static pods' manifests deleted, etcd's last and only if asked. */
 int reset_manifests(struct reset *r, bool etcd, struct error *e);
 /* Waits, while the kubelet runs, at most a minute: until nothing listens on the ports of the pods whose
  * manifests were deleted and, with etcd's, until the kubelet has cleared the static pods away. */
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
-int reset_kubelet_off(struct unit_bus *b, struct error *e);
 /* Directories of static pods, or of other pods, in the kubelet's directory of pods. */
 unsigned reset_count_pods(const char *dir, bool of_static);
-/* Everything else. */
+int reset_etcd_data(struct reset *r, struct error *e);
+/* That, and everything else. */
 int reset_files(struct reset *r, struct error *e);
 
 /* etcd's own account of itself, from the command line in its static pod (pure). */

@@ -7,6 +7,7 @@
 #include "agent/members/list.h"
 #include "agent/members/masters.h"
 #include "agent/render/static_pod.h"
+#include "agent/setup/join.h"
 #include "agent/setup/reset.h"
 #include "pki/file.h"
 #include <arpa/inet.h>
@@ -214,6 +215,20 @@ static void leave_external(struct reset *r) {
                        x->key_file);
 }
 
+/* A join adds its member before it writes the manifest. */
+static void leave_by_journal(struct reset *r) {
+        CLEANUP(join_done) struct join j = { .root = r->root };
+        struct error e = { 0 };
+
+        if (join_state_load(r->root, &j.state, &e) < 0 || j.state.finished ||
+            !join_may_be_member(r->root, &j.state) || join_has(r->root, JOIN_LEFT))
+                return;
+        r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
+        if (!r->left)
+                reset_warn(r, "etcd may still count this machine as a member: %s; remove it on a master",
+                           e.message);
+}
+
 void reset_etcd_member(struct reset *r) {
         CLEANUP(freep) char *text = NULL;
         CLEANUP(freep) struct endpoints *l = calloc(1, sizeof *l);
@@ -230,8 +245,10 @@ void reset_etcd_member(struct reset *r) {
                 return;
         }
         if (!l || !list || root_path(path, r->root, KUBE_ETCD_MANIFEST) < 0 ||
-            pki_file_read(path, YAML_MAX_SIZE, &text, &size) < 0)
+            pki_file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
+                leave_by_journal(r);
                 return;
+        }
         if (reset_etcd_parse(text, size, &m, &e) < 0 || find_files(r, &m, &f, &e) < 0) {
                 explain(r, &m, &e);
                 return;

@@ -1,5 +1,6 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/setup/join_journal.h"
 #include "agent/setup/reset.h"
 #include "pki/file.h"
 #include "pki/kubelet.h"
@@ -17,6 +18,8 @@ static int remove_file(struct reset *r, const char *path, struct error *e) {
         const char *name = strrchr(path, '/') + 1;
         int k;
 
+        if (reset_keeps(r, path))
+                return 0;
         if (root_path(real, r->root, path) < 0 ||
             snprintf(temp, sizeof temp, "%s%.*s.%s.triarch", r->root, (int)(name - path), path, name) >=
                     (int)sizeof temp)
@@ -28,43 +31,56 @@ static int remove_file(struct reset *r, const char *path, struct error *e) {
         return 0;
 }
 
-/* A directory that stays, or NULL: nftw() has no argument to hand on. */
-static _Thread_local const char *kept;
-
-static bool is_kept(const char *path) {
-        size_t n = kept ? strlen(kept) : 0;
-
-        return n && !strncmp(path, kept, n) && (!path[n] || path[n] == '/');
-}
-
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
         (void)st;
-        if (at->level == 0 || is_kept(path))
-                return 0;
+        (void)at;
         if ((type == FTW_DP ? rmdir(path) : unlink(path)) < 0 && errno != ENOENT)
                 return errno;
         return 0;
 }
 
+/* Snapshots have every key of the cluster in them: they go where the cluster lives on without this machine,
+ * whose other masters have theirs. Those of the last master may be all that is left of it. */
+static bool stays(const struct reset *r, const char *path) {
+        return reset_keeps(r, path) || (!r->left && !strcmp(path, TRIARCH_SNAPSHOT_DIR));
+}
+
 /* What is in the directory, depth first; links are removed, not followed. FTW_MOUNT would
  * skip everything on an overlay file system, whose files have another device than its directories. */
 static int empty_dir(struct reset *r, const char *path, struct error *e) {
+        const struct dirent *entry;
         char real[PATH_MAX];
         struct stat st;
-        int k;
+        int k = 0;
+        DIR *d;
 
         if (root_path(real, r->root, path) < 0)
                 return error_errno(e, -ENAMETOOLONG, path, "cannot be removed");
-        if (lstat(real, &st) < 0 || !S_ISDIR(st.st_mode))
+        /* Behind a link only where it is known what was there before. */
+        if ((reset_keeps(r, path) ? stat(real, &st) : lstat(real, &st)) < 0 || !S_ISDIR(st.st_mode))
                 return 0;
-        k = nftw(real, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-        return k ? error_errno(e, k < 0 ? -errno : -k, path, "cannot be removed") : 0;
+        if (!(d = opendir(real)))
+                return error_errno(e, -errno, path, "cannot be removed");
+        while (k == 0 && (entry = readdir(d))) {
+                if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..") ||
+                    (k = root_path_below(real, r->root, path, entry->d_name)) < 0 ||
+                    stays(r, real + strlen(r->root)))
+                        continue;
+                k = nftw(real, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+                k = k < 0 ? -errno : -k;
+        }
+        closedir(d);
+        return k < 0 ? error_errno(e, k, path, "cannot be removed") : 0;
+}
+
+int reset_etcd_data(struct reset *r, struct error *e) {
+        return r->worker ? 0 : empty_dir(r, r->etcd_dir, e);
 }
 
 static void remove_dir_if_empty(const struct reset *r, const char *path) {
         char real[PATH_MAX];
 
-        if (root_path(real, r->root, path) == 0)
+        if (!reset_keeps(r, path) && root_path(real, r->root, path) == 0)
                 rmdir(real);
 }
 
@@ -127,16 +143,21 @@ static int remove_pki(struct reset *r, struct error *e) {
         return 0;
 }
 
-/* Snapshots have every key of the cluster in them: they go where the cluster lives on without this machine,
- * whose other masters have theirs. Those of the last master may be all that is left of it. */
-static int empty_state(struct reset *r, struct error *e) {
-        char snapshots[PATH_MAX];
-        int k;
+/* An external etcd's files are the administrator's, unless it is known that a join brought them. */
+static int remove_external(struct reset *r, struct error *e) {
+        const struct external_etcd *x = &r->config->etcd_external;
+        const char *const files[] = { x->ca_file, x->cert_file, x->key_file };
+        int k = 0;
 
-        if (!r->left && root_path(snapshots, r->root, TRIARCH_SNAPSHOT_DIR) == 0)
-                kept = snapshots;
-        k = empty_dir(r, TRIARCH_STATE_DIR, e);
-        kept = NULL;
+        for (size_t i = 0; i < ARRAY_SIZE(files) && k == 0; i++)
+                if (files[i] && *files[i] == '/')
+                        k = remove_file(r, files[i], e);
+        return k;
+}
+
+static int empty_state(struct reset *r, struct error *e) {
+        int k = empty_dir(r, TRIARCH_STATE_DIR, e);
+
         remove_dir_if_empty(r, TRIARCH_SNAPSHOT_DIR);
         return k;
 }
@@ -155,9 +176,10 @@ static const char *const own_dirs[] = {
 int reset_files(struct reset *r, struct error *e) {
         int k;
 
-        if ((!r->worker && (k = empty_dir(r, r->etcd_dir, e)) < 0) || (k = remove_kubelet(r, e)) < 0 ||
-            (k = remove_pki(r, e)) < 0 || (k = empty_state(r, e)) < 0 ||
-            (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0)
+        if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
+                return k;
+        if ((k = reset_etcd_data(r, e)) < 0 || (k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 ||
+            (k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0)
                 return k;
         if (!r->worker)
                 remove_dir_if_empty(r, r->etcd_dir);

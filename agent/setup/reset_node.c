@@ -6,6 +6,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/kube.h"
+#include "agent/members/traces.h"
 #include "agent/setup/reset.h"
 #include <errno.h>
 #include <time.h>
@@ -21,24 +22,31 @@ static int delete_node(const char *conf, const char *name, struct error *e) {
         if (r < 0)
                 return r;
         kube_limits(k, CALL_MS, PATIENCE_MS);
-        return kube_delete(k, &ref, e);
+        if ((r = kube_delete(k, &ref, e)) == 0)
+                (void)traces_remove_node(k, name, e); /* or else Kubernetes collects them, later */
+        return r;
+}
+
+int reset_node_delete(const struct reset *r, const char *name, struct error *e) {
+        char conf[PATH_MAX];
+        int k = root_path(conf, r->root, KUBE_ADMIN_CONF);
+
+        if (k < 0)
+                return error_errno(e, k, KUBE_ADMIN_CONF, "cannot be read");
+        if ((k = delete_node(conf, name, e)) == 0)
+                printf("[reset] Node %s deleted\n", name);
+        return k == -ENOENT ? 0 : k;
 }
 
 void reset_node(struct reset *r) {
         const char *name = *r->node_name ? r->node_name : r->config ? r->config->node_name : NULL;
         struct error e = { 0 };
-        char conf[PATH_MAX];
-        int k;
 
-        if (!r->left || !name || root_path(conf, r->root, KUBE_ADMIN_CONF) < 0)
+        if (!r->left || !name)
                 return;
-        k = delete_node(conf, name, &e);
-        if (k < 0 && k != -ENOENT) {
+        if (reset_node_delete(r, name, &e) < 0)
                 reset_warn(r, "%s; the cluster still lists the node: on a master, kubectl delete node %s",
                            e.message, name);
-        } else if (k == 0) {
-                printf("[reset] Node %s deleted\n", name);
-        }
         *r->node_name = '\0'; /* what there is to say has been said */
 }
 

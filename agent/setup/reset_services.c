@@ -21,7 +21,7 @@ static const struct {
 };
 
 /* A static unit file (the enrolment service) is never enabled, and a missing one is already off. */
-static int unit_off(struct unit_bus *b, const char *unit, struct error *e) {
+static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct error *e) {
         bool changed, enabled;
         char state[32];
         int r;
@@ -36,17 +36,17 @@ static int unit_off(struct unit_bus *b, const char *unit, struct error *e) {
                 if ((r = unit_stop(b, unit, STOP_TIMEOUT_S, e)) < 0)
                         return r;
         }
-        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled)
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled || !disable)
                 return r;
         return unit_disable(b, unit, &changed, e);
 }
 
-static int units_off(struct unit_bus *b, bool agent, struct error *e) {
+static int units_off(const struct reset *of, struct unit_bus *b, bool agent, struct error *e) {
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
                 if (units[i].agent == agent)
-                        r = unit_off(b, units[i].name, e);
+                        r = unit_off(b, units[i].name, !reset_keeps(of, units[i].name), e);
         return r;
 }
 
@@ -72,8 +72,8 @@ static bool flush_addresses(const struct config *c, struct error *e) {
         return true;
 }
 
-int reset_agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
-        int k = units_off(b, true, e);
+static int agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = units_off(r, b, true, e);
 
         if (k < 0)
                 return k;
@@ -146,6 +146,20 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
                 warn_of_the_rest(r, port);
 }
 
-int reset_kubelet_off(struct unit_bus *b, struct error *e) {
-        return units_off(b, false, e);
+int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = b ? agent_off(r, b, e) : 0;
+
+        if (k < 0 || (k = reset_manifests(r, false, e)) < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, false);
+        return 0;
+}
+
+int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = reset_manifests(r, true, e);
+
+        if (k < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, true);
+        return units_off(r, b, false, e);
 }

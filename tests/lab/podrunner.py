@@ -206,7 +206,8 @@ class Pod(threading.Thread):
     def start_unit(self):
         systemctl("reset-failed", self.unit)
         line = ["systemd-run", "--quiet", "--collect", f"--unit={self.unit}", f"--description={self.digest}",
-                "--property=Type=exec", "--property=TimeoutStopSec=10", "--property=OOMPolicy=continue"]
+                "--property=Type=exec", "--property=TimeoutStopSec=10", "--property=OOMPolicy=continue",
+                f"--property=SyslogIdentifier={self.unit}"]
         if self.container.name == "kube-apiserver":
             line += REALTIME
         subprocess.run(line + ["--"] + self.container.sandbox(), check=True)
@@ -250,6 +251,16 @@ class Pod(threading.Thread):
         while not self.wait_ended(3600):
             pass
 
+    def keep_log(self):
+        """The output of a container that has ended, where and how a runtime keeps it."""
+        name = self.container.name
+        directory = f"/var/log/pods/kube-system_{name}-{socket.gethostname()}_{self.digest}/{name}"
+        lines = subprocess.run(["journalctl", "-b", "-o", "cat", "-n", "400", "-t", self.unit], stdout=subprocess.PIPE,
+                               text=True, errors="replace", check=False).stdout.splitlines()
+        os.makedirs(directory, exist_ok=True)
+        with open(f"{directory}/{self.restarts}.log", "w") as file:
+            file.writelines(f"{time.strftime('%FT%TZ', time.gmtime())} stderr F {line}\n" for line in lines)
+
     def run(self):
         active, same = self.active()
         if active and not same:
@@ -271,6 +282,8 @@ class Pod(threading.Thread):
             self.restarts += 1
             if not self.ending.is_set():
                 log(f"{self.container.name}: ended; again in {pause} s")
+                if self.container.name == "etcd":  # nobody reads the others'
+                    self.keep_log()
                 self.ending.wait(pause)
         systemctl("stop", self.unit)
         log(f"{self.container.name}: stopped")

@@ -1,46 +1,37 @@
 #!/bin/bash
-# join is killed at several moments and repeated: three healthy members each time; then reset takes the machine back.
-source "$(dirname "$0")/cluster.sh"
+# join is killed at every step of the program's own table, and repeated: it completes. Killed and taken back, it leaves nothing;
+# lab/join_undo shows that for every step.
+source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 
-# What join says last before it is killed.
-moments=('asking .* to join' 'added .* as a learner' 'starting triarch-agent')
-[ "${TEST_LONG:-0}" != 1 ] || moments+=('made .*/ca\.key' 'starting kubelet' 'a voting member now' 'made .*/kube-apiserver\.yaml' 'virtual address has')
-
-members_are() {
-        [ "$(members)" = "$1" ]
-}
-
-# Mode and kind of everything, but for what the units' absence leaves in directories of systemd.
-before_join() {
-        disk_list host3 | grep -v '^/var/lib/triarch d\|^/etc/systemd/system' | cut -d' ' -f1-3
-}
-
-back_to_before() {
-        timed on host3 triarch reset --force
-        [ "$status" = 0 ] || fail "reset: status $status: $(cat "$log")"
-        say "           reset: $seconds s, members $(members)"
-        wait_until 30 members_are "host1 host2" || fail "reset left a member"
-        ! on host1 /usr/lib/triarch-lab/api.py GET /api/v1/nodes/host3 >/dev/null 2>&1 || fail "reset left the Node"
-        before_join >"$lab_out/after"
-        diff "$lab_out/before" "$lab_out/after" >"$lab_out/reset.diff" || fail "reset left: $(head -20 "$lab_out/reset.diff")"
-}
-
 cluster_ensure host1 host2
-before_join >"$lab_out/before"
-first=yes
-for moment in "${moments[@]}"; do
-        [ $first = yes ] || back_to_before
-        first=no
-        words=$(join_words)
-        # shellcheck disable=SC2086 # words
-        interrupt "$moment" triarch_kill host3 join $words "${join_options[@]}" || fail "join ended before it said $moment"
-        # shellcheck disable=SC2086 # words
-        timed on host3 triarch join $words "${join_options[@]}"
-        say "  killed after \"$reached\"; repeated: $seconds s, status $status"
-        [ "$status" = 0 ] || { cat "$log"; fail "the repeated join"; finish; }
-        cluster_settle
-        say "           members $(voters), address at $(vip_holders)"
+note_traces host3
+ends 0 'No join is under way' host3 triarch join --undo
+
+new_line
+killed_at added host3
+ends 0 'etcd member .* removed' host3 triarch reset --force
+nothing_left host3 "reset removes a learner that has no manifest yet"
+
+new_line
+killed_at "done:$(steps | tail -n 1)" host3
+kills=0
+while timed on host3 "$joinkill" change join --undo && [ "$status" = 137 ] && [ $((++kills)) -lt 300 ]; do
+        [ $kills != 1 ] || ends 1 'half taken back' host3 triarch join
 done
+[ "$status" = 0 ] && [ $kills -gt 30 ] || fail "--undo: status $status after $kills kills: $(cat "$log")"
+nothing_left host3 "--undo at the last step, itself killed after each of $kills changes, leaves nothing"
+
+new_line
+interrupt 'asking .* to join' triarch_kill host3 join "${line[@]}" || fail "join ended before it asked"
+for word in $(steps); do
+        [ "$word" != etcd-add ] || on host3 test -e /var/lib/triarch/join/member || killed_at added host3
+        killed_at "done:$word" host3
+        killed_at "noted:$word" host3
+done
+ends 0 'has joined already' host3 triarch join "${line[@]}"
+ends 1 'has finished its join.*nothing was changed' host3 triarch join --undo
+cluster_settle
+say "  ok: killed before and after the journal had each of $(steps | wc -l) steps: voters $(voters)"
 masters="host1 host2 host3"
 finish

@@ -224,6 +224,37 @@ static void test_number_stands_beside_the_words(void **state) {
         assert_true(join_state_has(&s, "enrol") && join_state_has(&s, "host"));
 }
 
+/* No etcd has answered, so none is needed to take it back. */
+static void test_undo_keeps_what_was_there(void **state) {
+        struct fixture *f = fixture_begin(state);
+        char path[PATH_MAX], key[PATH_MAX];
+
+        file_under(f, "/var/lib/etcd/lost+found", path);
+        assert_int_equal(pki_mkdir_p(path, 0700), 0);
+        run_until(f, STEP_ETCD);
+        file_under(f, "/etc/kubernetes/pki/ca.key", key);
+        assert_int_equal(access(key, F_OK), 0);
+        assert_int_equal(join_undo(&f->join, NULL), 0);
+        assert_int_equal(access(key, F_OK), -1);
+        assert_int_equal(access(path, F_OK), 0);
+        assert_false(join_has(f->root, ""));
+        fixture_end(f);
+}
+
+static void test_undo_keeps_the_keys_while_a_member_may_be_left(void **state) {
+        struct fixture *f = fixture_begin(state);
+        struct error e = { 0 };
+        int n;
+
+        run_until(f, STEP_ETCD);
+        assert_int_equal(join_mark(f->root, JOIN_MEMBER, NULL), 0);
+        n = entries_under(f->root);
+        assert_true(join_undo(&f->join, &e) < 0);
+        assert_non_null(strstr(e.message, "nothing was changed"));
+        assert_int_equal(entries_under(f->root), n);
+        fixture_end(f);
+}
+
 static void test_damaged_journal_is_named(void **state) {
         struct fixture *f = fixture_begin(state);
         struct error e = { 0 };
@@ -244,6 +275,8 @@ int main(void) {
                 tmp_test(test_journal_stands_for_one_node_of_one_cluster),
                 tmp_test(test_finished_join_makes_only_what_is_gone),
                 tmp_test(test_initial_cluster_names_every_member),
+                tmp_test(test_undo_keeps_what_was_there),
+                tmp_test(test_undo_keeps_the_keys_while_a_member_may_be_left),
                 tmp_test(test_damaged_journal_is_named),
                 tmp_test(test_unknown_word_is_refused),
                 tmp_test(test_number_stands_beside_the_words),

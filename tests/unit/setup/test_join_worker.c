@@ -152,6 +152,7 @@ static void store_bundle(struct fixture *f, enum enroll_role role) {
                 if (!b.entries[i])
                         b.entries[i] = strdup("x");
         assert_int_equal(enroll_bundle_encode(&b, &text, &size), 0);
+        assert_int_equal(join_state_save(f->root, &(struct join_state){ .role = role }, NULL), 0);
         assert_int_equal(join_file_put(f->root, JOIN_BUNDLE, text, size, NULL), 0);
         free(text);
         enroll_bundle_done(&b);

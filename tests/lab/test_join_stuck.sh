@@ -1,0 +1,82 @@
+#!/bin/bash
+# A learner that cannot catch up is told the cause, and so is the machine behind it. One that is only slow keeps its place.
+source "$(dirname "$0")/joins.sh"
+lab_enter "$@"
+
+told() { # PATTERN
+        ends 1 "gave up.*$1" host2 triarch join
+        say "  ok: $(tail -n 1 "$log")"
+        [ "$(voters)" = host1 ] || fail "voters: $(voters)"
+}
+
+# Up to the moment before its etcd first starts.
+begin() {
+        hasty_line host2 15s
+        killed_at noted:etcd-add host2
+}
+
+block() { # add|del FROM TO: connections to the peer port
+        on "$2" ip rule "$1" to "${machine_address[$3]}" ipproto tcp dport 2380 prohibit
+}
+
+# A program in the place of etcd's image.
+image() {
+        printf '#!/bin/sh\n%s\n' "$1" | on host2 tee /usr/lib/triarch-lab/bin/etcd >/dev/null
+}
+
+cluster_ensure host1
+begin
+block add host2 host1
+told 'no connection goes out to the member https://172.18.0.154:2380'
+block del host2 host1
+block add host1 host2
+told 'no connection comes in'
+undo host2
+block del host1 host2
+
+begin
+image 'exec /usr/bin/etcd --no-such-flag'
+told 'etcd starts and ends.*not defined: -no-such-flag'
+on host2 sh -c 'sed -i "s/hostNetwork: true/hostNetwork: false/" /etc/kubernetes/manifests/etcd.yaml && systemctl restart kubelet && rm -r /var/log/pods'
+told 'has not started etcd.s pod.*without hostNetwork'
+on host2 systemctl stop kubelet
+told 'the kubelet does not run'
+image "$(cat "$lab_dir/files/etcd")"
+undo host2
+
+begin
+on host2 sh -c 'cd /etc/kubernetes/pki && cp apiserver.crt etcd/peer.crt && cp apiserver.key etcd/peer.key'
+told 'a peer certificate is not accepted'
+undo host2
+
+begin
+on host2 sh -c 'mkdir -p /var/lib/etcd && mount -t tmpfs -o size=8m,mode=700 small /var/lib/etcd'
+told 'the disk of /var/lib/etcd is full'
+hasty_line host3 4m
+killed_at added host3
+expect "the next machine is told the cause, and takes the place" grep 'removed the learner.*disk of /var/lib/etcd is full' "$log"
+undo host3
+on host2 mount -o remount,size=1g /var/lib/etcd
+killed_at noted:etcd-promote host2
+expect "with room on its disk, the removed one gets its vote" test "$(voters)" = "host1 host2"
+undo host2
+
+# 16 MB at 3 Mbit/s take four times the patience of either machine.
+for i in $(seq 160); do
+        head -c 75000 /dev/urandom | base64 -w0 | etcd host1 put "/ballast/$i" >/dev/null
+done
+hasty_line host2 30s
+killed_at noted:etcd-add host2
+tc qdisc add dev vb-host2 root tbf rate 3mbit burst 32k latency 50ms
+killed_at "noted:$(steps | grep -B1 -x etcd-started | head -n 1)" host2
+on host2 triarch join >"$lab_out/other.log" 2>&1 &
+slow=$!
+hasty_line host3 4m
+ends 0 'is a learner, and etcd has one at a time' host3 triarch join "${line[@]}"
+! grep 'removed the learner' "$log" || fail "a slow learner was removed"
+wait $slow || fail "$(cat "$lab_out/other.log")"
+tc qdisc del dev vb-host2 root
+expect "a slow one is told so, and is waited for ($seconds s)" grep 'etcd is connected and' "$lab_out/other.log"
+cluster_settle
+masters=
+finish

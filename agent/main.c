@@ -19,6 +19,7 @@ static const struct command {
         { "adopt", cmd_adopt, "take over a running master of kubeadm's and keepalived's" },
         { "enroll", cmd_enroll, "serve machines that join (triarch-enroll.service)" },
         { "token", cmd_token, "make, list, delete tokens for machines that join" },
+        { "master", cmd_master, "list the masters; remove or replace one" },
         { "reset", cmd_reset, "take this machine back to before init or join" },
         { "status", cmd_status, "what the agent of this machine knows" },
         { "vip", cmd_vip, "the virtual address: who has it; remove it" },
@@ -52,6 +53,8 @@ static int flushed(int status) {
 static command_fn find(const char *name) {
         if (!strcmp(name, "--version"))
                 name = "version";
+        if (!strcmp(name, "member")) /* as etcdctl has it */
+                name = "master";
         for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
                 if (!strcmp(name, commands[i].name))
                         return commands[i].run;

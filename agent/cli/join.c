@@ -6,6 +6,7 @@
 #include "agent/config/fields.h"
 #include "agent/setup/join.h"
 #include "agent/setup/join_token.h"
+#include "agent/upkeep/replace.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <signal.h>
@@ -175,6 +176,7 @@ int cmd_join(int argc, char **argv) {
         r = parse(argc, argv, &a, &j, &e);
         if (r > 0)
                 return EXIT_DONE;
+        j.replace = replace_master;
         if (r == 0)
                 r = a.undo ? join_undo(&j, &e) : join_run(&j, &e);
         join_done(&j);

@@ -1,9 +1,20 @@
 #include "agent/members/leaver.h"
 #include "agent/base/jread.h"
 #include "pki/util.h"
+#include "vrrp/protocol/ip.h"
 #include <endian.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <strings.h>
+
+bool leaver_is(const struct leaver *l, const char *word) {
+        struct vrrp_ip ip;
+        char id[17];
+
+        snprintf(id, sizeof id, "%" PRIx64, l->id);
+        return !strcasecmp(word, l->name) || !strcasecmp(word + strspn(word, "0"), id) ||
+               (vrrp_ip_parse(word, &ip) == 0 && !strcmp(vrrp_ip_text(&ip).v, l->address));
+}
 
 json_t *leaver_to_json(const struct leaver *l) {
         char id[17];

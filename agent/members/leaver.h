@@ -14,6 +14,9 @@ struct leaver {
         bool destroyed; /* by the operator's word: another machine may have its name and its address */
 };
 
+/* Does a person mean it by this word: its name, its address or its id, in any spelling? */
+bool leaver_is(const struct leaver *l, const char *word);
+
 json_t *leaver_to_json(const struct leaver *l);                      /* NULL: nobody, or no memory */
 int leaver_from_json(const json_t *o, struct leaver *ret);           /* o NULL: nobody. -EBADMSG */
 char *leaver_render(const struct leaver *l);                         /* malloc'ed; NULL as above */

@@ -176,3 +176,21 @@ int masters_delist(const struct config *c, const struct etcd_client *client, siz
         }
         return r < 0 ? r : busy(e);
 }
+
+int masters_remove(const struct config *c, const struct etcd_client *client, uint64_t id, struct error *e) {
+        struct etcd_members m;
+        uint64_t revision;
+        size_t kept = 0;
+        int r;
+
+        if (!c->etcd_external.endpoints.n)
+                return (r = etcd_member_remove(client, id, e)) == -ENOENT ? 0 : r;
+        if ((r = read_list(client, &m, &revision, e)) < 0)
+                return r;
+        for (size_t i = 0; i < m.n; i++)
+                if (m.v[i].id != id)
+                        m.v[kept++] = m.v[i];
+        m.n = kept;
+        r = write_list(client, &m, revision, e);
+        return r < 0 ? r : r ? 0 : busy(e);
+}

@@ -21,6 +21,9 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
  * etcd. *ret_left: how many are left. */
 int masters_delist(const struct config *c, const struct etcd_client *client, size_t *ret_left,
                    struct error *e);
+/* Another master, out of that list or out of etcd's members. 0 also when it is not there; -EAGAIN: try again.
+ */
+int masters_remove(const struct config *c, const struct etcd_client *client, uint64_t id, struct error *e);
 
 /* Pure. -EBADMSG, -ENOMEM. */
 int masters_parse(const char *text, size_t size, struct etcd_members *ret);

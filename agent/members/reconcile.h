@@ -47,6 +47,8 @@ int reconcile_enter(struct reconcile *x, struct error *e);
 /* One try to be out of the list, with a majority of those that stay having it on disk: as above. A list of
  * one stays. */
 int reconcile_leave(struct reconcile *x, struct error *e);
+/* The same for another master, by its id in masters_list(). Writes no file here. -EAGAIN, too. */
+int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e);
 /* This machine votes in etcd but is not in the list, though no init, join or reset is at work here: it enters
  * again. Answers as reconcile_once(). */
 int reconcile_return(struct reconcile *x, struct error *e);

@@ -1,4 +1,4 @@
-/* This machine's own place in the list: entering, leaving, and coming back to it. */
+/* A machine's place in the list: entering, leaving, being taken out, and coming back to it. */
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/config/context.h"
@@ -95,6 +95,27 @@ int reconcile_leave(struct reconcile *x, struct error *e) {
         if (r == 1)
                 r = reconcile_settle(x, &next, e);
         return r == -EAGAIN ? 0 : r;
+}
+
+int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e) {
+        struct reconcile_current now;
+        struct vip_record next;
+        int r;
+
+        reconcile_pick(x);
+        if ((r = reconcile_read(x, &now, e)) < 0)
+                return r;
+        for (size_t i = 0; i < now.record.list.n; i++) {
+                if (now.record.etcd[i] != master)
+                        continue;
+                if ((r = vip_record_without(&now.record, i, &next)) < 0)
+                        return error_file(e, r, NULL,
+                                          "only %s can have the virtual address; let the join of another "
+                                          "master end first",
+                                          now.record.list.v[i].name);
+                return (r = reconcile_publish(x, &now, &next, e)) <= 0 ? r : followed(x, &next, e);
+        }
+        return now.revision == 0 ? 1 : followed(x, &now.record, e);
 }
 
 /* Neither did anybody take it out, nor is it on its way in or out: then its place was lost. */

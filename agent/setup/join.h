@@ -17,6 +17,9 @@ struct join {
         const char *overlay; /* a JoinConfiguration without its discovery (agent/config/join.h), or NULL */
         bool worker;         /* --worker; once there is a journal, what it says */
         unsigned verbose;
+        /* For a token that replaces a master: before the new member is added, and when this machine has
+         * joined. */
+        int (*replace)(struct join *j, const struct leaver *old, bool joined, struct error *e);
 
         struct join_state state;
         bool resumed;          /* an earlier run left a journal */
@@ -76,6 +79,10 @@ int join_members_enter(struct join *j, struct error *e);
 /* JOIN_FOUND, before the first change. Of a journal without it, *ret names what must stay in any case. */
 int join_found_save(const struct join *j, struct error *e);
 int join_found_load(const char *root, char **ret, struct error *e);
+/* Whom the bundle replaces, into the journal; j->replace, then join_etcd_add(); j->replace at the end. */
+int join_replace_note(struct join *j, const struct leaver *old, struct error *e);
+int join_replace_and_add(struct join *j, struct error *e);
+int join_replace_end(struct join *j, struct error *e);
 /* JOIN_CONFIG into j->config. */
 int join_load_config(struct join *j, struct error *e);
 

@@ -274,7 +274,8 @@ int join_enrol(struct join *j, struct error *e) {
         j->ctx.config = NULL;
         if (r < 0)
                 return r;
-        if ((r = check_bundle(j, &b, e)) == 0 && (r = note_cluster(&j->state, &b, e)) == 0)
+        if ((r = check_bundle(j, &b, e)) == 0 && (r = note_cluster(&j->state, &b, e)) == 0 &&
+            (r = join_replace_note(j, &b.replaces, e)) == 0)
                 r = make_config(j, &b, e);
         enroll_bundle_done(&b);
         return r;

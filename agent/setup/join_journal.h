@@ -41,6 +41,8 @@ bool join_word_has_number(enum enroll_role role, const char *word);
 #define JOIN_CONFIG "config.yaml"
 #define JOIN_KEY    "kubelet.key" /* a worker's, until it is where the kubelet looks */
 #define JOIN_FOUND  "found"       /* what the machine had before: a path, or an enabled unit, in each line */
+
+#define JOIN_REPLACES "replaces.json" /* as in agent/members/leaver.h */
 int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e);
 int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size, struct error *e);
 int join_file_remove(const char *root, const char *name, struct error *e);

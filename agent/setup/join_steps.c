@@ -73,7 +73,7 @@ static const struct join_step master_steps[] = {
         { "certs", step_certs },
         { "forget-bundle", step_forget_bundle },
         { "kubeconfig", step_kubeconfig },
-        { "etcd-add", join_etcd_add },
+        { "etcd-add", join_replace_and_add },
         { "etcd-pod", step_etcd_pod },
         { "kubelet", step_kubelet },
         { "etcd-started", join_etcd_started },
@@ -86,6 +86,7 @@ static const struct join_step master_steps[] = {
         { "api-server", step_api_server },
         { "mark", step_mark },
         { "wait", step_wait },
+        { "replace", join_replace_end },
         { 0 },
 };
 /* Without an agent: a worker votes on nothing and holds no address. */

@@ -112,3 +112,18 @@ int aside_return(const struct config *c, struct error *e) {
 
         return r == -ENOENT ? 0 : r;
 }
+
+void aside_relieve(const struct config *c, const char *name) {
+        CLEANUP(aside_done) struct aside now;
+        const json_t *vip;
+        char body[48];
+        size_t i;
+
+        aside_read(c, &now);
+        json_array_foreach(json_object_get(now.report, "vips"), i, vip) {
+                snprintf(body, sizeof body, "{\"group\": %d}",
+                         (int)json_integer_value(json_object_get(vip, "virtualRouterID")));
+                if (!strncmp(json_text(vip, "ownerName"), name, VRRP_LIST_NAME - 1))
+                        agent_post(c->socket_path, "/v1/vip/move", body, NULL, NULL);
+        }
+}

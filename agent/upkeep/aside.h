@@ -26,4 +26,7 @@ int aside_step(const struct config *c, struct error *e);
 /* This machine may have them again. Where no agent runs that is so by itself. */
 int aside_return(const struct config *c, struct error *e);
 
+/* The addresses that another master has go elsewhere, as far as somebody can take them. */
+void aside_relieve(const struct config *c, const char *name);
+
 #endif

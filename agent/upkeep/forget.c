@@ -6,8 +6,8 @@
 
 enum { TRIES = 5 };
 
-static int load(const struct etcd_client *c, struct turn_record *ret, uint64_t *ret_revision,
-                struct error *e) {
+int upkeep_turn_read(const struct etcd_client *c, struct turn_record *ret, uint64_t *ret_revision,
+                     struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(c, TURN_KEY, &v, e);
 
@@ -21,7 +21,7 @@ static int load(const struct etcd_client *c, struct turn_record *ret, uint64_t *
 
 int upkeep_holder(const struct etcd_client *c, struct turn_record *ret, struct error *e) {
         uint64_t revision;
-        int r = load(c, ret, &revision, e);
+        int r = upkeep_turn_read(c, ret, &revision, e);
 
         return r < 0 ? r : *ret->node != '\0';
 }
@@ -31,7 +31,7 @@ static int forget_turn(const struct etcd_client *c, const char *node, struct err
                 char text[TURN_RECORD_MAX];
                 struct turn_record record;
                 uint64_t revision;
-                int r = load(c, &record, &revision, e);
+                int r = upkeep_turn_read(c, &record, &revision, e);
                 bool had = !strcmp(record.node, node);
 
                 if (r < 0 || !turn_record_drop(&record, node))

@@ -6,6 +6,9 @@
 #include "agent/clients/etcd.h"
 #include "agent/upkeep/turn_record.h"
 
+/* The record and its revision; zeros where there is none. */
+int upkeep_turn_read(const struct etcd_client *c, struct turn_record *ret, uint64_t *ret_revision,
+                     struct error *e);
 /* Who has the turn, and what it may stop. 1: ret->node has it; 0: nobody. */
 int upkeep_holder(const struct etcd_client *c, struct turn_record *ret, struct error *e);
 

@@ -123,7 +123,7 @@ static void add_master(struct round *r, const struct config *c, const struct etc
         snprintf(ret->etcd_why, sizeof ret->etcd_why, "it has not started");
         if (!c->etcd_external.endpoints.n && *m->client_url)
                 snprintf(add(r, ASK_ETCD, i)->url, COMPONENT_URL_SIZE, "%s",
-                         ret->self ? own_etcd : m->client_url);
+                         ret->self && own_etcd ? own_etcd : m->client_url);
         snprintf(ret->api_why, sizeof ret->api_why, "it has no address");
         if (*ret->address)
                 snprintf(add(r, ASK_API, i)->url, COMPONENT_URL_SIZE, "https://%s/readyz",
@@ -158,6 +158,8 @@ static void judge_etcd(const struct round *r, struct look *l) {
 
                 if (q->what != ASK_ETCD)
                         continue;
+                m->runs = q->good;
+                m->leads = q->good && q->status.leader == q->status.id;
                 if (q->good)
                         m->in_step = etcd_status_in_step(&q->status, most ? most->leader : 0,
                                                          most ? most->committed : 0, m->etcd_why);
@@ -199,6 +201,32 @@ static void judge_self(const struct round *r, struct look *l) {
         l->well = !*l->unwell;
 }
 
+static int find_files(const struct config *c, struct look_files *ret, const char **ret_own_etcd,
+                      struct error *e) {
+        if (etcd_own(c, "", &ret->etcd, ret_own_etcd) < 0 ||
+            snprintf(ret->ca, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+        return 0;
+}
+
+int look_at(const struct config *c, const struct etcd_members *members, struct look *ret, struct error *e) {
+        CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
+        const char *own;
+        int k;
+
+        *ret = (struct look){ .external = c->etcd_external.endpoints.n > 0, .n = members->n };
+        if (!r)
+                return error_memory(e);
+        if ((k = find_files(c, &r->files, &own, e)) < 0)
+                return k;
+        for (size_t i = 0; i < members->n; i++)
+                add_master(r, c, &members->v[i], NULL, i, &ret->v[i]);
+        ask_all(r);
+        judge_etcd(r, ret);
+        judge_api(r, ret);
+        return 0;
+}
+
 int look_around(const struct config *c, struct look *ret, struct error *e) {
         CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
         struct etcd_members members;
@@ -209,9 +237,8 @@ int look_around(const struct config *c, struct look *ret, struct error *e) {
         *ret = (struct look){ .external = c->etcd_external.endpoints.n > 0 };
         if (!r)
                 return error_memory(e);
-        if (etcd_own(c, "", &r->files.etcd, &own) < 0 ||
-            snprintf(r->files.ca, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+        if ((k = find_files(c, &r->files, &own, e)) < 0)
+                return k;
         client = etcd_client_with(&r->files.etcd, own, LOOK_MS);
         etcd_own_pick(c, &client);
         if ((k = masters_list(c, &client, &members, e)) < 0 || (k = add_components(r, e)) < 0) {

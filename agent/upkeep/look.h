@@ -17,6 +17,7 @@ struct look_master {
         bool votes;              /* in etcd's whole list; beside an external etcd nobody does */
         bool in_step;            /* its etcd would keep the quorum now (etcd_status_in_step()) */
         bool serves;             /* its API server answers /readyz */
+        bool runs, leads;        /* its etcd answers at all; is the leader */
         char etcd_why[LOOK_WHY]; /* why not, "" */
         char api_why[LOOK_WHY];
 };
@@ -27,6 +28,9 @@ struct look {
         bool well;                  /* all that a master has runs on this machine, as far as it has it */
         char unwell[LOOK_WHY + 64]; /* what is not, and why; "" */
 };
+
+/* At these masters, each by its own address, and not at this machine: ret->v is in their order. */
+int look_at(const struct config *c, const struct etcd_members *members, struct look *ret, struct error *e);
 
 /* The list is etcd's (agent/members/masters.h), by a linearizable read. 0; errors as in agent/clients/etcd.h:
  * without the list nothing is known, and *ret says of this machine alone whether it is well (it is not). */

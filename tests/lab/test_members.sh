@@ -7,11 +7,6 @@ voters_are() { # MACHINE NAMES
         [ "$(voters "$1")" = "$2" ]
 }
 
-# An answer that came too late was no failure: what was asked for may have been done.
-member_removed() { # NAME ID
-        [[ " $(members) " != *" $1 "* ]] || etcd host1 member remove "$2"
-}
-
 key_ids() {
         on "$1" awk '{ printf "%s %s;", $1, $2 }' /etc/triarch/vip.key
 }
@@ -64,17 +59,24 @@ say "  join of host1 through host2: $seconds s, status $status"
 cluster_settle
 expect "one key on all three" one_key
 
-# A machine that is lost for good: taken out of etcd by hand, it leaves the list, and one of the two that are left may fail.
+# A machine that is lost for good. Its removal is killed, and finished on another master.
 machine_kill host3
-id=$(etcd host1 member list -w simple | awk -F', ' '$3 == "host3" { print $1 }')
-wait_until 120 member_removed host3 "$id" || fail "etcd does not remove host3"
-expect "host3 is taken out of the list" wait_until 120 all_list host1 host2
+before=$(key_ids host1)
+wait_until 60 on host1 triarch master remove host3 --dry-run || fail "host3 cannot be removed"
+expect "a dry run leaves it" [ "$(members)" = "host1 host2 host3" ]
+interrupt 'on its way out' triarch_kill host1 master remove host3 || fail "the removal: $reached"
+timed on host2 triarch master list
+expect "the list tells what is unfinished" grep -q 'triarch master remove host3' "$log"
+timed on host2 triarch master remove HOST3
+sed 's/^/    /' "$log"
+expect "host3 is out of etcd" [ "$status $(members)" = "0 host1 host2" ]
+expect "and out of the list" all_list host1 host2
+expect "the key is another" [ "$(key_ids host1)" != "$before" ]
 
-# Another machine comes in its place, under its name, which the cluster has for as long as the Node is there.
+# Its name is free for another machine.
 machine_wipe host3
 machine_boot host3
 wait_clocks host3
-on host1 /usr/lib/triarch-lab/api.py DELETE /api/v1/nodes/host3 >/dev/null
 cluster_join host3
 say "  join of another host3: $seconds s"
 cluster_settle

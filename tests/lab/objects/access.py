@@ -125,6 +125,8 @@ def node_allows(user, asked):
         return asked.verb == "create" or (asked.verb in ("get", "update", "patch") and own)
     if asked.plural == "leases":
         return asked.namespace == "kube-node-lease" and (own or asked.verb == "create")
+    if asked.plural == "certificatesigningrequests":
+        return asked.verb == "create" or asked.verb in READ
     if asked.plural in ("pods", "services"):
         return asked.verb in READ
     return False

@@ -1,0 +1,87 @@
+#include "agent/cli/master_list.h"
+#include "agent/base/clean.h"
+#include <inttypes.h>
+#include <sys/param.h>
+
+static const char *role_word(const struct roster_master *m) {
+        return m->who.witness ? "witness" : "master";
+}
+
+static const char *etcd_word(const struct roster *r, const struct roster_master *m) {
+        if (r->external)
+                return "external";
+        if (m->learner)
+                return "learner";
+        if (!m->up)
+                return m->answers ? "unwell" : "down";
+        return m->leads ? "leader" : "voter";
+}
+
+static void print_table(const struct roster *r) {
+        const struct roster_master *m;
+        int name = 4, address = 7;
+
+        for (m = r->v; m < r->v + r->n; m++) {
+                name = MAX(name, (int)strlen(m->who.name));
+                address = MAX(address, (int)strlen(m->who.address));
+        }
+        printf("%-*s  %-*s  ROLE     ETCD      API      VIP      ID\n", name, "NAME", address, "ADDRESS");
+        for (m = r->v; m < r->v + r->n; m++)
+                clean_line(stdout, "%-*s  %-*s  %-7s  %-8s  %-7s  %-7s  %" PRIx64, name, m->who.name, address,
+                           m->who.address, role_word(m), etcd_word(r, m),
+                           m->who.witness ? "-"
+                           : m->serves    ? "serves"
+                                          : "down",
+                           m->owner     ? "owner"
+                           : m->unheard ? "unheard"
+                                        : "-",
+                           m->who.id);
+        putchar('\n');
+        for (m = r->v; m < r->v + r->n; m++)
+                if (*m->why)
+                        clean_line(stdout, "%s: %s", m->who.name, m->why);
+}
+
+void master_list_text(const struct removal *r, const struct gone *lost) {
+        print_table(&r->roster);
+        removal_print_quorum(r, NULL, stdout);
+        if (!r->roster.agreed)
+                puts("This is the list as this machine last knew it. If most masters are lost for good: "
+                     "triarch recover");
+        for (const struct leaver *l = r->open; l < r->open + r->n_open; l++)
+                clean_line(stdout,
+                           "%s at %s is on its way out. If that was interrupted: triarch master remove %s",
+                           l->name, l->address, l->name);
+        for (const struct gone_machine *g = lost->v; g < lost->v + lost->n; g++)
+                clean_line(stdout,
+                           "%s at %s was lost in a recovery. When it is wiped: triarch master remove %s "
+                           "--old-machine-destroyed",
+                           g->member.name, vrrp_ip_text(&g->member.address).v,
+                           vrrp_ip_text(&g->member.address).v);
+}
+
+static json_t *master_json(const struct roster *r, const struct roster_master *m) {
+        return json_pack("{s:s, s:s, s:o, s:s, s:b, s:s, s:b, s:b, s:b, s:s}", "name", m->who.name, "address",
+                         m->who.address, "id", json_sprintf("%" PRIx64, m->who.id), "role", role_word(m),
+                         "self", m->self, "etcd", etcd_word(r, m), "up", m->up, "serves", m->serves, "owner",
+                         m->owner, "reason", m->why);
+}
+
+static void add_machine(json_t *list, const char *name, const char *address) {
+        json_array_append_new(list, json_pack("{s:s, s:s}", "name", name, "address", address));
+}
+
+json_t *master_list_json(const struct removal *r, const struct gone *lost) {
+        json_t *masters = json_array(), *leaving = json_array(), *gone = json_array();
+        struct roster_count n = roster_count(&r->roster, NULL);
+
+        for (size_t i = 0; i < r->roster.n; i++)
+                json_array_append_new(masters, master_json(&r->roster, &r->roster.v[i]));
+        for (size_t i = 0; i < r->n_open; i++)
+                add_machine(leaving, r->open[i].name, r->open[i].address);
+        for (size_t i = 0; i < lost->n; i++)
+                add_machine(gone, lost->v[i].member.name, vrrp_ip_text(&lost->v[i].member.address).v);
+        return json_pack("{s:o, s:{s:b, s:i, s:i, s:i}, s:o, s:o}", "masters", masters, "quorum", "held",
+                         r->roster.agreed && n.up >= n.needed, "voters", (int)n.voters, "up", (int)n.up,
+                         "needed", (int)n.needed, "leaving", leaving, "gone", gone);
+}

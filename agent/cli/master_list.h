@@ -1,0 +1,11 @@
+/* What `triarch master list` prints. */
+#ifndef AGENT_CLI_MASTER_LIST_H
+#define AGENT_CLI_MASTER_LIST_H
+
+#include "agent/members/gone.h"
+#include "agent/upkeep/removal.h"
+
+void master_list_text(const struct removal *r, const struct gone *lost);
+json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL: no memory */
+
+#endif

@@ -1,0 +1,166 @@
+#!/bin/bash
+# Each of three masters is destroyed and replaced, the first one first, while a client uses the address. Then a living one is.
+# With TEST_LONG=1 two living ones are removed, and the last is replaced.
+source "$(dirname "$0")/cluster.sh"
+lab_enter "$@"
+
+requests=/apis/certificates.k8s.io/v1/certificatesigningrequests
+
+api() { on "$at" /usr/lib/triarch-lab/api.py "$@"; }
+absent() { [[ $(api GET "$1" 2>&1) == *"HTTP 404"* ]]; }
+vip_key() { on "$at" sha256sum /etc/triarch/vip.key; }
+writes() { etcd "$at" --command-timeout 1s put /lab/replace x; }
+retired() { on "$1" test ! -e /etc/kubernetes/manifests/etcd.yaml && ! on "$1" systemctl -q is-active kubelet; }
+
+agreed() {
+        members "$at"
+        etcd "$at" get /triarch/enroll/ /triarch/s
+        etcd "$at" get /triarch/vip/members
+        etcd "$at" get /triarch/upkeep/turn
+}
+
+refused() { # TEXT PATTERN MACHINE WORD...
+        local before
+
+        before=$(agreed)
+        timed on "$3" triarch "${@:4}"
+        if [ "$status" != 0 ] && grep -Eq -- "$2" "$log" && [ "$(agreed)" = "$before" ]; then
+                say "  ok: refused, and nothing changed: $1: $(tail -n 1 "$log")"
+        else
+                fail "$1: status $status: $(cat "$log")"
+        fi
+}
+
+# By its kubelet, and of a kind that nobody approves.
+request() { # MACHINE
+        on "$1" /usr/lib/triarch-lab/api.py -k /etc/kubernetes/kubelet.conf POST $requests '{
+                "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest", "metadata": {"name": "'"$1"'"},
+                "spec": {"signerName": "kubernetes.io/kubelet-serving", "usages": ["server auth"], "username": "system:node:'"$1"'", "request": "'"$(
+                        openssl req -new -newkey ed25519 -nodes -keyout /dev/null -subj "/CN=system:node:$1" 2>/dev/null | base64 -w0)"'"}}' >/dev/null
+}
+
+another() { # MACHINE: as installed
+        machine_wipe "$1"
+        machine_boot "$1"
+        wait_clocks "$1"
+}
+
+give_address() { # MACHINE
+        holder_is "$1" || { on "$1" triarch vip move "$1"; false; }
+}
+
+destroy() { # MACHINE: while it has the address
+        wait_until 60 give_address "$1" || fail "the address does not come to $1"
+        mark
+        machine_kill "$1"
+        wait_until 60 writes && wait_until 60 livez || fail "the other two do not go on"
+        measure
+        say "  $1 destroyed: longest gap $gap_ms ms"
+}
+
+offer() { # WORD...: sets words, through the address
+        timed on "$at" triarch master replace "$@"
+        [ "$status" = 0 ] || { cat "$log"; die "master replace ended with $status"; }
+        read -r -a words <<<"$vip $(tail -n 1 "$log" | cut -d' ' -f4-) ${join_options[*]}"
+        key=$(vip_key) offered=$seconds
+}
+
+replaces() { # NEW OLD MASTER...
+        mark
+        timed on "$1" triarch join "${words[@]}"
+        [ "$status" = 0 ] || { cat "$log"; die "join on $1 ended with $status"; }
+        grep -E '^(\[remove\]|Quorum)' "$log" | sed 's/^/    /'
+        at=$1
+        cluster_settle 120 "${@:3}"
+        measure
+        say "  $1 replaces $2: the line in $offered s, the join in $seconds s; longest gap $gap_ms ms, two owners $overlap_ms ms"
+        expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
+        expect "etcd has ${*:3}" [ "$(members "$1"), $(voters "$1")" = "${*:3}, ${*:3}" ]
+        expect "the key is another" [ "$(vip_key)" != "$key" ]
+        expect "nothing is unfinished" [ -z "$(etcd "$1" get --prefix /triarch/leaving/)" ]
+        expect "$1 has a Node" api GET "/api/v1/nodes/$1"
+}
+
+cluster_ensure
+capture_start
+probe_start 20
+cluster_ca=$lab_state/ca.crt at=host2 machines+=(host4) workers=()
+another host4
+
+refused "itself" 'triarch reset' host2 master remove host2
+refused "a stranger" 'host1, host2, host3' host2 member remove host9
+refused "a living one as destroyed" 'it answers' host2 master replace host1 --old-machine-destroyed
+
+# ---- the first, by a machine with another name ----
+request host1
+request host2
+traces=(/api/v1/nodes/host1 "$requests/host1" /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/host1 /api/v1/namespaces/kube-system/pods/etcd-host1)
+api POST "${traces[2]%/*}" '{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "host1"}}' &>/dev/null || true
+api POST "${traces[3]%/*}" '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-host1"},
+        "spec": {"nodeName": "host1", "containers": [{"name": "etcd", "image": "etcd"}]}}' &>/dev/null || true
+expect "Kubernetes has Node, request, Lease and pod of host1" api GET "${traces[@]}"
+destroy host1
+endpoint=/registry/masterleases/${machine_address[host1]}
+etcd host2 put "$endpoint" '{"apiVersion": "v1", "kind": "Endpoints"}' >/dev/null
+timed on host2 triarch master list
+sed 's/^/    /' "$log"
+expect "the list counts the quorum" grep -q '2 of 3 up, 2 needed' "$log"
+refused "a second master" 'quorum would be lost.*host1 is down' host2 master remove host3
+offer host1
+refused "the old name" 'old-machine-destroyed' host4 join "${words[@]}" --node-name host1
+refused "a machine that is unfit" 'ERROR CRI' host4 join "${words[@]:0:5}"
+replaces host4 host1 host2 host3 host4
+for path in "${traces[@]}"; do
+        expect "deleted: $path" absent "$path"
+done
+expect "deleted: its endpoint" [ -z "$(etcd host2 get "$endpoint")" ]
+expect "the request of another stays" api GET "$requests/host2"
+
+mark
+machine_boot host1
+expect "host1 is switched on, and retires" wait_until 120 retired host1
+expect "its Node does not stay" wait_until 60 absent /api/v1/nodes/host1
+measure
+expect "it is no member, and took no address" [ "$(members host2) $takeovers" = "host2 host3 host4 0" ]
+
+# ---- the second, under its name and address, by a join that is killed ----
+destroy host2
+another host2
+offer host2 --old-machine-destroyed
+interrupt 'no member any more' triarch_kill host2 join "${words[@]}" || fail "the join: $reached"
+timed on host3 triarch upkeep status
+expect "the replacement has the turn" grep -q 'host2.*remove' "$log"
+replaces host2 host2 host2 host3 host4
+expect "the old machine's request is deleted" absent "$requests/host2"
+
+# ---- the third ----
+destroy host3
+another host1
+offer "${machine_address[host3]}"
+replaces host1 host3 host1 host2 host4
+
+# ---- a living one, which has the address ----
+another host3
+wait_until 60 give_address host4 || fail "the address does not come to host4"
+offer host4
+replaces host3 host4 host1 host2 host3
+expect "the new one was added first" grep -q 'Quorum now: 4 of 4' "$log"
+expect "host4 retires" wait_until 120 retired host4
+
+if [ "${TEST_LONG:-0}" = 1 ]; then
+        for name in host1 host2; do
+                wait_until 60 give_address $name || fail "the address does not come to $name"
+                mark
+                timed on host3 triarch master remove $name
+                [ "$status" = 0 ] || fail "$(cat "$log")"
+                expect "$name retires" wait_until 120 retired $name
+                measure
+                say "  $name removed alive in $seconds s: longest gap $gap_ms ms"
+        done
+        on host1 triarch reset --force >/dev/null
+        offer host3
+        replaces host1 host3 host1
+        masters=
+fi
+machine_wipe host4
+finish

@@ -45,6 +45,7 @@ struct pki_params {
         enum pki_alg alg;
         unsigned leaf_s, ca_s; /* validity; 0: a year, ten years */
         bool requests;         /* where the CA's key is elsewhere: a request in place of a certificate */
+        bool witness;          /* nothing for API server, controller-manager and scheduler */
         bool external_etcd;    /* no certificates for etcd and its clients */
         const char
                 *etcd_crt; /* the API server's for that etcd, as somebody else has made it; NULL: not known */
@@ -90,6 +91,7 @@ bool pki_certs_placeless(const char *name);
 /* Every path (without root) that the two ensure calls can make under these directories, for reset
  * and for tests. Returns out, or NULL past the end. */
 const char *pki_path(const char *cert_dir, const char *kube_dir, size_t i, char out[PATH_MAX]);
+const char *pki_witness_path(const char *cert_dir, const char *kube_dir, size_t i, char out[PATH_MAX]);
 
 /* triarch's own leaves, signed by the cluster CA, kept and checked like the others:
  * - /etc/triarch/pki/enroll.{crt,key}: server auth, CN "triarch-enroll", SANs node name, advertise

@@ -229,6 +229,9 @@ static int load(struct renewal *r, const char *name, struct pki_error *e) {
         if (!(r->row = renewal_row(name)))
                 return pki_fail(e, -ENOENT, NULL, NULL,
                                 "there is no certificate named \"%s\" that can be renewed", name);
+        if (r->x.p->witness && r->row->flags & PKI_CONTROL_PLANE)
+                return pki_fail(e, -EREMOTE, NULL, "renew it on a master",
+                                "this machine is a witness, and has no %s", name);
         if (!pki_row_needed(r->row, r->x.p))
                 return pki_fail(e, -EREMOTE, NULL, "renew it where that etcd has its CA",
                                 "etcd is elsewhere, and so is %s", name);

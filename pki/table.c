@@ -103,27 +103,28 @@ const struct pki_row pki_rows[PKI_ROWS] = {
 #define CONF(form, name) PKI_KUBE_DIR, form, name, name, "ca"
 #define S PKI_EKU_SERVER
 #define C PKI_EKU_CLIENT
+#define CP PKI_CONTROL_PLANE
         { PAIR(CERT, "ca", "ca", NULL), "kubernetes", NULL, 0, 0, sans_own_name },
-        { PAIR(CERT, "apiserver", "apiserver", "ca"), "kube-apiserver", NULL, S, 0, sans_apiserver },
+        { PAIR(CERT, "apiserver", "apiserver", "ca"), "kube-apiserver", NULL, S, CP, sans_apiserver },
         { PAIR(CERT, "apiserver-kubelet-client", "apiserver-kubelet-client", "ca"),
-          "kube-apiserver-kubelet-client", NULL, C, 0, NULL },
+          "kube-apiserver-kubelet-client", NULL, C, CP, NULL },
         { PAIR(CERT, "front-proxy-ca", "front-proxy-ca", NULL), "front-proxy-ca", NULL, 0, 0, sans_own_name },
         { PAIR(CERT, "front-proxy-client", "front-proxy-client", "front-proxy-ca"),
-          "front-proxy-client", NULL, C, 0, NULL },
+          "front-proxy-client", NULL, C, CP, NULL },
         { PAIR(CERT, "etcd-ca", "etcd/ca", NULL), "etcd-ca", NULL, 0, 0, sans_own_name },
         { PAIR(CERT, "etcd-server", "etcd/server", "etcd-ca"), "", NULL, S | C, PKI_OF_NODE, sans_etcd_server },
         { PAIR(CERT, "etcd-peer", "etcd/peer", "etcd-ca"), "", NULL, S | C, PKI_OF_NODE, sans_etcd_peer },
         { PAIR(CERT, "etcd-healthcheck-client", "etcd/healthcheck-client", "etcd-ca"),
           "kube-etcd-healthcheck-client", NULL, C, 0, NULL },
         { PAIR(CERT, "apiserver-etcd-client", "apiserver-etcd-client", "etcd-ca"),
-          "kube-apiserver-etcd-client", NULL, C, 0, NULL },
+          "kube-apiserver-etcd-client", NULL, C, CP, NULL },
         { PKI_CERT_DIR, PKI_KEYS, "sa", "sa", NULL, "", NULL, 0, 0, NULL },
 
         { CONF(PKI_CONF, "admin"), "kubernetes-admin", "kubeadm:cluster-admins", C, 0, NULL },
         { CONF(PKI_CONF, "super-admin"), "kubernetes-super-admin", "system:masters", C, 0, NULL },
         { CONF(PKI_KUBELET, "kubelet"), "system:node:", "system:nodes", C, PKI_OF_NODE | PKI_TO_SELF, NULL },
-        { CONF(PKI_CONF, "controller-manager"), "system:kube-controller-manager", NULL, C, PKI_TO_SELF, NULL },
-        { CONF(PKI_CONF, "scheduler"), "system:kube-scheduler", NULL, C, PKI_TO_SELF, NULL },
+        { CONF(PKI_CONF, "controller-manager"), "system:kube-controller-manager", NULL, C, CP | PKI_TO_SELF, NULL },
+        { CONF(PKI_CONF, "scheduler"), "system:kube-scheduler", NULL, C, CP | PKI_TO_SELF, NULL },
 
         { PAIR(TRIARCH, "enroll", "enroll", "ca"), "triarch-enroll", NULL, S, 0, sans_enroll },
         { PAIR(TRIARCH, "healthcheck-client", "healthcheck-client", "ca"),
@@ -134,6 +135,7 @@ const struct pki_row pki_rows[PKI_ROWS] = {
 #undef CONF
 #undef S
 #undef C
+#undef CP
 };
 /* clang-format on */
 
@@ -145,6 +147,8 @@ const struct pki_row *pki_row_find(const char *name) {
 }
 
 bool pki_row_needed(const struct pki_row *row, const struct pki_params *p) {
+        if (p->witness && row->flags & PKI_CONTROL_PLANE)
+                return false;
         return !p->external_etcd ||
                (strcmp(row->name, "etcd-ca") != 0 && !(row->signer && strcmp(row->signer, "etcd-ca") == 0));
 }
@@ -198,7 +202,9 @@ bool pki_certs_placeless(const char *name) {
 /* Two files for a pair, the key first; one for a kubeconfig. */
 static const char *path_in(unsigned dirs, const struct pki_params *p, size_t i, char out[PATH_MAX]) {
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
-                size_t files = !(dirs >> row->dir & 1) ? 0 : row->dir == PKI_KUBE_DIR ? 1 : 2;
+                size_t files = !(dirs >> row->dir & 1) || !pki_row_needed(row, p) ? 0
+                               : row->dir == PKI_KUBE_DIR                         ? 1
+                                                                                  : 2;
 
                 if (i < files) {
                         pki_row_path(row, p, i ? pki_row_crt(row) : pki_row_key(row), out);
@@ -211,6 +217,14 @@ static const char *path_in(unsigned dirs, const struct pki_params *p, size_t i, 
 
 const char *pki_path(const char *cert_dir, const char *kube_dir, size_t i, char out[PATH_MAX]) {
         const struct pki_params p = { .root = "", .cert_dir = cert_dir, .kube_dir = kube_dir };
+
+        return path_in(1U << PKI_CERT_DIR | 1U << PKI_KUBE_DIR, &p, i, out);
+}
+
+const char *pki_witness_path(const char *cert_dir, const char *kube_dir, size_t i, char out[PATH_MAX]) {
+        const struct pki_params p = {
+                .root = "", .cert_dir = cert_dir, .kube_dir = kube_dir, .witness = true
+        };
 
         return path_in(1U << PKI_CERT_DIR | 1U << PKI_KUBE_DIR, &p, i, out);
 }

@@ -23,6 +23,7 @@ enum {
         PKI_OF_NODE = 1,   /* the node's name follows cn */
         PKI_TO_SELF = 2,   /* the kubeconfig leads to this node's API server, not to the cluster's endpoint */
         PKI_FOR_AGENT = 4, /* the agent's group reads the key */
+        PKI_CONTROL_PLANE = 8, /* of API server, controller-manager or scheduler: a witness has none */
 };
 
 struct pki_row {
@@ -44,7 +45,7 @@ enum { PKI_ROWS = 19 };
 extern const struct pki_row pki_rows[PKI_ROWS]; /* in the order in which they are written */
 
 const struct pki_row *pki_row_find(const char *name);
-/* Of an etcd elsewhere nothing is ours but what --etcd-certfile names. */
+/* Of an etcd elsewhere nothing is ours but what --etcd-certfile names; a witness needs less, too. */
 bool pki_row_needed(const struct pki_row *row, const struct pki_params *p);
 
 /* As `kubeadm certs renew NAME` has it: "admin.conf" of the row "admin". */

@@ -71,8 +71,10 @@ static const struct image {
 static bool is_wanted(const struct tmpl_values *v, const struct image *image) {
         if (!strcmp(image->name, "kube-proxy"))
                 return !v->proxy_disabled;
+        if (!strncmp(image->name, "kube-", 5))
+                return !v->witness;
         if (!strcmp(image->name, "coredns"))
-                return !v->dns_disabled;
+                return !v->dns_disabled && !v->witness;
         if (!strncmp(image->name, "flannel", 7))
                 return v->flannel_image_repository != NULL;
         return strcmp(image->name, "etcd") != 0 || !v->etcd_servers;

@@ -168,11 +168,13 @@ const char *tmpl_kubelet_file(size_t i) {
 }
 
 bool tmpl_wanted(const char *name, const struct tmpl_values *v) {
+        const struct output *o = output_find(name);
+
         if (!strcmp(name, "etcd"))
                 return !v->etcd_servers;
         if (!strcmp(name, "kubelet-instance-config"))
                 return tmpl_version_has(v->kubernetes_version, v->gates, v->n_gates, TMPL_INSTANCE_CONFIG);
-        return output_find(name);
+        return o && !(v->witness && o->render == render_pod);
 }
 
 int tmpl_warnings(const struct tmpl_values *v, tmpl_warn_fn warn, void *userdata, struct tmpl_error *e) {

@@ -57,7 +57,8 @@ struct tmpl_values {
         const char *resolv_conf;          /* NULL or /run/systemd/resolve/resolv.conf */
         const char *node_ip;              /* of the kubelet; NULL: it finds one itself */
         const char *host_name;            /* to know whether --hostname-override is needed */
-        const char *register_taints;      /* "KEY=VALUE:EFFECT,..." of a worker; NULL: none */
+        bool witness;                     /* of the static pods only etcd, and no images of the others */
+        const char *register_taints;      /* "KEY=VALUE:EFFECT,..." of a worker or witness; NULL: none */
         const struct tmpl_pair *kubelet_extra_args;
         size_t n_kubelet_extra_args;
         const char *const *ca_host_dirs; /* those of tmpl_ca_dir() that exist on the host; NULL-ended */

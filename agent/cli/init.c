@@ -196,6 +196,10 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                 return r;
         if ((r = load(in, placeless, &c, e)) < 0)
                 return r;
+        if (c->witness && !p)
+                return error_set(e, EXIT_INPUT,
+                                 "witness: true: a witness cannot begin a cluster; run `triarch init` on a "
+                                 "master, then `triarch join --witness` here");
         ctx.config = c;
         ctx.placeless = placeless;
         ctx.one_phase = p != NULL;

@@ -12,7 +12,8 @@
 #include <signal.h>
 
 static const char usage[] =
-        "Usage: triarch join [--worker] HOST[:PORT] --token-file - --discovery-token-ca-cert-hash sha256:HEX "
+        "Usage: triarch join [--worker | --witness] HOST[:PORT] --token-file - "
+        "--discovery-token-ca-cert-hash sha256:HEX "
         "[OPTIONS]\n\n"
         "Makes this machine one more master, or a worker, of the cluster that HOST is a master of. `triarch\n"
         "token create [--worker] --print-join-command` there prints the whole command. A run that was\n"
@@ -94,7 +95,7 @@ static int take_file(struct args *a, struct join *j, bool worker, struct error *
         if (worker && said->control_plane)
                 return error_set(e, EXIT_INPUT, "--worker: %s has controlPlane, which makes a master",
                                  a->config_file);
-        j->worker = !a->control_plane && !said->control_plane;
+        j->worker = !a->control_plane && !j->flags.witness && !said->control_plane;
         j->overlay = a->file.overlay;
         if (!a->token)
                 a->token = said->token;
@@ -134,6 +135,8 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                 { "ignore-preflight-errors", 0, OPT_LIST, &j->flags.ignore_preflight_errors, "NAME,...",
                   "checks that only warn, or all" },
                 { "worker", 0, OPT_FLAG, &j->worker, NULL, "join as a worker; the token must be a worker's" },
+                { "witness", 0, OPT_FLAG, &j->flags.witness, NULL,
+                  "only vote, in etcd and on the address: no API server; the token must be a master's" },
                 { "control-plane", 0, OPT_FLAG, &a->control_plane, NULL,
                   "accepted for kubeadm's users: without --worker join makes a master" },
                 { 0 },
@@ -149,6 +152,10 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                 join_token_hide(argc, argv);
                 return j->flags.dry_run ? error_set(e, EXIT_INPUT, "--undo has no --dry-run; give one") : 0;
         }
+        if (j->flags.witness && (j->worker || a->control_plane))
+                return error_set(e, EXIT_INPUT, "--witness and %s: a witness runs no %s; give one",
+                                 j->worker ? "--worker" : "--control-plane",
+                                 j->worker ? "workloads" : "control plane");
         if ((r = take_token(a, argc, argv, e)) < 0)
                 return r;
         if (a->pins && (r = enroll_pins_parse(a->pins, &j->pins, e)) < 0)

@@ -13,8 +13,8 @@ json_t *status_snapshot_json(const struct config *c) {
         char path[PATH_MAX];
         struct error unused;
 
-        if (!c->cluster || c->etcd_external.endpoints.n || access(TRIARCH_STATE_DIR, R_OK | X_OK) < 0 ||
-            snapshot_store_list(&s, &l, &unused) < 0)
+        if (!c->cluster || c->witness || c->etcd_external.endpoints.n ||
+            access(TRIARCH_STATE_DIR, R_OK | X_OK) < 0 || snapshot_store_list(&s, &l, &unused) < 0)
                 return json_null();
         if (!l.n)
                 return json_pack("{s:n, s:n}", "file", "ageSeconds");

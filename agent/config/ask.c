@@ -6,7 +6,11 @@ const struct taints *config_taints(const struct config *c, bool worker) {
         static const struct taint master = { (char *)"node-role.kubernetes.io/control-plane", (char *)"",
                                              (char *)"NoSchedule" };
         static const struct taints of_master = { (struct taint *)&master, 1 }, none = { NULL, 0 };
+        static const struct taint witness = { (char *)CONFIG_WITNESS_ROLE, (char *)"", (char *)"NoSchedule" };
+        static const struct taints of_witness = { (struct taint *)&witness, 1 };
 
+        if (c->witness)
+                return &of_witness;
         if (c->taints_given)
                 return &c->taints;
         return worker ? &none : &of_master;
@@ -21,6 +25,17 @@ const char *config_host_port(const char *host, unsigned port, char out[CONFIG_HO
 
         snprintf(out, CONFIG_HOST_PORT_SIZE, "%s%s%s:%u", brackets ? "[" : "", host, brackets ? "]" : "",
                  port);
+        return out;
+}
+
+const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]) {
+        char server[CONFIG_HOST_PORT_SIZE];
+
+        if (c->witness && c->endpoint_host)
+                config_host_port(c->endpoint_host, c->endpoint_port, server);
+        else
+                config_host_port(c->advertise_address, c->bind_port, server);
+        snprintf(out, CONFIG_URL_SIZE, "https://%s", server);
         return out;
 }
 

@@ -12,6 +12,8 @@ static const char defaults[] =
         "kind: AgentConfiguration\n"
         "# This node's name; default: the host name in lower case.\n"
         "#nodeName: n1\n"
+        "# Written by `triarch join --witness`: this machine votes, and runs no API server.\n"
+        "#witness: false\n"
         "\n"
         "# Tells clusters that share a network apart. In a cluster it is the ClusterConfiguration's; of an\n"
         "# agent alone the default is triarch.\n"

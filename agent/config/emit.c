@@ -78,6 +78,8 @@ void config_write_version(struct config_writer *w, const struct field *f, const 
 }
 
 void config_write_bool(struct config_writer *w, const struct field *f, const void *target) {
+        if (f->if_true && !*(const bool *)target)
+                return;
         key(w, f->key);
         yaml_out_plain(&w->out, *(const bool *)target ? "true" : "false");
 }

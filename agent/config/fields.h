@@ -38,7 +38,8 @@ struct field {
         bool own;                                /* this node's own: left out of what is shared */
         bool cluster;                            /* taken, defaulted and written in a cluster only */
         bool once;                               /* for one run, or a secret: never written */
-        const char *refused;                     /* without ops: why, and what to do instead */
+        bool if_true;        /* an op_bool that older releases refuse: false is not written */
+        const char *refused; /* without ops: why, and what to do instead */
 };
 
 extern const struct field_ops op_ignore;   /* apiVersion, kind: dealt with before */

@@ -131,5 +131,6 @@ int config_read_flags(struct config_reader *r, const struct config_flags *flags)
         }
         r->file = file;
         r->c->dry_run = r->c->dry_run || flags->dry_run;
+        r->c->witness = r->c->witness || flags->witness;
         return flags->token_ttl ? read_token_ttl(r, flags->token_ttl) : 0;
 }

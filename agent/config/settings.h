@@ -216,7 +216,8 @@ struct config {
         uint32_t token_ttl_s;                     /* 2 h for the token that init prints */
         struct join_config join;                  /* JoinConfiguration */
         /* AgentConfiguration */
-        struct vip_list vips;        /* none: a cluster whose address another load balancer has */
+        bool witness;         /* this machine votes, in etcd and on the address, and has no control plane */
+        struct vip_list vips; /* none: a cluster whose address another load balancer has */
         uint32_t members_generation; /* membersGeneration: of the list in the file; 1 */
         struct health_config health;
         double time_max_offset_s; /* timeSync.maxOffset, 0.1 */
@@ -250,6 +251,7 @@ struct config_flags {
         bool join;    /* a JoinConfiguration is applied over the rest; otherwise it is only checked */
         bool worker;  /* taints and kubeletExtraArgs of an InitConfiguration are a master's: not for this node
                        */
+        bool witness; /* join --witness */
         bool judge;   /* refuse what contradicts itself, as `cluster` does: not of a cluster that runs */
         bool runs;    /* of a cluster that runs as it is */
         bool any_address; /* a cluster without VIP and controlPlaneEndpoint will do, which a flag may give */
@@ -262,11 +264,17 @@ int config_load(const char *file, const struct config_flags *flags, struct confi
 /* The same from memory; `name` stands for the file in messages, "" for none (then the text may be empty). */
 int config_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
                  struct config **ret, struct error *e);
-/* The taints that a node gets: those given; otherwise a master's is kubeadm's, a worker has none. */
+/* The taints that a node gets: those given; otherwise a master's is kubeadm's, a worker has none.
+ * A witness has its own alone: those given may be there to let pods onto the masters. */
+#define CONFIG_WITNESS_ROLE "node-role.kubernetes.io/witness" /* label and taint */
 const struct taints *config_taints(const struct config *c, bool worker);
 /* "6443 of a host" in a URL: brackets around an IPv6 address. */
 enum { CONFIG_HOST_PORT_SIZE = 272 };
 const char *config_host_port(const char *host, unsigned port, char out[CONFIG_HOST_PORT_SIZE]);
+/* "https://HOST:PORT" of the API server that this machine asks: its own; of a witness, the cluster's
+ * endpoint. */
+enum { CONFIG_URL_SIZE = CONFIG_HOST_PORT_SIZE + 8 };
+const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]);
 /* An argument's value: the last one given is in force. NULL: none is. */
 const char *config_argument(const struct name_values *args, const char *name);
 /* Is the gate on: as given, else `otherwise`. */

@@ -121,6 +121,7 @@ const struct field fields_agent[] = {
         { .key = "apiVersion", .ops = &op_ignore },
         { .key = "kind", .ops = &op_ignore },
         { "nodeName", &op_node_name, AT(node_name), .check = syntax_node_name, .own = true },
+        { "witness", &op_bool, AT(witness), .own = true, .cluster = true, .if_true = true },
         { "clusterName", &op_string, AT(cluster_name), .def = "triarch", .check = syntax_not_empty },
         { "vip", &op_one_or_list, FROM(vips), .size = sizeof(struct vip_config), .sub = fields_vip },
         { "membersGeneration", &op_int, AT(members_generation), .def = "1", .min = 1, .max = UINT32_MAX },

@@ -26,7 +26,7 @@ bool config_size_warning(enum vip_election election, size_t n, size_t witnesses,
         else if (majority && n == 2)
                 snprintf(out, size,
                          "two members: the death of either takes the address away, for one of two is no "
-                         "majority; add a third (without Kubernetes it may be a witness)");
+                         "majority; add a third (it may be a witness)");
         else if (majority && n > 0 && n % 2 == 0)
                 snprintf(
                         out, size,

@@ -89,7 +89,7 @@ static void tell_self(struct agent *a) {
         const struct vrrp_list_member *m = vrrp_list_find(&t->list, t->self);
         struct health_self s = { .priority = t->vip->priority,
                                  .gen = t->list.gen,
-                                 .witness = m && m->witness,
+                                 .witness = a->config->witness || (m && m->witness),
                                  .upkeep = a->upkeep };
 
         fill_keys(t->keys, &s);

@@ -130,7 +130,7 @@ int agent_health_init(struct agent *a) {
                                                     .moved = agent_moved };
         const struct config *c = a->config;
         struct health_params p = {
-                .enabled = { [HEALTH_API_SERVER] = c->health.api_server.enabled,
+                .enabled = { [HEALTH_API_SERVER] = c->health.api_server.enabled && !c->witness,
                              [HEALTH_ETCD] = c->health.etcd.enabled,
                              [HEALTH_CLOCK] = c->health.clock.enabled,
                              [HEALTH_KUBELET] = c->health.kubelet.enabled,
@@ -169,7 +169,7 @@ static int open_api_server(struct agent *a, const struct probe_env *env, struct 
                                   .max_body = API_SERVER_BODY };
         int r;
 
-        if (!h->enabled)
+        if (!h->enabled || a->config->witness)
                 return 0;
         if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0)
                 return r;

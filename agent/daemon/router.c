@@ -105,7 +105,7 @@ static bool is_witness(const struct agent_group *g) {
         const struct vrrp_list_member *l =
                 g->transport ? vrrp_list_find(&g->transport->list, g->transport->self) : NULL;
 
-        return l ? l->witness : m && m->witness;
+        return g->agent->config->witness || (l ? l->witness : m && m->witness);
 }
 
 static void set_addresses(const struct agent_group *g, struct vrrp_router_params *p) {

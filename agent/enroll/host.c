@@ -54,7 +54,8 @@ static bool is_ready(const json_t *node) {
 }
 
 static bool is_master(const json_t *node) {
-        return kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL) != NULL;
+        return kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL) ||
+               kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
 }
 
 /* This machine's own API server: with the virtual address away, the answer is none about this cluster. */
@@ -63,14 +64,12 @@ static int host_node(void *userdata, const char *name, struct error *e) {
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
         CLEANUP(jread_decref) json_t *node = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        char own[CONFIG_HOST_PORT_SIZE + 8], address[CONFIG_HOST_PORT_SIZE];
+        char own[CONFIG_URL_SIZE];
         int r;
 
         if (!h->config->advertise_address)
                 return error_set(e, EXIT_FAILED, "%s names no advertiseAddress", TRIARCH_CONFIG_FILE);
-        snprintf(own, sizeof own, "https://%s",
-                 config_host_port(h->config->advertise_address, h->config->bind_port, address));
-        if ((r = kube_open(h->admin_conf, own, &k, e)) < 0)
+        if ((r = kube_open(h->admin_conf, config_api_url(h->config, own), &k, e)) < 0)
                 return r;
         kube_limits(k, API_TIMEOUT_MS, 0);
         r = kube_get(k, &ref, &node, e);

@@ -54,7 +54,8 @@ size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST
         }
         if (worker)
                 return n;
-        add_port(out, &n, c->bind_port, "tcp", "API server");
+        if (!c->witness)
+                add_port(out, &n, c->bind_port, "tcp", "API server");
         if (c->etcd_external.endpoints.n == 0) {
                 add_port(out, &n, PORT_ETCD_CLIENTS, "tcp", "etcd, clients");
                 add_port(out, &n, PORT_ETCD_MEMBERS, "tcp", "etcd, members");

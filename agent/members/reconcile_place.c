@@ -51,6 +51,8 @@ int reconcile_enter(struct reconcile *x, struct error *e) {
         if (r < 0) {
                 return error_errno(e, r, NULL, "this machine cannot be listed");
         }
+        if (self < 0)
+                next.list.v[next.list.n - 1].witness = x->config->witness;
         r = reconcile_publish(x, &now, &next, e);
         if (r <= 0 || self >= 0)
                 return r < 0 && r != -EAGAIN ? r : 0;

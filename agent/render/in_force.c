@@ -304,15 +304,12 @@ int in_force_by(const struct config *c, const char *root, struct kube *k, struct
 
 int in_force(const struct config *c, const char *root, bool ask_api, struct config **ret, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
-        char conf[PATH_MAX], server[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+        char conf[PATH_MAX], server[CONFIG_URL_SIZE];
         struct error unused;
 
-        if (ask_api && c->advertise_address && root_path(conf, root, KUBE_ADMIN_CONF) == 0) {
-                snprintf(server, sizeof server, "https://%s",
-                         config_host_port(c->advertise_address, c->bind_port, host));
-                if (kube_open(conf, server, &k, &unused) == 0)
-                        kube_limits(k, API_TIMEOUT_MS, 0);
-        }
+        if (ask_api && c->advertise_address && root_path(conf, root, KUBE_ADMIN_CONF) == 0 &&
+            kube_open(conf, config_api_url(c, server), &k, &unused) == 0)
+                kube_limits(k, API_TIMEOUT_MS, 0);
         return in_force_by(c, root, k, ret, e);
 }
 
@@ -328,17 +325,22 @@ static void move_own(struct config *from, struct config *to) {
 
 int in_force_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
+        const char *was = (*c)->kubernetes_version;
+        bool witness = (*c)->witness; /* it has no pod that tells the version */
         struct static_pod_image pod;
         int r;
 
-        if (!(*c)->kubernetes_version || !is_upgraded(ctx->root, (*c)->kubernetes_version, &pod))
+        if (!was || (!witness && !is_upgraded(ctx->root, was, &pod)))
                 return 0;
         if ((r = in_force(*c, ctx->root, !*ctx->root, &now, e)) <= 0)
                 return r;
+        if (witness && in_force_compare(now->kubernetes_version, was) <= 0)
+                return 0;
         clean_line(stdout,
-                   "[%s] this machine runs Kubernetes %s by now, not %s: what is there stays, what is "
+                   "[%s] %s runs Kubernetes %s by now, not %s: what is there stays, what is "
                    "missing is made for what runs",
-                   ctx->join ? "join" : "init", pod.tag, (*c)->kubernetes_version);
+                   ctx->join ? "join" : "init", witness ? "the cluster" : "this machine",
+                   witness ? now->kubernetes_version : pod.tag, was);
         move_own(*c, now);
         config_free(*c);
         *c = TAKE_PTR(now);

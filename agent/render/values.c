@@ -168,9 +168,10 @@ static int join_endpoints(const struct str_list *from, struct phase_values *v) {
         return 0;
 }
 
-/* A worker registers with its taints; a master is tainted when its API server is there. */
+/* A worker or witness registers with its taints; a master is tainted when its API server is there. */
 static int join_taints(const struct phase_ctx *ctx, struct phase_values *v) {
-        const struct taints *taints = ctx->worker ? config_taints(ctx->config, true) : NULL;
+        const struct taints *taints =
+                ctx->worker || ctx->config->witness ? config_taints(ctx->config, true) : NULL;
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *f = taints && taints->n ? open_memstream(&text, &size) : NULL;
@@ -225,6 +226,7 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                  * all machines, or the virtual one. */
                 .node_ip = c->advertise_address,
                 .bind_port = c->bind_port,
+                .witness = c->witness,
                 .cluster_name = c->cluster_name,
                 .dns_domain = c->dns_domain,
                 .service_subnet = c->service_subnet,

@@ -80,7 +80,7 @@ static int check_same(const struct join *j, struct error *e) {
                         "this machine %s the cluster as %s, not as %s; `triarch reset` takes it back to "
                         "before",
                         s->finished ? "is in" : "is on its way into", s->node_name, j->flags.node_name);
-        return 0;
+        return join_witness_same(j, e);
 }
 
 static int check_needed(const struct join *j, struct error *e) {
@@ -195,6 +195,9 @@ int join_run(struct join *j, struct error *e) {
                 return r;
         if (j->worker)
                 printf("\nThis machine is a worker now: %s at %s.\n", j->state.node_name, j->state.address);
+        else if (j->config->witness)
+                printf("\nThis machine is a witness now: %s at %s. It votes, and runs no API server.\n",
+                       j->state.node_name, j->state.address);
         else
                 printf("\nThis machine is a master now: %s at %s, the cluster's number %u.\n",
                        j->state.node_name, j->state.address, j->state.position + 1);

@@ -62,6 +62,10 @@ int join_worker_wait(struct join *j, struct error *e);
 /* The key of a worker's kubelet out of the journal, made where it is not there yet, and the request for
  * its certificate. The key is a secret; either pointer may be NULL. */
 int join_worker_key(struct join *j, char **ret_key_pem, char **ret_csr_pem, struct error *e);
+/* An enrolled master stays one, and so does a witness; `triarch join` alone goes on as either. */
+int join_witness_same(const struct join *j, struct error *e);
+/* Refuses a witness that would have nothing to vote on. */
+int join_witness_useful(const struct config *c, struct error *e);
 /* The bundle that the journal holds. -ENOENT: none. */
 int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e);
 /* Make this machine a learner, or take over the member that an earlier run added. */

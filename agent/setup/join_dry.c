@@ -24,9 +24,12 @@ static void would_make_templates(struct join *j, const char *(*nth)(size_t i)) {
 static void name_files(struct join *j) {
         static const char *const worker[] = { KUBE_CA_CRT, KUBE_KUBELET_CONF, PKI_KUBELET_CURRENT };
         static const char *const agent[] = { TRIARCH_VIP_KEY, TRIARCH_MEMBERS_FILE, TRIARCH_CONFIG_FILE };
+        static const char *const witness[] = { KUBE_ETCD_MANIFEST };
+        const char *(*nth_path)(const char *, const char *, size_t, char[PATH_MAX]) =
+                j->flags.witness ? pki_witness_path : pki_path;
         char path[PATH_MAX];
 
-        for (size_t i = 0; !j->worker && pki_path(j->ctx.config->cert_dir, KUBE_DIR, i, path); i++)
+        for (size_t i = 0; !j->worker && nth_path(j->ctx.config->cert_dir, KUBE_DIR, i, path); i++)
                 if (!strstr(path, "super-admin")) /* that one is the first master's */
                         phase_report(&j->ctx, "join", true, path);
         for (size_t i = 0; !j->worker && pki_triarch_path(i, path); i++)
@@ -35,7 +38,10 @@ static void name_files(struct join *j) {
                 would_make(j, worker, ARRAY_SIZE(worker));
         else {
                 would_make(j, agent, ARRAY_SIZE(agent));
-                would_make_templates(j, tmpl_pod);
+                if (j->flags.witness)
+                        would_make(j, witness, ARRAY_SIZE(witness));
+                else
+                        would_make_templates(j, tmpl_pod);
         }
         would_make_templates(j, tmpl_kubelet_file);
 }

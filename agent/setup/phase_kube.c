@@ -17,14 +17,12 @@ static const struct kube_ref admins = { .api_version = "rbac.authorization.k8s.i
                                         .name = "kubeadm:cluster-admins" };
 
 static int open_as(const struct phase_ctx *ctx, const char *conf, struct kube **ret, struct error *e) {
-        char path[PATH_MAX], authority[CONFIG_HOST_PORT_SIZE], server[CONFIG_HOST_PORT_SIZE + 8];
+        char path[PATH_MAX], server[CONFIG_URL_SIZE];
         int r;
 
         if (!phase_path(ctx, conf, path))
                 return error_set(e, EXIT_INPUT, "--root: the path is too long"), -ENAMETOOLONG;
-        snprintf(server, sizeof server, "https://%s",
-                 config_host_port(ctx->config->advertise_address, ctx->config->bind_port, authority));
-        if ((r = kube_open(path, server, ret, e)) < 0)
+        if ((r = kube_open(path, config_api_url(ctx->config, server), ret, e)) < 0)
                 return r;
         if (ctx->config->timeouts.api_call_us)
                 kube_limits(*ret, KUBE_TIMEOUT_MS, ctx->config->timeouts.api_call_us / 1000);

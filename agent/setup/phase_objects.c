@@ -130,9 +130,10 @@ static int put_marks(struct phase_ctx *ctx, const char *phase, struct kube *k,
 }
 
 int phase_mark_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        static const char *const labels[] = { "node-role.kubernetes.io/control-plane",
-                                              "node.kubernetes.io/exclude-from-external-load-balancers",
-                                              NULL };
+        /* kubeadm and others look for an API server on each node that has the label of the control plane. */
+        const char *const labels[] = { ctx->config->witness ? CONFIG_WITNESS_ROLE
+                                                            : "node-role.kubernetes.io/control-plane",
+                                       "node.kubernetes.io/exclude-from-external-load-balancers", NULL };
         const struct kube_node_marks marks = {
                 .labels = labels,
                 .taints = config_taints(ctx->config, false),

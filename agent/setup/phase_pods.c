@@ -60,7 +60,8 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
         if ((r = phase_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
-                if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
+                if ((!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub)) &&
+                    phase_wanted(v, pods[i].template))
                         if ((r = phase_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
                                 return r;
         return 0;

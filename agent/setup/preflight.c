@@ -9,16 +9,17 @@
 #define ALL  PREFLIGHT_ALL
 #define JOIN (PREFLIGHT_JOIN | PREFLIGHT_WORKER | PREFLIGHT_ROOT)
 #define TREE (PREFLIGHT_BOTH | PREFLIGHT_ROOT)
+#define FULL (PREFLIGHT_BOTH | PREFLIGHT_FULL)
 #define E    PREFLIGHT_ERROR
 #define W    PREFLIGHT_WARNING
 
 static const struct preflight_check checks[] = {
-        { "NumCPU", BOTH, E, preflight_cpus, 0, NULL },
+        { "NumCPU", FULL, E, preflight_cpus, 0, NULL },
         { "Mem", BOTH, E, preflight_memory, 0, NULL },
         { "Firewalld", BOTH, W, preflight_firewalld, 0, NULL },
-        { "Port", BOTH, E, preflight_api_port, 0, NULL },
-        { "Port", BOTH, E, preflight_port, PORT_SCHEDULER, "kube-scheduler" },
-        { "Port", BOTH, E, preflight_port, PORT_CONTROLLER_MANAGER, "kube-controller-manager" },
+        { "Port", FULL, E, preflight_api_port, 0, NULL },
+        { "Port", FULL, E, preflight_port, PORT_SCHEDULER, "kube-scheduler" },
+        { "Port", FULL, E, preflight_port, PORT_CONTROLLER_MANAGER, "kube-controller-manager" },
         { "Port", ALL, E, preflight_port, PORT_KUBELET, "the kubelet" },
         { "Port", BOTH, E, preflight_port, PORT_ETCD_CLIENTS, "etcd (clients)" },
         { "Port", BOTH, E, preflight_port, PORT_ETCD_MEMBERS, "etcd (members)" },
@@ -115,7 +116,8 @@ static void run_checks(struct preflight *p, unsigned column) {
         if (column == PREFLIGHT_INIT && !*p->ctx->root)
                 preflight_listen(p);
         for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
-                if (checks[i].when & column && (!*p->ctx->root || checks[i].when & PREFLIGHT_ROOT))
+                if (checks[i].when & column && (!*p->ctx->root || checks[i].when & PREFLIGHT_ROOT) &&
+                    !(checks[i].when & PREFLIGHT_FULL && p->ctx->config->witness))
                         checks[i].run(p, &checks[i]);
         closep(&p->vrid_fd);
         unit_bus_free(TAKE_PTR(p->bus));

@@ -68,6 +68,7 @@ enum {
         PREFLIGHT_ROOT = 4,    /* also on a tree */
         PREFLIGHT_LATE = 16,   /* who joins as a master, once it has the external etcd's files */
         PREFLIGHT_JOINED = 32, /* who joins, once it has the cluster's configuration */
+        PREFLIGHT_FULL = 64,   /* not on a witness */
 };
 void preflight_add(struct preflight *p, enum preflight_level level, const char *name, const char *fmt, ...)
         PRINTF_LIKE(4, 5);

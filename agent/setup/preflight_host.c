@@ -15,6 +15,8 @@
 #include <sys/un.h>
 
 enum { MIN_CPUS = 2, MIN_MEMORY_MB = 1700 }; /* kubeadm's */
+/* Of 512 MiB, kernel and firmware keep up to a fifth for themselves. */
+enum { WITNESS_MEMORY_MB = 400 };
 
 void preflight_privileged(struct preflight *p, const struct preflight_check *c) {
         if (geteuid() != 0)
@@ -32,16 +34,16 @@ void preflight_cpus(struct preflight *p, const struct preflight_check *c) {
 }
 
 void preflight_memory(struct preflight *p, const struct preflight_check *c) {
+        unsigned least = p->ctx->config->witness ? WITNESS_MEMORY_MB : MIN_MEMORY_MB;
         struct sysinfo info;
         unsigned long long mb;
 
         if (sysinfo(&info) < 0)
                 return;
         mb = (unsigned long long)info.totalram * info.mem_unit / (1024ULL * 1024);
-        if (mb < MIN_MEMORY_MB)
+        if (mb < least)
                 preflight_add(p, c->level, c->name,
-                              "this machine's memory, %llu MB, is less than the required %d MB", mb,
-                              MIN_MEMORY_MB);
+                              "this machine's memory, %llu MB, is less than the required %u MB", mb, least);
 }
 
 void preflight_firewalld(struct preflight *p, const struct preflight_check *c) {

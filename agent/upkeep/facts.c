@@ -71,6 +71,7 @@ static void take_masters(const struct look *l, const struct aside *aside, struct
                 struct turn_master *m = &f->masters[f->n_masters];
 
                 *m = (struct turn_master){ .self = from->self,
+                                           .witness = from->witness,
                                            .voter = from->votes,
                                            .in_step = from->in_step,
                                            .answers = from->serves };

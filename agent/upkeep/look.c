@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/members/list.h"
 #include "agent/members/masters.h"
 #include "agent/members/vip_record.h"
 #include "agent/render/component.h"
@@ -26,6 +27,7 @@ struct look_files {
 enum { QUESTIONS = 2 * ETCD_MAX_MEMBERS + COMPONENTS + 1 };
 struct round {
         struct look_files files;
+        struct vrrp_list listed; /* the address's members; none where no majority elects it */
         struct question v[QUESTIONS];
         size_t n;
 };
@@ -107,6 +109,13 @@ static struct question *add(struct round *r, enum what what, size_t about) {
         return q;
 }
 
+static bool is_witness(const struct round *r, const struct vrrp_ip *address) {
+        for (size_t i = 0; i < r->listed.n; i++)
+                if (vrrp_ip_equal(&r->listed.v[i].address, address))
+                        return r->listed.v[i].witness;
+        return false;
+}
+
 static void add_master(struct round *r, const struct config *c, const struct etcd_member *m,
                        const char *own_etcd, size_t i, struct look_master *ret) {
         char server[CONFIG_HOST_PORT_SIZE];
@@ -119,13 +128,17 @@ static void add_master(struct round *r, const struct config *c, const struct etc
                 snprintf(ret->address, sizeof ret->address, "%s", vrrp_ip_text(&ip).v);
                 ret->self |= c->advertise_address && vrrp_ip_parse(c->advertise_address, &self) == 0 &&
                              vrrp_ip_equal(&ip, &self);
+                ret->witness = is_witness(r, &ip);
         }
+        if (ret->self)
+                ret->witness = c->witness;
         snprintf(ret->etcd_why, sizeof ret->etcd_why, "it has not started");
         if (!c->etcd_external.endpoints.n && *m->client_url)
                 snprintf(add(r, ASK_ETCD, i)->url, COMPONENT_URL_SIZE, "%s",
                          ret->self && own_etcd ? own_etcd : m->client_url);
-        snprintf(ret->api_why, sizeof ret->api_why, "it has no address");
-        if (*ret->address)
+        snprintf(ret->api_why, sizeof ret->api_why, "%s",
+                 ret->witness ? "it is a witness" : "it has no address");
+        if (*ret->address && !ret->witness)
                 snprintf(add(r, ASK_API, i)->url, COMPONENT_URL_SIZE, "https://%s/readyz",
                          config_host_port(ret->address, c->bind_port, server));
 }
@@ -188,7 +201,7 @@ static void judge_self(const struct round *r, struct look *l) {
 
         if (!self)
                 snprintf(l->unwell, sizeof l->unwell, "this machine is not in the list of masters");
-        else if (!self->serves)
+        else if (!self->serves && !self->witness)
                 snprintf(l->unwell, sizeof l->unwell, "kube-apiserver: %s", self->api_why);
         else if (!l->external && !self->in_step)
                 snprintf(l->unwell, sizeof l->unwell, "etcd: %s", self->etcd_why);
@@ -245,6 +258,8 @@ int look_around(const struct config *c, struct look *ret, struct error *e) {
                 snprintf(ret->unwell, sizeof ret->unwell, "%.*s", (int)sizeof ret->unwell - 1, e->message);
                 return k;
         }
+        if (members_load(TRIARCH_MEMBERS_FILE, &r->listed, NULL) < 0)
+                r->listed.n = 0;
         for (ret->n = 0; ret->n < members.n; ret->n++)
                 add_master(r, c, &members.v[ret->n], own, ret->n, &ret->v[ret->n]);
         if (c->health.kubelet.enabled) /* its pods outlive it */

@@ -14,6 +14,7 @@ struct look_master {
         char name[254]; /* the node's; "" until its etcd has started */
         char address[64];
         bool self;
+        bool witness;            /* it has no API server, and none was asked */
         bool votes;              /* in etcd's whole list; beside an external etcd nobody does */
         bool in_step;            /* its etcd would keep the quorum now (etcd_status_in_step()) */
         bool serves;             /* its API server answers /readyz */

@@ -15,6 +15,8 @@ static const char *why_not(const char *root, const struct config *c) {
                 return "this machine runs the agent alone";
         if (c->etcd_external.endpoints.n)
                 return "etcd is external: who runs it makes its snapshots";
+        if (c->witness)
+                return "this machine is a witness: the masters make the snapshots";
         return root_has(root, KUBE_ETCD_MANIFEST) ? NULL : "no etcd runs on this machine";
 }
 

@@ -198,6 +198,10 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
         int r = 0;
 
         *ret = (struct snapshot_files){ 0 };
+        if (c->witness)
+                warn(KUBE_MANIFESTS_DIR "/kube-apiserver.yaml",
+                     "is not on a witness, nor are the keys that Secrets may be encrypted with: a master's "
+                     "snapshot has them");
         for (size_t i = 0; i < ARRAY_SIZE(trees) && r >= 0; i++) {
                 snprintf(path, sizeof path, "%s", trees[i] ? trees[i] : "");
                 for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)

@@ -159,7 +159,7 @@ static void asking(struct turn *t, const struct turn_facts *f, struct turn_actio
 
 bool turn_stands_by(const struct turn *t, const struct turn_facts *f, struct turn_action *a) {
         /* One master alone has nobody to give the address to. */
-        if (turn_step_stops(t->journal.due.step) < TURN_STOPS_APISERVER || f->n_masters == 1 ||
+        if (turn_step_stops(t->journal.due.step) < TURN_STOPS_APISERVER || turn_serves_alone(f) ||
             !TURN_RULE(STANDBY))
                 return true;
         if (!f->standby && !t->journal.standby) {

@@ -29,6 +29,7 @@ enum { TURN_MASTERS = 16 };
 struct turn_master {
         char name[TURN_NODE];
         bool self;
+        bool witness; /* it has no API server, and never the address */
         bool voter;   /* votes in etcd, by the list as committed; none does beside an external etcd */
         bool in_step; /* its member answers, has a leader, and is not behind */
         bool answers; /* its API server is ready, asked at its own address */

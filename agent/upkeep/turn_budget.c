@@ -1,11 +1,25 @@
 /* Rule 5: what must run elsewhere before something stops here. */
 #include "agent/upkeep/turn_priv.h"
 
+static bool is_witness(const struct turn_facts *f) {
+        for (size_t i = 0; i < f->n_masters; i++)
+                if (f->masters[i].self)
+                        return f->masters[i].witness;
+        return false;
+}
+
+bool turn_serves_alone(const struct turn_facts *f) {
+        for (size_t i = 0; i < f->n_masters; i++)
+                if (!f->masters[i].self && !f->masters[i].witness)
+                        return f->n_masters == 1;
+        return f->n_masters > 0;
+}
+
 static bool other_answers(const struct turn_facts *f, const char **whom) {
         for (size_t i = 0; i < f->n_masters; i++) {
                 const struct turn_master *m = &f->masters[i];
 
-                if (m->self)
+                if (m->self || m->witness)
                         continue;
                 if (m->answers)
                         return true;
@@ -61,12 +75,12 @@ enum turn_why turn_budget(const struct turn_facts *f, const struct turn_due *due
                 return TURN_WHY_NOTHING;
         if (f->n_masters == 0) /* the list could not be read: that is not "alone" */
                 return TURN_WHY_ETCD;
-        if (f->n_masters == 1) {
+        if (turn_serves_alone(f)) {
                 bool allowed = due->by_command || (stops == TURN_STOPS_APISERVER && due->last_week);
 
-                return allowed || !TURN_RULE(COMMAND) ? TURN_WHY_NOTHING : TURN_WHY_COMMAND;
-        }
-        if (TURN_RULE(APISERVER) && !other_answers(f, missing))
+                if (!allowed && TURN_RULE(COMMAND))
+                        return TURN_WHY_COMMAND;
+        } else if (TURN_RULE(APISERVER) && !is_witness(f) && !other_answers(f, missing))
                 return TURN_WHY_APISERVER;
         *missing = "";
         why = stops >= TURN_STOPS_ETCD && TURN_RULE(VOTERS) ? voters(f, due, missing) : TURN_WHY_NOTHING;

@@ -82,4 +82,7 @@ void turn_steady(struct turn *t, const struct turn_facts *f);
 bool turn_patient(const struct turn *t, const struct turn_facts *f);
 bool turn_is_steady(const struct turn *t, const struct turn_facts *f);
 
+/* This is the only master, witnesses aside. */
+bool turn_serves_alone(const struct turn_facts *f);
+
 #endif

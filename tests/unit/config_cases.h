@@ -43,6 +43,8 @@ static const struct config_case config_cases[] = {
         /* ---- AgentConfiguration ---- */
         { AGENT_KIND, "nodeName", "n7", "name of this node",
           MADE("/etc/kubernetes/kubelet.conf", "system:node:n7") },
+        { AGENT_KIND, "witness", "true", "this machine only votes; written by `join --witness`",
+          SEEN("unit/setup/test_join_witness.c", "test_it_has_no_file_of_the_control_plane", "witness") },
         { AGENT_KIND, "clusterName", NULL, "tells clusters on one network apart; the ClusterConfiguration's",
           SEEN("net/test_agent_fields.sh", NULL, "clusterName: ") },
         { AGENT_KIND, "vip.address", NULL,

@@ -236,9 +236,42 @@ static void test_budgets(void **state) {
         }
 }
 
+static void test_a_witness_votes_and_is_no_other_api_server(void **state) {
+        struct turn_due api = { .step = TURN_STEP_APISERVER },
+                        machine = { .step = TURN_STEP_COMMAND, .by_command = true };
+        struct host h;
+        struct turn_master *m = h.facts.masters;
+        const char *whom;
+
+        (void)state;
+        host_init(&h, TURN_STEP_APISERVER);
+        m[2].witness = true;
+        m[2].answers = false;
+        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_NOTHING);
+        m[1].answers = false;
+        assert_int_equal(turn_budget(&h.facts, &api, &whom), TURN_WHY_APISERVER);
+        assert_string_equal(whom, "master-1");
+
+        /* The only API server must not wait for another for ever. The votes still count. */
+        m[1].witness = true;
+        assert_int_equal(turn_budget(&h.facts, &api, NULL), TURN_WHY_COMMAND);
+        api.last_week = true;
+        assert_int_equal(turn_budget(&h.facts, &api, NULL), TURN_WHY_NOTHING);
+        m[2].in_step = false;
+        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_VOTERS);
+
+        /* The witness itself stops no API server. */
+        m[0].witness = true;
+        m[1].witness = m[2].witness = false;
+        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_VOTERS);
+        m[2].in_step = true;
+        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_NOTHING);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_restart_of_an_api_server),
+                cmocka_unit_test(test_a_witness_votes_and_is_no_other_api_server),
                 cmocka_unit_test(test_what_is_refuted_is_taken_back_and_told),
                 cmocka_unit_test(test_killed_after_the_stop_it_goes_on_with_the_proof),
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),

@@ -12,10 +12,11 @@ static int64_t rate(struct sim *w) {
 
 void sim_host_create(struct sim *w, unsigned i, uint64_t id) {
         struct sim_host *h = &w->host[i];
-        unsigned life = h->life;
+        unsigned life = h->life, lifetime = h->lifetime;
 
         memset(h, 0, sizeof *h);
         h->life = h->born = life + 1;
+        h->lifetime = lifetime; /* what is to expire of the machine before is void */
         h->exists = h->powered = h->link = true;
         h->id = id;
         h->priority = (uint8_t)(250 - 20 * i);
@@ -62,6 +63,8 @@ void sim_host_begin(struct sim *w, unsigned i) {
                 h->boot = w->exact ? h->id * 1000 + h->life : sim_random(w);
         sim_session_open(w, i);
         sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_START, .boot = h->boot });
+        if (h->running && w->telling && !h->lost)
+                sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_GONE, .on = true });
         if (h->running && !h->link)
                 sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LINK, .on = false });
         if (h->running && h->standby)

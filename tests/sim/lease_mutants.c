@@ -81,6 +81,10 @@ static const struct mutation {
         { RULE(GAP), SIM(CATCH_UP) | SIM(REFRESH_ADDS), "freeze" },
         { RULE(LEASE_CHECK) | RULE(ANNOUNCE), 0, "freeze" },
         { 0, SIM(REPEAT), "freeze" },
+        { RULE(TELL_GONE), 0, "recover" },
+        { RULE(DROPPED), 0, "recover" },
+        { 0, SIM(HEAR_GONE), "recover" },
+        { 0, SIM(STORE), "recover" },
 };
 
 static bool left_out(const struct mutation *m, unsigned rule) {
@@ -135,10 +139,11 @@ static bool try_one(const struct mutation *m, uint64_t most, unsigned jobs) {
                 sum(&all, &b);
         }
         print_names(m);
-        printf("%-9s %5llu of %5llu  S1 %-4llu S2 %-4llu L %-4llu%s\n", m->profile,
+        printf("%-9s %5llu of %5llu  S1 %-4llu S2 %-4llu S5 %-4llu L %-4llu%s\n", m->profile,
                (unsigned long long)all.violating, (unsigned long long)all.schedules,
                (unsigned long long)all.violations[SIM_S1], (unsigned long long)all.violations[SIM_S2],
-               (unsigned long long)all.violations[SIM_L], all.violating > 0 ? "" : "  <-- NOT FOUND OUT");
+               (unsigned long long)all.violations[SIM_S5], (unsigned long long)all.violations[SIM_L],
+               all.violating > 0 ? "" : "  <-- NOT FOUND OUT");
         return all.violating > 0;
 }
 

@@ -55,11 +55,13 @@ static bool parse(int argc, char **argv, struct options *o) {
 static bool report(const struct options *o, const struct batch *b, double seconds) {
         bool complete = batch_print(b);
 
-        printf("%llu schedules in %.1f s (%.0f/s, %.0f events/s); S1 violated in %llu, S2 in %llu, L in "
+        printf("%llu schedules in %.1f s (%.0f/s, %.0f events/s); S1 violated in %llu, S2 in %llu, S5 in "
+               "%llu, L in "
                "%llu\n",
                (unsigned long long)b->schedules, seconds, (double)b->schedules / seconds,
                (double)b->count.events / seconds, (unsigned long long)b->violations[SIM_S1],
-               (unsigned long long)b->violations[SIM_S2], (unsigned long long)b->violations[SIM_L]);
+               (unsigned long long)b->violations[SIM_S2], (unsigned long long)b->violations[SIM_S5],
+               (unsigned long long)b->violations[SIM_L]);
         printf("longest time without an owner in quiet: %.3f of 2 D + A\n", b->longest_permille / 1000.0);
         for (unsigned k = 0; k < b->n_bad && k < 3; k++) {
                 printf("\nseed %llu:\n", (unsigned long long)b->bad[k]);

@@ -76,6 +76,13 @@ void sim_members_first(struct sim *w, unsigned n) {
         }
 }
 
+void sim_members_force(struct sim *w, unsigned i) {
+        w->gen++;
+        w->list[w->gen] = (struct vrrp_list){ .gen = w->gen, .n = 1, .v = { entry(w, i) } };
+        sim_tell(w, "list %u: n%u recovers", w->gen, i + 1);
+        sim_members_hand(w, i, w->gen);
+}
+
 /* A machine that has never been a member, or was removed and switched off, with a new id. */
 static unsigned spare(const struct sim *w) {
         for (unsigned i = 0; i < SIM_NODES; i++)

@@ -1,4 +1,4 @@
-/* The claims S1 and S2 of vrrp/protocol/lease_rules.h, looked at in true time after every event. */
+/* The claims S1, S2 and S5 of vrrp/protocol/lease_rules.h, looked at in true time after every event. */
 #include "tests/sim/sim.h"
 
 #include <stdarg.h>
@@ -17,7 +17,7 @@ void sim_tell(struct sim *w, const char *fmt, ...) {
 }
 
 void sim_violation(struct sim *w, enum sim_claim claim, const char *fmt, ...) {
-        static const char *const names[] = { "S1", "S2", "L" };
+        static const char *const names[] = { "S1", "S2", "S5", "L" };
         char text[200];
         va_list ap;
 
@@ -47,6 +47,11 @@ static void look_at_leases(struct sim *w) {
         for (unsigned i = 0; i < SIM_NODES; i++) {
                 if (!sim_has_lease(w, i))
                         continue;
+                if (w->host[i].lost) {
+                        if (!w->cut_off)
+                                sim_violation(w, SIM_S5, "n%u was lost, and has a lease", i + 1);
+                        continue;
+                }
                 if (first != SIM_NODES)
                         sim_violation(w, SIM_S1, "n%u and n%u have a lease", first + 1, i + 1);
                 first = i;
@@ -92,7 +97,7 @@ void sim_look(struct sim *w) {
         if (w->stop)
                 return;
         look_at_leases(w);
-        if (w->n_addresses >= 2)
+        if (w->n_addresses >= 2 && !w->cut_off)
                 look_at_addresses(w);
 }
 

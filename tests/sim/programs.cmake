@@ -1,6 +1,6 @@
 # The majority lease on virtual time (vrrp/protocol/lease_rules.h). lease_sim drives the modules that the agent links.
 set(sim_sources batch.c engine.c fate.c host.c kernel.c loop.c members.c network.c oracle.c schedule.c
-  session.c settle.c world.c)
+  recovery.c session.c settle.c world.c)
 list(TRANSFORM sim_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/)
 add_executable(lease_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/lease_sim.c ${sim_sources})
 target_link_libraries(lease_sim PRIVATE triarch-vrrp-router)

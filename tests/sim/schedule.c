@@ -17,6 +17,7 @@ static const struct profile {
         int32_t max_ppm;
         bool tails;      /* datagrams are late for intervals, hardly any is lost */
         bool slow_disks; /* lists take intervals to the disk */
+        bool recovery;   /* at the end */
         uint8_t members; /* at the start, at most; 0: as usual */
 } profiles[] = {
         { .name = "mixed", .max_ppm = 500 },
@@ -59,6 +60,7 @@ static const struct profile {
           .more = { { SIM_NETWORK, 6 }, { SIM_PARTITION, 8 }, { SIM_GIVE_UP, 10 }, { SIM_RANK, 8 } },
           .max_ppm = 500,
           .tails = true },
+        { .name = "recover", .max_ppm = 500, .slow_disks = true, .recovery = true },
         { .name = "lossy", .more = { { SIM_NETWORK, 16 }, { SIM_TROUBLE, 8 } }, .max_ppm = 500 },
 };
 
@@ -170,6 +172,8 @@ void sim_schedule(struct sim *w, uint64_t seed, int profile, FILE *story, unsign
                 sim_fate(w, choose(w, p), victim(w));
                 sim_run(w, w->now_us + sim_spread(w, 8ULL * w->base.interval_us));
         }
+        if (!w->stop && p->recovery)
+                sim_recovery(w);
         if (!w->stop)
                 sim_settle(w);
 }

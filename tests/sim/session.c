@@ -27,12 +27,18 @@ static void handshake(struct sim *w, unsigned i, unsigned to, enum vrrp_session_
         emit(w, i, to, &p);
 }
 
+static bool is_gone(const struct sim *w, unsigned i, unsigned peer) {
+        return w->telling && !w->host[i].lost && w->host[peer].lost &&
+               !vrrp_list_find(&w->host[i].lease.p.list, w->host[peer].id);
+}
+
 void sim_session_list(struct sim *w, unsigned i) {
         struct sim_host *h = &w->host[i];
 
         for (unsigned k = 0; k < SIM_NODES; k++) {
                 const struct sim_host *peer = &w->host[k];
-                bool listed = k != i && peer->exists && vrrp_list_find(&h->lease.p.list, peer->id);
+                bool listed = k != i && peer->exists &&
+                              (vrrp_list_find(&h->lease.p.list, peer->id) || is_gone(w, i, k));
 
                 if (h->session_id[k] != 0 && h->session_id[k] == peer->id &&
                     (listed || !sim_rule(SIM_RULE_SOCKETS)))
@@ -57,7 +63,8 @@ void sim_session_send(struct sim *w, unsigned i, uint64_t dst, const struct vrrp
         for (unsigned k = 0; k < SIM_NODES; k++) {
                 struct sim_packet p = { .kind = VRRP_SESSION_DATA, .msg = *m };
 
-                if (h->session_id[k] != 0 && (dst == 0 || dst == h->session_id[k]))
+                if (h->session_id[k] != 0 &&
+                    (is_gone(w, i, k) ? dst == VRRP_LIST_GONE : dst == 0 || dst == h->session_id[k]))
                         emit(w, i, k, &p);
         }
 }
@@ -69,6 +76,8 @@ bool sim_session_receive(struct sim *w, unsigned i, const struct sim_packet *p, 
 
         if (p->dst != h->id || p->src != h->session_id[p->from])
                 return false; /* no socket, or not for us */
+        if (is_gone(w, i, p->from) && !sim_rule(SIM_RULE_HEAR_GONE))
+                return false;
         v = vrrp_session_receive(s, &(struct vrrp_session_datagram){ p->kind, p->boot, p->seq, p->nonce },
                                  sim_local(w, i), w->base.interval_us / 4, sim_random(w) | 1);
         if (v == VRRP_SESSION_PROVEN)
@@ -81,5 +90,5 @@ bool sim_session_receive(struct sim *w, unsigned i, const struct sim_packet *p, 
                 handshake(w, i, p->from, VRRP_SESSION_RESPONSE, p->nonce);
         if (v == VRRP_SESSION_CHALLENGE_IT || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                 handshake(w, i, p->from, VRRP_SESSION_CHALLENGE, s->nonce);
-        return v == VRRP_SESSION_ACCEPT;
+        return v == VRRP_SESSION_ACCEPT && (!is_gone(w, i, p->from) || p->msg.type == VRRP_LEASE_NACK);
 }

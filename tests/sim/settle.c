@@ -61,7 +61,7 @@ static void isolate(struct sim *w, unsigned i, const struct quorum *q) {
                 w->host[i].life++; /* does not come back */
 }
 
-static void calm(struct sim *w) {
+void sim_calm(struct sim *w) {
         bool replaying = w->net.replaying;
 
         memset(&w->net, 0, sizeof w->net);
@@ -124,14 +124,14 @@ static void hand_out(struct sim *w, const struct quorum *q) {
                 }
 }
 
-static bool moving(const struct sim *w, unsigned i) {
+bool sim_moving(const struct sim *w, unsigned i) {
         const struct sim_host *h = &w->host[i];
 
         return !h->running || sim_host_frozen(w, i) || h->suspect || h->paused || h->exiting ||
                h->stuck_us > w->now_us || h->busy_us > w->now_us + 200;
 }
 
-static bool in_flight(const struct sim *w) {
+bool sim_in_flight(const struct sim *w) {
         for (unsigned a = 0; a < SIM_NODES; a++)
                 for (unsigned b = 0; b < SIM_NODES; b++)
                         if (w->arrival_us[a][b] > w->now_us + 1000)
@@ -144,12 +144,12 @@ static bool in_flight(const struct sim *w) {
 static bool is_quiet(const struct sim *w, const struct quorum *q) {
         unsigned newest = 0;
 
-        if (in_flight(w))
+        if (sim_in_flight(w))
                 return false;
         for (unsigned i = 0; i < SIM_NODES; i++) {
                 if (!w->host[i].exists || (!q->in[i] && !w->host[i].running))
                         continue;
-                if (moving(w, i))
+                if (sim_moving(w, i))
                         return false;
                 newest += q->in[i] && w->host[i].lease.p.list.gen == w->gen;
         }
@@ -313,7 +313,7 @@ void sim_settle(struct sim *w) {
         bool any = false;
 
         sim_heal(w);
-        calm(w);
+        sim_calm(w);
         wake_up(w, &q);
         if (!wait_for_quiet(w, &q)) {
                 if (!w->stop)

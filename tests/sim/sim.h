@@ -82,6 +82,9 @@ enum {
         X(handovers, "hand-overs in quiet, told to the successor alone")                                     \
         X(owners_removed, "owners removed from the list in quiet")                                           \
         X(overlaps, "times that two had the address while a holder was frozen")                              \
+        X(recoveries, "recoveries")                                                                          \
+        X(lost_boots, "lost machines switched on")                                                           \
+        X(lost_owners, "lost machines that owned, cut off (outside of the claims)")                          \
         X(settled, "quiet times that had to bring an owner")                                                 \
         X(settled_class, "of these, that had to bring the best class")
 
@@ -91,7 +94,7 @@ struct sim_counters {
 #undef X
 };
 
-enum sim_claim { SIM_S1, SIM_S2, SIM_L, SIM_CLAIMS };
+enum sim_claim { SIM_S1, SIM_S2, SIM_S5, SIM_L, SIM_CLAIMS };
 
 struct sim_packet {
         bool used, again; /* again: repeated by somebody */
@@ -152,6 +155,7 @@ struct sim_host {
         /* what the operator and the health checks say */
         uint8_t class, priority;
         bool standby, link, witness;
+        bool lost; /* a recovery gave it up */
 };
 
 struct sim_event {
@@ -183,7 +187,8 @@ struct sim {
         unsigned n_addresses;
         struct vrrp_list list[SIM_GENS]; /* by gen; list[0] is none */
         unsigned gen;                    /* newest that is published */
-        uint64_t stored_us; /* since when a majority of the list before has stored it; 0: not yet */
+        uint64_t stored_us;    /* since when a majority of the list before has stored it; 0: not yet */
+        bool telling, cut_off; /* the lost machines are in `gone`; they need not have heard of it */
         struct sim_network net;
         struct sim_trouble trouble;
 
@@ -318,6 +323,7 @@ sim_members_create(struct sim *w); /* a machine that knows the list and is not i
 bool sim_members_add(struct sim *w, unsigned i); /* publishes */
 void sim_members_grow(struct sim *w);            /* both, and starts it */
 bool sim_members_shrink(struct sim *w, unsigned i);
+void sim_members_force(struct sim *w, unsigned i); /* a list of this one alone */
 void sim_members_store(struct sim *w, unsigned i, unsigned gen);
 void sim_members_stored(struct sim *w, unsigned i, unsigned gen);
 void sim_members_hand(struct sim *w, unsigned i, unsigned gen); /* by its own root service */
@@ -372,9 +378,15 @@ int sim_profile_find(const char *name); /* -1: no such */
 /* One schedule; profile < 0: by the seed. */
 void sim_schedule(struct sim *w, uint64_t seed, int profile, FILE *story, unsigned level);
 
+/* recovery.c: all but one are lost, and come back */
+void sim_recovery(struct sim *w);
+
 /* settle.c: quiet at the end, and claim L */
 void sim_settle(struct sim *w);
 void sim_settle_look(struct sim *w);
+void sim_calm(struct sim *w); /* no trouble begins any more */
+bool sim_moving(const struct sim *w, unsigned i);
+bool sim_in_flight(const struct sim *w);
 
 /* What the harness does in place of vrrp/router/group.c and the root services, each to be left out as those
  * of vrrp/protocol/lease_rules.h: name, rule, what happens without it. */
@@ -386,6 +398,7 @@ void sim_settle_look(struct sim *w);
         X(PUBLISH_WAIT, 12, "a list is published at once when a majority goes by the one before")            \
         X(GUARD, 13, "there is no guard thread")                                                             \
         X(ADD_TIME, 13, "the address is added although lease - R has passed")                                \
+        X(HEAR_GONE, 16, "lost machines are sent to, but their challenges are not heard")                    \
         X(REFRESH_ADDS, 13, "a refresh does not put the address back")                                       \
         X(CATCH_UP, 14, "a late wake-up is not noticed")                                                     \
         X(REPEAT, 15, "announcements are repeated although lease - R has passed")

@@ -11,7 +11,7 @@ static void adopt_params(struct vrrp_lease *l) {
         l->random = l->p.seed;
         l->rank = (struct vrrp_rank){ l->p.class, l->p.priority, l->p.self };
         l->link = true;
-        l->down_us = l->better_since_us = l->deadline_us = l->guard_us = VRRP_NEVER;
+        l->gone_us = l->down_us = l->better_since_us = l->deadline_us = l->guard_us = VRRP_NEVER;
 }
 
 int vrrp_lease_init(struct vrrp_lease *l, const struct vrrp_lease_params *p) {
@@ -58,7 +58,7 @@ struct vrrp_lease_peer *vrrp_lease_peer(struct vrrp_lease *l, uint64_t id) {
 }
 
 bool vrrp_lease_listed(const struct vrrp_lease *l) {
-        return vrrp_list_find(&l->p.list, l->p.self) != NULL;
+        return l->dropped_gen <= l->p.list.gen && vrrp_list_find(&l->p.list, l->p.self) != NULL;
 }
 
 static bool is_witness(const struct vrrp_lease *l) {
@@ -106,7 +106,7 @@ bool vrrp_lease_ballot_equal(const struct vrrp_ballot *a, const struct vrrp_ball
         return a->num == b->num && a->src == b->src && a->boot == b->boot && a->count == b->count;
 }
 
-/* No event causes more actions than fit: the most are four. */
+/* No event causes more actions than fit: the most are five. */
 void vrrp_lease_act(struct vrrp_lease_actions *out, enum vrrp_lease_act what) {
         if (out->n == VRRP_LEASE_ACTIONS)
                 return;
@@ -272,6 +272,9 @@ static void dispatch(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         case VRRP_LEASE_EV_GAP:
                 vrrp_lease_gap(l, ev->on, ev->now_us, out);
                 break;
+        case VRRP_LEASE_EV_GONE:
+                l->gone_us = ev->on && LEASE_RULE(TELL_GONE) ? ev->now_us : VRRP_NEVER;
+                break;
         case VRRP_LEASE_EV_STOP:
                 l->stopping = true;
                 withdraw(l, ev, "shutting down", out);
@@ -329,6 +332,7 @@ void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         vrrp_lease_check(l, ev->now_us, out);
         dispatch(l, ev, out);
         tick(l, ev->now_us, out);
+        vrrp_lease_tell_gone(l, ev->now_us, out);
         l->guard_us = guard(l);
-        l->deadline_us = deadline(l, ev->now_us);
+        l->deadline_us = sooner(deadline(l, ev->now_us), l->gone_us);
 }

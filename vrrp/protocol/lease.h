@@ -87,6 +87,7 @@ enum vrrp_lease_ev {
         VRRP_LEASE_EV_GAP,  /* woke up more than A late, and the queued input was discarded (rule 14); comes
                                before any other event; on: the address is on the interface now */
         VRRP_LEASE_EV_STOP, /* shutdown: give up, then never stand, never vote again */
+        VRRP_LEASE_EV_GONE, /* on: there are machines that a recovery gave up (rule 16) */
 };
 #define VRRP_LEASE_NOBODY UINT64_MAX
 struct vrrp_lease_event {
@@ -98,12 +99,12 @@ struct vrrp_lease_event {
         int error;                        /* ADDED */
         struct vrrp_rank rank;            /* RANK; id is ignored, priority 0: unchanged */
         uint64_t succ;                    /* GIVE_UP */
-        bool on;                          /* STANDBY, LINK, GAP */
+        bool on;                          /* STANDBY, LINK, GAP, GONE */
         const char *reason;               /* GIVE_UP, STANDBY, LINK, STOP, RANK: static text or NULL */
 };
 
 enum vrrp_lease_act {
-        VRRP_LEASE_SEND,     /* msg to dst (0: every listed member but us) */
+        VRRP_LEASE_SEND,     /* msg to dst (0: every listed member but us; VRRP_LIST_GONE) */
         VRRP_LEASE_ADD,      /* add the address, if now < guard_us; ADDED answers */
         VRRP_LEASE_REMOVE,   /* remove it whatever its state, also where an add is pending; REMOVED answers,
                                 once; there is no second REMOVE before the answer */
@@ -167,6 +168,8 @@ struct vrrp_lease {
         uint64_t stood_us, send_us, next_probe_us; /* candidature since, next claim, next probe */
         bool probe_preempt;
         uint64_t storing_gen, storing_us; /* newest list that STORE asked for, and when */
+        uint64_t dropped_gen;             /* newest list without us that was heard of */
+        uint64_t gone_us; /* when those that are gone are told next; VRRP_NEVER: there are none */
 
         struct { /* whom we acknowledged; src 0: nobody */
                 uint64_t src;

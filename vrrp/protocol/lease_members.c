@@ -1,4 +1,4 @@
-/* Generations of the member list: lease rule 12. */
+/* Generations of the member list: lease rules 12 and 16. */
 #include "vrrp/protocol/lease_priv.h"
 
 #include <string.h>
@@ -31,6 +31,24 @@ static void tell_peer(struct vrrp_lease *l, uint64_t id, uint64_t now, struct vr
         tell_list(l, id, out);
 }
 
+void vrrp_lease_tell_gone(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
+        if (now < l->gone_us)
+                return;
+        l->gone_us = now + l->p.interval_us / 2;
+        tell_list(l, VRRP_LIST_GONE, out);
+}
+
+/* Lease rule 16: to do less needs no disk, and that of a machine that boots may take longer than its silence.
+ */
+static void heed_dropped(struct vrrp_lease *l, const struct vrrp_list *list, uint64_t now,
+                         struct vrrp_lease_actions *out) {
+        if (!LEASE_RULE(DROPPED) || list->gen <= l->dropped_gen || vrrp_list_find(list, l->p.self))
+                return;
+        l->dropped_gen = list->gen;
+        if (LEASE_RULE(NOT_LISTED))
+                vrrp_lease_withdraw(l, now, "not in the list of members any more", out);
+}
+
 /* That generation is on its way to the disk. After D it is asked for again: the disk may have failed. */
 static bool storing(const struct vrrp_lease *l, uint64_t gen, uint64_t now) {
         return gen <= l->storing_gen && now - l->storing_us < l->d_us;
@@ -51,9 +69,10 @@ void vrrp_lease_other_gen(struct vrrp_lease *l, const struct vrrp_lease_msg *m, 
                           struct vrrp_lease_actions *out) {
         bool list = m->type == VRRP_LEASE_NACK && m->list && vrrp_list_check(m->list) == 0;
 
-        if (list && m->list->gen > l->p.list.gen)
+        if (list && m->list->gen > l->p.list.gen) {
+                heed_dropped(l, m->list, now, out);
                 store(l, m->list, now, out);
-        else if (m->gen < l->p.list.gen || !storing(l, m->gen, now))
+        } else if (m->gen < l->p.list.gen || !storing(l, m->gen, now))
                 tell_peer(l, m->src, now, out);
 }
 

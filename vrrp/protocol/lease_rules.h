@@ -15,7 +15,7 @@
  *   4, 5 and 11: answers   lease_vote.c
  *   5, 8: asking first     lease_probe.c
  *   6, 7, 9, 10, 14, 15    lease_owner.c
- *   12                     lease_members.c, list.h; what is published: agent/members/reconcile.h
+ *   12, 16                 lease_members.c, list.h; what is published: agent/members/reconcile.h
  *   13                     vrrp/router/guard.h; before each add: vrrp/router/group_address.c
  *   15, each repetition    vrrp/router/group_announce.c
  *
@@ -24,6 +24,8 @@
  *   S1  never two leases at once
  *   S2  two members have the address at once only while its holder is frozen, or until rules 13 and 14 act
  *       after its thaw. V and the kernel's slack bound that time
+ *   S5  after a recovery no lost machine gets a lease, if from its start on it can talk with a member at an
+ *       address that it knows. One that was cut off has none 2 D after it can, and never again
  *   L   where a majority of the newest list can hear one another, and nothing fails for 2 D + A, there is one
  *       owner; after preemption it is of the best class that is reachable. Who hears only a part of that
  *       majority can split the votes with a candidate that it does not hear. Such a round costs D + 2 A more
@@ -154,7 +156,14 @@
  *     what is missing; else remove what is there); a Backup sets down = max(down, now + A + skew).
  *
  * 15. Announce only while now < lease - R, each repetition separately; again when a foreign ARP or ND message
- *     for the address is heard. */
+ *     for the address is heard.
+ *
+ * 16. Gone. A recovery makes a list of the survivor alone, with a generation beyond all that the lost
+ * machines can have. The operator says that they are off. They stay in a list `gone` (agent/members/gone.h).
+ *    - Every A/2 a member sends NACK to each of them, under the id that the lost one knows for the member's
+ *      address. It does not wait to be asked: who starts is silent, and must know before that ends.
+ *    - Of a lost machine only NACK is heard: it may have been the survivor of a later recovery.
+ *    - Who hears of a newer list without itself counts as not listed at once, before that list is on disk. */
 #ifndef VRRP_PROTOCOL_LEASE_RULES_H
 #define VRRP_PROTOCOL_LEASE_RULES_H
 
@@ -201,7 +210,9 @@
         X(KEEP_PROMISE, 12, "a change of the list clears the promise")                                       \
         X(LEASE_CHECK, 13, "the end of the lease is not looked at, nor is the guard set")                    \
         X(GAP, 14, "a late wake-up is a wake-up like any other")                                             \
-        X(ANNOUNCE, 15, "the address is announced although lease - R has passed")
+        X(ANNOUNCE, 15, "the address is announced although lease - R has passed")                            \
+        X(TELL_GONE, 16, "lost machines are not told the new list")                                          \
+        X(DROPPED, 16, "who hears of a list without itself goes on until that is on disk")
 
 #define VRRP_LEASE_RULE(name, rule, without) VRRP_LEASE_RULE_##name,
 enum vrrp_lease_rule { VRRP_LEASE_RULES(VRRP_LEASE_RULE) VRRP_LEASE_N_RULES };

@@ -10,6 +10,13 @@ const struct vrrp_list_member *vrrp_list_find(const struct vrrp_list *l, uint64_
         return NULL;
 }
 
+const struct vrrp_list_member *vrrp_list_at(const struct vrrp_list *l, const struct vrrp_ip *address) {
+        for (size_t i = 0; i < l->n; i++)
+                if (vrrp_ip_equal(&l->v[i].address, address))
+                        return &l->v[i];
+        return NULL;
+}
+
 static bool unique(const struct vrrp_list *l, size_t i) {
         for (size_t j = 0; j < i; j++)
                 if (l->v[j].id == l->v[i].id || vrrp_ip_equal(&l->v[j].address, &l->v[i].address))

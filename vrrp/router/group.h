@@ -114,6 +114,8 @@ int vrrp_router_give_up(struct vrrp_router *r, uint64_t succ, const char *reason
 void vrrp_router_standby(struct vrrp_router *r, bool on);
 /* Majority: the list is on disk (lease rule 12). */
 void vrrp_router_list(struct vrrp_router *r, const struct vrrp_list *list);
+/* Majority: whether the transport has lost machines to tell (lease rule 16). */
+void vrrp_router_gone(struct vrrp_router *r, bool any);
 void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *ret);
 /* Stops first. NULL is fine. */
 void vrrp_router_free(struct vrrp_router *r);

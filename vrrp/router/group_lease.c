@@ -316,3 +316,7 @@ void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list)
         feed_and_heed(r, (struct vrrp_lease_event){
                                  .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
 }
+
+void vrrp_router_lease_gone(struct vrrp_router *r, bool any) {
+        feed_type(r, VRRP_LEASE_EV_GONE, any, NULL);
+}

@@ -120,6 +120,7 @@ void vrrp_router_advert(struct vrrp_router *r, const struct vrrp_pdu *pdu, const
                         struct vrrp_peer *peer, uint64_t now_us);
 
 /* group_lease.c */
+void vrrp_router_lease_gone(struct vrrp_router *r, bool any);
 void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list);
 void vrrp_router_lease_message(struct vrrp_router *r, const struct vrrp_lease_msg *m, uint64_t now_us);
 

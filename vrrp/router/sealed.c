@@ -137,7 +137,7 @@ static int open_peer(struct sealed_peer *p) {
                 .own = s->address,
                 .peer = p->address,
                 .network = p->network,
-                .own_id = s->self,
+                .own_id = p->own_id,
                 .peer_id = p->id,
         };
         int r;
@@ -160,8 +160,35 @@ static void challenge(struct sealed_peer *p) {
         sealed_send_nonce(p, VRRP_SEAL_CHALLENGE, nonce);
 }
 
+/* Who is to have a socket. */
+struct wanted {
+        size_t n;
+        struct wanted_peer {
+                uint64_t id, own_id;
+                struct vrrp_ip address;
+                bool gone;
+        } v[2 * VRRP_LIST_MEMBERS];
+};
+
+static void want(const struct vrrp_sealed *s, const struct vrrp_list *list, struct wanted *ret) {
+        ret->n = 0;
+        for (const struct vrrp_list_member *m = list->v; m < list->v + list->n; m++)
+                if (m->id != s->self && m->id != 0)
+                        ret->v[ret->n++] = (struct wanted_peer){ m->id, s->self, m->address, false };
+        for (const struct vrrp_sealed_gone *g = s->gone; g < s->gone + s->n_gone; g++)
+                if (!vrrp_list_find(list, g->id) && !vrrp_list_at(list, &g->address))
+                        ret->v[ret->n++] = (struct wanted_peer){ g->id, g->own_id, g->address, true };
+}
+
+static bool is_wanted(const struct wanted *w, const struct sealed_peer *p) {
+        for (size_t i = 0; i < w->n; i++)
+                if (w->v[i].id == p->id)
+                        return w->v[i].own_id == p->own_id && w->v[i].gone == p->gone;
+        return false;
+}
+
 /* A socket for a member that has none, or has moved. */
-static int keep_peer(struct sealed_peer *p, const struct vrrp_list_member *m) {
+static int keep_peer(struct sealed_peer *p, const struct wanted_peer *m) {
         int r;
 
         if (p->fd >= 0 && vrrp_ip_equal(&p->address, &m->address))
@@ -176,24 +203,26 @@ static int keep_peer(struct sealed_peer *p, const struct vrrp_list_member *m) {
         return 0;
 }
 
-static int add_peer(struct vrrp_sealed *s, const struct vrrp_list_member *m) {
+static int add_peer(struct vrrp_sealed *s, const struct wanted_peer *m) {
         struct sealed_peer *p = calloc(1, sizeof *p);
 
         if (!p)
                 return -ENOMEM;
         p->s = s;
         p->id = m->id;
+        p->own_id = m->own_id;
+        p->gone = m->gone;
         p->fd = -ENOTCONN;
         p->session.seq = s->seq; /* it may know us from an earlier list */
         s->peers[s->n++] = p;
         return keep_peer(p, m);
 }
 
-static void drop_unlisted(struct vrrp_sealed *s, const struct vrrp_list *list) {
+static void drop_unwanted(struct vrrp_sealed *s, const struct wanted *w) {
         size_t kept = 0;
 
         for (size_t i = 0; i < s->n; i++)
-                if (vrrp_list_find(list, s->peers[i]->id))
+                if (is_wanted(w, s->peers[i]))
                         s->peers[kept++] = s->peers[i];
                 else
                         free_peer(s->peers[i]);
@@ -223,24 +252,27 @@ static void count_strangers(struct vrrp_sealed *s) {
 }
 
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
+        struct wanted w;
         int result = 0;
 
         if (list->n > VRRP_LIST_MEMBERS)
                 return -EINVAL;
         follow_interface(s);
-        drop_unlisted(s, list);
-        for (size_t i = 0; i < list->n; i++) {
-                const struct vrrp_list_member *m = &list->v[i];
-                struct sealed_peer *p = find_peer(s, m->id);
-                int r;
+        want(s, list, &w);
+        drop_unwanted(s, &w);
+        for (size_t i = 0; i < w.n; i++) {
+                struct sealed_peer *p = find_peer(s, w.v[i].id);
+                int r = p ? keep_peer(p, &w.v[i]) : add_peer(s, &w.v[i]);
 
-                if (m->id == s->self || m->id == 0)
-                        continue;
-                r = p ? keep_peer(p, m) : add_peer(s, m);
                 result = result < 0 ? result : r;
         }
         count_strangers(s);
         return result;
+}
+
+void vrrp_sealed_set_gone(struct vrrp_sealed *s, const struct vrrp_sealed_gone *gone, size_t n) {
+        for (s->n_gone = 0; s->n_gone < n && s->n_gone < ARRAY_SIZE(s->gone); s->n_gone++)
+                s->gone[s->n_gone] = gone[s->n_gone];
 }
 
 void vrrp_sealed_set_keys(struct vrrp_sealed *s, struct vrrp_keyring *ring) {
@@ -266,7 +298,7 @@ void vrrp_sealed_unsubscribe(struct vrrp_sealed *s, uint32_t group) {
 int sealed_send(struct sealed_peer *p, uint32_t group, uint8_t type, const void *body, size_t size) {
         struct vrrp_sealed *s = p->s;
         struct vrrp_seal_header h = {
-                .type = type, .group = group, .src = s->self, .dst = p->id, .boot = s->boot
+                .type = type, .group = group, .src = p->own_id, .dst = p->id, .boot = s->boot
         };
         uint8_t datagram[VRRP_SEAL_MAX];
         size_t n;
@@ -299,12 +331,13 @@ int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_
         struct sealed_peer *p;
         int result = 0;
 
-        if (dst != 0) {
+        if (dst != 0 && dst != VRRP_LIST_GONE) {
                 p = find_peer(s, dst);
-                return p ? sealed_send(p, group, type, body, size) : -ENOENT;
+                return p && !p->gone ? sealed_send(p, group, type, body, size) : -ENOENT;
         }
         for (size_t i = 0; i < s->n; i++) {
-                int r = sealed_send(s->peers[i], group, type, body, size);
+                bool meant = s->peers[i]->gone == (dst == VRRP_LIST_GONE);
+                int r = meant ? sealed_send(s->peers[i], group, type, body, size) : 0;
 
                 result = result < 0 ? result : r;
         }
@@ -330,16 +363,18 @@ uint64_t vrrp_sealed_boot(const struct vrrp_sealed *s) {
 }
 
 size_t vrrp_sealed_peers(const struct vrrp_sealed *s, struct vrrp_sealed_peer *out, size_t max) {
-        size_t n = s->n < max ? s->n : max;
+        size_t n = 0;
 
-        for (size_t i = 0; i < n; i++) {
+        for (size_t i = 0; i < s->n && n < max; i++) {
                 const struct sealed_peer *p = s->peers[i];
 
-                out[i] = (struct vrrp_sealed_peer){ .id = p->id,
-                                                    .last_us = p->last_us,
-                                                    .address = p->address,
-                                                    .session = p->session.known,
-                                                    .key_id = p->key_id };
+                if (p->gone)
+                        continue;
+                out[n++] = (struct vrrp_sealed_peer){ .id = p->id,
+                                                      .last_us = p->last_us,
+                                                      .address = p->address,
+                                                      .session = p->session.known,
+                                                      .key_id = p->key_id };
         }
         return n;
 }

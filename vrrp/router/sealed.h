@@ -64,6 +64,14 @@ void vrrp_sealed_free(struct vrrp_sealed *s);
  * the others work, and the same list again tries the rest again, or all of
  * them when the interface was made anew. */
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list);
+/* Machines that a recovery gave up (lease rule 16), VRRP_LIST_MEMBERS at most. They get their sockets with
+ * the next vrrp_sealed_set_list(), unless a member has their id or address. They are sent only what goes to
+ * VRRP_LIST_GONE, only their lists are handed on, and vrrp_sealed_peers() leaves them out. */
+struct vrrp_sealed_gone {
+        uint64_t id, own_id; /* own_id: whom it expects at our address */
+        struct vrrp_ip address;
+};
+void vrrp_sealed_set_gone(struct vrrp_sealed *s, const struct vrrp_sealed_gone *gone, size_t n);
 void vrrp_sealed_set_keys(struct vrrp_sealed *s, struct vrrp_keyring *ring);
 /* group 0: the agents' own. At most one subscriber per group: -EEXIST. ops are borrowed. -EINVAL: group too
  * high. */

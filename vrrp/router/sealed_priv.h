@@ -10,7 +10,8 @@
 
 struct sealed_peer {
         struct vrrp_sealed *s;
-        uint64_t id, last_us;
+        uint64_t id, own_id, last_us;
+        bool gone;
         struct vrrp_ip address;
         uint8_t network[VRRP_SEAL_CLUSTER]; /* vrrp_sealed_network() of its address and ours */
         uint16_t key_id;
@@ -34,7 +35,9 @@ struct vrrp_sealed {
         void (*before_io)(void *userdata);
         void *userdata;
 
-        struct sealed_peer *peers[VRRP_LIST_MEMBERS];
+        struct vrrp_sealed_gone gone[VRRP_LIST_MEMBERS];
+        size_t n_gone;
+        struct sealed_peer *peers[2 * VRRP_LIST_MEMBERS];
         size_t n;
         uint64_t seq;     /* at least what any member was sent that is not listed any more */
         uint64_t changes; /* of peers[] and their sockets: who calls out looks whether its peer may be gone */

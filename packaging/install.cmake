@@ -5,11 +5,12 @@ install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
              triarch-time.service triarch-certs.service triarch-snapshot.service
-             triarch-upkeep.service)
+             triarch-upkeep.service triarch-retire.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)
 endforeach()
-install(FILES packaging/systemd/triarch-enroll.socket packaging/systemd/triarch-time.path DESTINATION lib/systemd/system)
+install(FILES packaging/systemd/triarch-enroll.socket packaging/systemd/triarch-time.path packaging/systemd/triarch-retire.path
+  DESTINATION lib/systemd/system)
 # Upkeep is wanted by what each machine has, so that a cluster of an older release gets it with the package. Where there is no
 # cluster the units do nothing; `systemctl mask` turns one off.
 set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer)

@@ -31,6 +31,7 @@
 #define KUBE_ADMIN_CONF    "/etc/kubernetes/admin.conf"
 #define KUBE_KUBELET_CONF  "/etc/kubernetes/kubelet.conf"
 #define KUBE_MANIFESTS_DIR "/etc/kubernetes/manifests"
+#define KUBE_RETIRED_DIR   "/etc/kubernetes/retired" /* the manifests of a master that has retired */
 #define KUBE_ETCD_MANIFEST "/etc/kubernetes/manifests/etcd.yaml"
 #define KUBE_PKI_DIR       "/etc/kubernetes/pki" /* default of certificatesDir */
 #define KUBE_CA_CRT        "/etc/kubernetes/pki/ca.crt"

@@ -4,6 +4,7 @@
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/members/retired.h"
 #include "agent/render/in_force.h"
 #include "agent/setup/phase.h"
 #include <errno.h>
@@ -205,6 +206,8 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         ctx.one_phase = p != NULL;
         if (!placeless && ((r = in_force_upgraded(&ctx, &c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
                            (r = phase_warnings(&ctx, warn, NULL, e)) < 0))
+                return r;
+        if ((r = retired_refuse(ctx.root, e)) < 0)
                 return r;
         if (c->dry_run) /* not even the lock is made */
                 return run_phases(&ctx, p, sub, e);

@@ -6,10 +6,11 @@
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
 #include "agent/host/parts.h"
+#include "agent/setup/retire.h"
 #include <errno.h>
 
 static const char usage[] =
-        "Usage: triarch reconcile [--follow | --time]\n\n"
+        "Usage: triarch reconcile [--follow | --time | --retire]\n\n"
         "Brings the list of the virtual address's members in step with etcd's voting members. Run by\n"
         "triarch-reconcile.service, which follows every change; by hand it looks once.";
 
@@ -28,18 +29,36 @@ static void complain(char last[sizeof((struct error *)0)->message], const struct
         memcpy(last, e->message, sizeof e->message);
 }
 
+/* When the other masters are asked whether this one is still wanted. */
+struct asking {
+        struct waiting next;
+        unsigned every_ms;
+};
+
+/* Soon again after a start, until all have answered: the network may come later than this service. */
+static void ask_others(struct reconcile *x, struct asking *a) {
+        struct error e;
+        int r = reconcile_ask_others(x, &e);
+
+        if (r < 0 && r != -EOWNERDEAD) /* which reconcile_once() says */
+                error_print(&e);
+        a->every_ms = r == 0 || 2 * a->every_ms > LOOK_MS ? LOOK_MS : 2 * a->every_ms;
+        a->next = wait_begin(a->every_ms * UINT64_C(1000), 0);
+}
+
 static _Noreturn void follow(struct reconcile *x) {
         char last[sizeof((struct error *)0)->message] = "";
+        struct asking asking = { wait_begin(0, 0), PAUSE_MS };
         struct error e;
 
-        for (;;) {
-                int r = reconcile_once(x, &e);
-
-                if (r == 0)
+        for (int r = 0;;) {
+                if (r < 0 || wait_is_over(&asking.next))
+                        ask_others(x, &asking);
+                if ((r = reconcile_once(x, &e)) == 0)
                         r = reconcile_return(x, &e);
                 if (r == 0) {
                         last[0] = '\0';
-                        r = reconcile_wait(x, LOOK_MS, &e);
+                        r = reconcile_wait(x, (wait_left_s(&asking.next) + 1) * 1000, &e);
                 } else if (r == 1) {
                         wait_pause(PAUSE_MS);
                 }
@@ -50,7 +69,7 @@ static _Noreturn void follow(struct reconcile *x) {
         }
 }
 
-static int run(const struct common *common, bool forever, struct error *e) {
+static int run(const struct common *common, bool forever, bool retire, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct reconcile x;
         char file[PATH_MAX];
@@ -63,9 +82,11 @@ static int run(const struct common *common, bool forever, struct error *e) {
                 return r;
         x.say = say;
         x.agent = true;
+        if (retire)
+                return retire_run(&x, e);
         if (forever)
                 follow(&x);
-        if ((r = reconcile_once(&x, e)) == 0)
+        if ((r = reconcile_ask_others(&x, e)) >= 0 && (r = reconcile_once(&x, e)) == 0)
                 r = reconcile_return(&x, e);
         if (r == 1)
                 puts("a member is to come or go, when the others have the present list; run this again");
@@ -87,11 +108,13 @@ static int run_time(const struct common *common, struct error *e) {
 }
 
 int cmd_reconcile(int argc, char **argv) {
-        bool forever = false, clocks = false;
+        bool forever = false, clocks = false, retire = false;
         const struct opt table[] = {
                 { "follow", 0, OPT_FLAG, &forever, NULL, "go on with every change, for ever" },
                 { "time", 0, OPT_FLAG, &clocks, NULL,
                   "only tell chrony who the other masters are, by the list on this machine" },
+                { "retire", 0, OPT_FLAG, &retire, NULL,
+                  "only end the control plane here, if this machine was given up or removed" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
@@ -101,6 +124,6 @@ int cmd_reconcile(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         if (r == 0)
-                r = clocks ? run_time(&common, &e) : run(&common, forever, &e);
+                r = clocks ? run_time(&common, &e) : run(&common, forever, retire, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

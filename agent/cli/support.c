@@ -47,6 +47,8 @@ static const char *const files[] = {
         "/etc/fstab",
         TRIARCH_CONFIG_FILE,
         TRIARCH_MEMBERS_FILE,
+        TRIARCH_GONE_FILE,
+        TRIARCH_RETIRED_FILE,
         (TRIARCH_AGENT_DIR "/members.json"),
         KUBE_ETCD_MANIFEST,
         "/etc/kubernetes/manifests/kube-apiserver.yaml",

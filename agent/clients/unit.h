@@ -9,6 +9,7 @@
 
 #define UNIT_AGENT         "triarch-agent.service"
 #define UNIT_RECONCILE     "triarch-reconcile.service"
+#define UNIT_RETIRE        "triarch-retire.service"
 #define UNIT_ENROLL        "triarch-enroll.service"
 #define UNIT_ENROLL_SOCKET "triarch-enroll.socket"
 #define UNIT_UPKEEP        "triarch-upkeep.service"

@@ -211,6 +211,8 @@ static int on_file(sd_event_source *s, const struct inotify_event *ev, void *use
         struct load *l;
 
         (void)s;
+        if (!ev->len || !strcmp(ev->name, "gone.json"))
+                agent_gone_reload(userdata);
         if (ev->len && strcmp(ev->name, "members.json") != 0)
                 return 0;
         if (!(l = calloc(1, sizeof *l)))
@@ -232,6 +234,7 @@ static int watch_root_list(struct agent *a, struct error *e) {
         r = members_load(TRIARCH_MEMBERS_FILE, &a->root_list, &mistake); /* if not now, then by the watch */
         if (r < 0 && r != -ENOENT)
                 say_mistake(a, &mistake);
+        agent_gone_init(a);
         return 0;
 }
 
@@ -263,4 +266,5 @@ int agent_members_init(struct agent *a, struct error *e) {
 
 void agent_members_done(struct agent *a) {
         sd_event_source_disable_unref(a->root_watch);
+        free(a->gone);
 }

@@ -15,6 +15,7 @@
 #include "vrrp/router/host.h"
 
 struct agent;
+struct gone;
 
 enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
 
@@ -36,6 +37,7 @@ struct agent_transport {
         struct agent_keys *keys;
         struct vrrp_sealed *sealed; /* the host's */
         uint64_t self;              /* own member id */
+        struct vrrp_ip address;     /* own */
         struct vrrp_list list;      /* newest on disk (lease rule 12) */
         bool incomplete;            /* not every member has a socket yet */
         uint64_t storing;           /* generation that is being written, 0: none */
@@ -83,6 +85,8 @@ struct agent {
         bool several_interfaces;          /* of sealed groups */
         struct vrrp_list root_list;       /* as the root services wrote it; gen 0: not yet */
         sd_event_source *root_watch;
+        struct gone *gone;           /* lost machines, as the root services wrote them; NULL: none */
+        char retired[AGENT_PROBLEM]; /* why this machine takes no part any more, "" */
         struct agent_group *groups;
         size_t n_groups;
         struct worker *worker;
@@ -210,6 +214,11 @@ const char *agent_members_conflict(const struct vrrp_list *stored, const struct 
 void agent_members_text(const struct vrrp_list *list, char *out, size_t size);
 /* Where their number is not a good one, into the journal: what deaths do. */
 void agent_members_warn(struct agent *a, const struct vip_config *v, const struct vrrp_list *list);
+
+/* gone.c: machines that a recovery gave up, and whether this one has retired */
+void agent_gone_init(struct agent *a);        /* reads the files, before the loop runs */
+void agent_gone_reload(struct agent *a);      /* off the loop */
+void agent_gone_apply(struct agent_group *g); /* to a group that runs, and its transport */
 
 /* keys.c */
 int agent_keys_init(struct agent *a); /* reads the files, before the loop runs */

@@ -258,6 +258,8 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
         struct vrrp_router_status s;
         int r;
 
+        if (*a->retired)
+                return not_yet(g, a->retired);
         if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
                 return not_yet(g, e->message); /* the interface or its address is still to come */
         if (g->vip->transport == VIP_TRANSPORT_SEALED && !g->transport &&
@@ -269,6 +271,8 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
         vrrp_router_set_class(g->router, a->health.published, a->health.reason);
         agent_group_standby(g, g->standby);
         vrrp_router_start(g->router);
+        if (a->gone)
+                agent_gone_apply(g);
         vrrp_router_status(g->router, &s);
         g->link_up = s.link_up;
         return 0;

@@ -56,6 +56,7 @@ static int open_sealed(struct agent_transport *t, struct error *e) {
                 p.address = self->address;
         else if ((r = vrrp_ip_parse(t->agent->config->advertise_address, &p.address)) < 0)
                 return error_set(e, EXIT_FAILED, "this machine's address is not known");
+        t->address = p.address;
         if ((r = vrrp_keyring_new(&t->keys->keys, &ring)) == 0 &&
             (r = vrrp_host_sealed(t->agent->host, &p, ring, &t->sealed)) < 0)
                 vrrp_keyring_free(ring);

@@ -105,6 +105,7 @@ int gone_plan(struct gone *g, const struct vrrp_list *last, const struct vrrp_li
 
                 if (vrrp_ip_equal(&m->address, &self->address)) {
                         ret->v[0].id = m->id; /* an agent that runs cannot take another */
+                        ret->v[0].witness = m->witness;
                         continue;
                 }
                 drop_at(g, &m->address);

@@ -271,8 +271,7 @@ int reconcile_once(struct reconcile *x, struct error *e) {
         int r, waits;
 
         reconcile_pick(x);
-        if ((r = masters_enlist(x->config, &x->client, e)) < 0 || /* an etcd may have lost what came last */
-            (r = reconcile_masters(x, &members, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0 ||
+        if ((r = reconcile_belong(x, &members, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0 ||
             (r = push_file(x, &members, &now, e)) < 0)
                 return r;
         if (now.revision == 0)
@@ -282,7 +281,8 @@ int reconcile_once(struct reconcile *x, struct error *e) {
                 return r;
         if ((waits = drop_gone(x, &members, &now, e)) < 0)
                 return waits;
-        r = reconcile_settle(x, &now.record, e);
+        if ((r = reconcile_settle(x, &now.record, e)) >= 0)
+                r = reconcile_gone(x, &members, &now.record.list, e);
         return r < 0 ? r : waits;
 }
 

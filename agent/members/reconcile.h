@@ -53,10 +53,15 @@ int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e);
  * again. Answers as reconcile_once(). */
 int reconcile_return(struct reconcile *x, struct error *e);
 
+/* Asks the other masters' etcd whether the cluster goes on without this machine; its own may be dead, or part
+ * of a cluster that was given up. If so: TRIARCH_RETIRED_FILE is written, and the answer is -EOWNERDEAD with
+ * the reason, as that of reconcile_once() from then on. 0: all deny it; 1: some did not answer. */
+int reconcile_ask_others(struct reconcile *x, struct error *e);
+
 /* The key of the sealed transport, the same on all masters: etcd's into this machine's file, or this
  * machine's into an etcd that has none; and a new key in its place (accept-new, send-new, drop-old), each
  * step only when every listed member's agent has the one before. What was interrupted is taken up by the next
- * call. -ETIMEDOUT with the member that is waited for. */
+ * call. -ETIMEDOUT with the member that is waited for; -EBUSY: lost machines need the old key (gone.h). */
 int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e);
 int reconcile_rotate_keys(struct reconcile *x, struct error *e);
 #endif

@@ -91,29 +91,38 @@ int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e)
         return r < 0 ? r : 0;
 }
 
+/* 1: every listed member's agent has the keys of this revision; 0: `missing` has not. */
+static int all_have(struct reconcile *x, uint64_t revision, char missing[VRRP_LIST_NAME], struct error *e) {
+        struct reconcile_current now;
+        uint64_t seen_revision, own;
+        struct vip_seen seen;
+        int r;
+
+        if ((r = reconcile_keys(x, &own, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0)
+                return r;
+        for (size_t i = 0; i < now.record.list.n; i++) {
+                const struct vrrp_list_member *m = &now.record.list.v[i];
+
+                if ((r = reconcile_seen(x, m->id, &seen, &seen_revision, e)) < 0)
+                        return r;
+                if ((vrrp_ip_equal(&m->address, &x->self) ? own : seen.keys) < revision) {
+                        memcpy(missing, m->name, sizeof m->name);
+                        return 0;
+                }
+        }
+        return 1;
+}
+
 /* Every listed member's agent has the keys of this revision, or -ETIMEDOUT. */
 static int wait_for_all(struct reconcile *x, uint64_t revision, struct error *e) {
         struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), PAUSE_MS);
 
         for (;;) {
-                struct reconcile_current now;
-                const char *missing = NULL;
-                uint64_t seen_revision, own;
-                struct vip_seen seen;
-                int r;
+                char missing[VRRP_LIST_NAME] = "";
+                int r = all_have(x, revision, missing, e);
 
-                if ((r = reconcile_keys(x, &own, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0)
-                        return r;
-                for (size_t i = 0; i < now.record.list.n && !missing; i++) {
-                        bool self = vrrp_ip_equal(&now.record.list.v[i].address, &x->self);
-
-                        if ((r = reconcile_seen(x, now.record.list.v[i].id, &seen, &seen_revision, e)) < 0)
-                                return r;
-                        if ((self ? own : seen.keys) < revision)
-                                missing = now.record.list.v[i].name;
-                }
-                if (!missing)
-                        return 0;
+                if (r != 0)
+                        return r < 0 ? r : 0;
                 if (!wait_more(&w)) {
                         error_set(e, EXIT_FAILED,
                                   "%s has not read the keys within %d s (does triarch-reconcile.service run "
@@ -168,22 +177,15 @@ static int next_step(struct vrrp_keys *keys, const char **ret_what, struct error
 }
 
 /* One step: 1 done, 2 done and the last, 0 another command was faster. */
-static int rotate_step(struct reconcile *x, struct error *e) {
-        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+static int write_step(struct reconcile *x, const struct reconcile_box *b, struct error *e) {
         char text[VRRP_KEYS_TEXT];
         struct vrrp_keys keys;
         const char *what;
-        uint64_t revision;
         int r, step;
 
-        if ((r = keys_revision(x, &revision, e)) < 0 || (r = wait_for_all(x, revision, e)) < 0 ||
-            (r = reconcile_box_read(x, &b, e)) < 0)
-                return r;
-        if (b.revision != revision || !b.text) /* they were sealed anew while it waited */
-                return 0;
-        if ((r = parse(&b, &keys, e)) == 0 && (r = step = next_step(&keys, &what, e)) > 0 &&
+        if ((r = parse(b, &keys, e)) == 0 && (r = step = next_step(&keys, &what, e)) > 0 &&
             (r = vrrp_keys_render(&keys, text, sizeof text)) >= 0 &&
-            (r = reconcile_box_write(x, &b, text, strlen(text), e)) > 0) {
+            (r = reconcile_box_write(x, b, text, strlen(text), e)) > 0) {
                 reconcile_say(x, "%s", what);
                 r = step;
         }
@@ -192,11 +194,66 @@ static int rotate_step(struct reconcile *x, struct error *e) {
         return r;
 }
 
+static int rotate_step(struct reconcile *x, struct error *e) {
+        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        uint64_t revision;
+        int r;
+
+        if ((r = keys_revision(x, &revision, e)) < 0 || (r = wait_for_all(x, revision, e)) < 0 ||
+            (r = reconcile_box_read(x, &b, e)) < 0)
+                return r;
+        if (b.revision != revision || !b.text) /* they were sealed anew while it waited */
+                return 0;
+        return write_step(x, &b, e);
+}
+
+/* How many there are; none where this machine cannot read them. */
+static int read_ids(struct reconcile *x, struct reconcile_box *b, uint16_t ret[VRRP_KEYS], struct error *e) {
+        struct vrrp_keys keys;
+        int r = reconcile_box_read(x, b, e);
+
+        if (r < 0 || !b->text)
+                return r;
+        if ((r = parse(b, &keys, e)) == 0)
+                for (; (size_t)r < keys.n; r++)
+                        ret[r] = keys.v[r].id;
+        vrrp_keys_wipe(&keys);
+        return r;
+}
+
+int reconcile_keys_newest(struct reconcile *x, struct error *e) {
+        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        uint16_t ids[VRRP_KEYS] = { 0 };
+        int n = read_ids(x, &b, ids, e);
+
+        return n <= 0 ? n : ids[n - 1];
+}
+
+int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e) {
+        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        uint16_t ids[VRRP_KEYS] = { 0 };
+        char missing[VRRP_LIST_NAME];
+        bool there = false;
+        int r = read_ids(x, &b, ids, e);
+
+        if (r <= 0)
+                return r;
+        for (int i = 0; i < r; i++)
+                there |= ids[i] == id;
+        if (!there)
+                return 1;
+        if ((r = all_have(x, b.revision, missing, e)) > 0)
+                r = write_step(x, &b, e);
+        return r < 0 ? r : 0;
+}
+
 int reconcile_rotate_keys(struct reconcile *x, struct error *e) {
         uint64_t revision;
         int r;
 
         reconcile_pick(x);
+        if ((r = reconcile_gone_none(x, e)) < 0)
+                return r;
         do
                 r = rotate_step(x, e);
         while (r == 0 || r == 1);

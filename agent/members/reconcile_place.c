@@ -122,14 +122,18 @@ int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e) {
 
 /* Neither did anybody take it out, nor is it on its way in or out: then its place was lost. */
 static int is_missing(struct reconcile *x, struct error *e) {
+        const struct etcd_member *own;
         struct reconcile_current now;
         struct etcd_members members;
         int r = reconcile_masters(x, &members, e);
 
         if (r < 0 || (r = reconcile_read(x, &now, e)) < 0)
                 return r;
-        return now.revision > 0 && vip_record_find(&now.record, &x->self) < 0 &&
-               vip_record_voter(&members, &x->self);
+        if (now.revision == 0 || vip_record_find(&now.record, &x->self) >= 0 ||
+            !(own = vip_record_voter(&members, &x->self)))
+                return 0;
+        r = reconcile_marked(&x->client, own->id, e); /* read last, as it is written first */
+        return r < 0 ? r : !r;
 }
 
 int reconcile_return(struct reconcile *x, struct error *e) {

@@ -29,6 +29,26 @@ int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, 
 /* The present list and keys into this machine's files, and that they are there into etcd. */
 int reconcile_settle(struct reconcile *x, const struct vip_record *record, struct error *e);
 
+/* reconcile_fate.c: is this machine still wanted? */
+/* The masters; beside an external etcd this machine is put among them. -EOWNERDEAD: reconcile_ask_others().
+ */
+int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e);
+/* 1: the operator takes the master of this id out. */
+int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e);
+
+/* reconcile_gone.c: the list `gone` between etcd and the disk, and the new key after its last entry. */
+int reconcile_gone(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
+                   struct error *e);
+/* -EBUSY while it has entries. */
+int reconcile_gone_none(struct reconcile *x, struct error *e);
+
+/* reconcile_keys.c: a rotation that waits for nobody. */
+/* The id of the newest key; 0: this machine cannot read them yet. */
+int reconcile_keys_newest(struct reconcile *x, struct error *e);
+/* One step, if all have the one before. 1: that key is not there any more; 0: call again when etcd has
+ * changed. */
+int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e);
+
 /* reconcile_box.c: the keys as they lie in etcd. */
 struct reconcile_box {
         uint64_t revision; /* 0: etcd has none */

@@ -240,6 +240,8 @@ void reset_etcd_member(struct reset *r) {
         char path[PATH_MAX];
         size_t size;
 
+        if (root_has(r->root, TRIARCH_RETIRED_FILE)) /* its name may be another master's by now */
+                return;
         if (r->config && !r->worker && r->config->etcd_external.endpoints.n) {
                 leave_external(r);
                 return;

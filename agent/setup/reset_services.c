@@ -16,7 +16,7 @@ static const struct {
         const char *name;
         bool agent; /* else the kubelet's turn, later */
 } units[] = {
-        { UNIT_UPKEEP, true },        { UNIT_RECONCILE, true }, { UNIT_AGENT, true },
+        { UNIT_UPKEEP, true },        { UNIT_RECONCILE, true }, { UNIT_RETIRE, true },   { UNIT_AGENT, true },
         { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },    { UNIT_KUBELET, false },
 };
 

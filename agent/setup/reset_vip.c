@@ -26,7 +26,8 @@ static int leave(struct reset *r, struct error *e) {
 void reset_vip_member(struct reset *r) {
         struct error e = { 0 };
 
-        if (!r->config || !root_has(r->root, TRIARCH_CONFIG_FILE) || !root_has(r->root, TRIARCH_MEMBERS_FILE))
+        if (!r->config || !root_has(r->root, TRIARCH_CONFIG_FILE) ||
+            !root_has(r->root, TRIARCH_MEMBERS_FILE) || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return;
         if (config_resolve(r->config, &e) == 0 && leave(r, &e) == 1)
                 puts("[reset] this machine has no vote on the virtual address any more");

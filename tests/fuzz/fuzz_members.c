@@ -1,5 +1,7 @@
 /* Lists of members: what is accepted is a valid list, and written again it is the same. */
+#include "agent/members/gone.h"
 #include "agent/members/list.h"
+#include "agent/members/retired.h"
 #include "agent/members/vip_record.h"
 #include "tests/unit/lease_look.h"
 
@@ -18,11 +20,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         struct vip_record record;
         struct vrrp_list list;
         struct vip_seen seen;
+        struct retired retired;
+        struct gone gone;
 
         if (members_parse((const char *)data, size, "x", &list, NULL) == 0)
                 again(&list);
         if (vip_record_parse((const char *)data, size, &record) == 0)
                 again(&record.list);
         (void)vip_seen_parse((const char *)data, size, &seen);
+        (void)retired_parse((const char *)data, size, &retired);
+        if (gone_parse((const char *)data, size, &gone) == 0) {
+                CLEANUP(freep) char *text = gone_render(&gone);
+
+                if (text && gone_parse(text, strlen(text), &gone) < 0)
+                        abort();
+        }
         return 0;
 }

@@ -15,6 +15,7 @@
  *
  * Members come one a line: ID NAME PEER-URL voter|learner. A failure comes as its errno and message. */
 #include "agent/clients/etcd_kv.h"
+#include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
 #include "agent/setup/join.h"
 #include "agent/setup/reset.h"
@@ -104,6 +105,10 @@ static void say(void *userdata, const char *text) {
         puts(text);
 }
 
+static int give_others_up(struct reconcile *x, struct error *e) {
+        return gone_recover(x->root, x->config, NULL, e);
+}
+
 /* One call of agent/members/reconcile.h: what it changed, then its answer. */
 static int run_reconcile(const char *root, const char *verb, struct error *e) {
         static const struct {
@@ -113,6 +118,7 @@ static int run_reconcile(const char *root, const char *verb, struct error *e) {
                 { "once", reconcile_once },          { "fetch", reconcile_fetch },
                 { "enter", reconcile_enter },        { "leave", reconcile_leave },
                 { "rotate", reconcile_rotate_keys }, { "return", reconcile_return },
+                { "recover", give_others_up },
         };
         CLEANUP(config_freep) struct config *c = NULL;
         char file[PATH_MAX];

@@ -1,0 +1,134 @@
+/* Whether the cluster goes on without this machine. Only an etcd with a quorum can say so, by an entry that
+ * an operator's command made. A list without this machine is not enough: joins and resets have those, too,
+ * and whoever has the agents' key can forge one. */
+#include "agent/base/paths.h"
+#include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/etcd_kv.h"
+#include "agent/members/gone.h"
+#include "agent/members/list.h"
+#include "agent/members/masters.h"
+#include "agent/members/reconcile_priv.h"
+#include "agent/members/retired.h"
+#include <errno.h>
+
+enum { OTHER_TIMEOUT_MS = 1500 }; /* a master that is off holds this one's work up for so long */
+
+/* What this machine's disk says; zero where it says nothing. */
+struct known {
+        struct vrrp_list list;
+        uint64_t id;
+};
+
+static void load_known(const struct reconcile *x, struct known *ret) {
+        char path[PATH_MAX];
+        struct error unused;
+
+        *ret = (struct known){ 0 };
+        if (root_path(path, x->root, TRIARCH_MEMBERS_FILE) == 0)
+                (void)members_load(path, &ret->list, &unused);
+        if (root_path(path, x->root, TRIARCH_MASTER_ID) == 0 && members_id_load(path, &ret->id) < 0 &&
+            root_path(path, x->root, TRIARCH_MEMBER_ID) == 0)
+                (void)members_id_load(path, &ret->id);
+}
+
+static int retire(const struct reconcile *x, const struct etcd_client *by, const char *reason,
+                  struct error *e) {
+        struct retired note = { 0 };
+        int r;
+
+        snprintf(note.reason, sizeof note.reason, "%s", reason);
+        snprintf(note.told_by, sizeof note.told_by, "%s", by->endpoint);
+        return (r = retired_store(x->root, &note, e)) < 0 ? r : retired_refuse(x->root, e);
+}
+
+int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        char key[64];
+        int r;
+
+        snprintf(key, sizeof key, GONE_REMOVED_PREFIX "%016llx", (unsigned long long)id);
+        return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
+}
+
+/* A new machine at a lost one's address has no list, or one from after the recovery. */
+static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                      struct error *e) {
+        struct gone g;
+        int r = gone_read(client, &g, NULL, e);
+
+        if (r < 0 || k->list.gen == 0 || k->list.gen >= g.since ||
+            gone_find(&g, vrrp_ip_text(&x->self).v) < 0)
+                return r;
+        return retire(x, client, "the cluster was recovered without it", e);
+}
+
+/* While it is a member, the quorum may need it. */
+static int check_removed(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                         struct error *e) {
+        struct etcd_members members;
+        int r = k->id ? reconcile_marked(client, k->id, e) : 0;
+
+        if (r <= 0 || (r = masters_list(x->config, client, &members, e)) < 0)
+                return r;
+        for (size_t i = 0; i < members.n; i++)
+                if (members.v[i].id == k->id)
+                        return 0;
+        return retire(x, client, "it was removed from the masters", e);
+}
+
+static int check(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                 struct error *e) {
+        int r = check_lost(x, client, k, e);
+
+        return r < 0 ? r : check_removed(x, client, k, e);
+}
+
+int reconcile_ask_others(struct reconcile *x, struct error *e) {
+        char url[CONFIG_HOST_PORT_SIZE + 8] = "", host[CONFIG_HOST_PORT_SIZE];
+        struct etcd_client other = etcd_client_with(&x->files, url, OTHER_TIMEOUT_MS);
+        int r = retired_refuse(x->root, e);
+        bool silent = false;
+        struct known k;
+
+        if (r < 0 || x->config->etcd_external.endpoints.n)
+                return r;
+        load_known(x, &k);
+        for (size_t i = 0; i < k.list.n; i++) {
+                if (vrrp_ip_equal(&k.list.v[i].address, &x->self))
+                        continue;
+                snprintf(url, sizeof url, "https://%s",
+                         config_host_port(vrrp_ip_text(&k.list.v[i].address).v, PORT_ETCD_CLIENTS, host));
+                r = check(x, &other, &k, e);
+                if (r == -EOWNERDEAD || (r < 0 && !strcmp(e->file, TRIARCH_RETIRED_FILE)))
+                        return r;
+                silent |= r < 0;
+        }
+        return silent;
+}
+
+/* A member that was removed cannot ask its etcd who it was. */
+static int note_id(const struct reconcile *x, const struct etcd_member *own, const struct known *k,
+                   struct error *e) {
+        char path[PATH_MAX];
+
+        if (!own || own->id == k->id || root_path(path, x->root, TRIARCH_MASTER_ID) < 0)
+                return 0;
+        return members_id_store(path, own->id, e);
+}
+
+int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e) {
+        struct known k;
+        int r;
+
+        if ((r = retired_refuse(x->root, e)) < 0 || (r = reconcile_masters(x, ret, e)) < 0)
+                return r;
+        load_known(x, &k);
+        /* In this order: the mark is written before the entry goes. Without a mark, etcd has lost what came
+         * last. */
+        if (!vip_record_voter(ret, &x->self) &&
+            ((r = check(x, &x->client, &k, e)) < 0 || (r = masters_enlist(x->config, &x->client, e)) < 0 ||
+             (r = reconcile_masters(x, ret, e)) < 0))
+                return r;
+        return note_id(x, vip_record_voter(ret, &x->self), &k, e);
+}

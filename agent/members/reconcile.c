@@ -52,7 +52,8 @@ int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct er
         *ret = (struct reconcile_current){ 0 };
         if ((r = etcd_get(&x->client, VIP_ETCD_MEMBERS, &v, e)) < 0)
                 return r;
-        x->at = v.at;
+        if (x->at == 0) /* what changes during a look may have been missed by it */
+                x->at = v.at;
         if (v.revision == 0)
                 return 0;
         if (vip_record_parse(v.data, v.size, &ret->record) < 0) {
@@ -270,6 +271,7 @@ int reconcile_once(struct reconcile *x, struct error *e) {
         struct reconcile_current now;
         int r, waits;
 
+        x->at = 0;
         reconcile_pick(x);
         if ((r = reconcile_belong(x, &members, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0 ||
             (r = push_file(x, &members, &now, e)) < 0)

@@ -21,7 +21,7 @@ struct reconcile {
         struct etcd_files files;
         struct etcd_client client;
         bool endpoint_given;                           /* no other is tried */
-        uint64_t at;                                   /* etcd's revision when it was last read */
+        uint64_t at;                                   /* etcd's revision when the last look began */
         void (*say)(void *userdata, const char *text); /* what was changed; may be NULL */
         void *userdata;
         bool agent; /* an agent may run on this machine: what it goes by counts, not what is on disk */

@@ -144,7 +144,7 @@ int vip_record_with(const struct vip_record *r, const struct etcd_member *m, str
 }
 
 bool vip_record_settled(const struct vip_record *r, size_t have) {
-        return r->n_previous == 0 || have >= r->n_previous / 2 + 1;
+        return 2 * have >= r->n_previous;
 }
 
 /* {"members": {...}, "etcd": [ids], "previous": [ids]}; ids are 16 hex digits. */

@@ -96,10 +96,7 @@ call 2 leave
 expect "host2 must wait: of generation 2 nobody has generation 3" '^0 only 0 of the 2 members before'
 call 1 once
 call 2 leave
-expect "one of two is no majority" '^0 only 1 of the 2 members before'
-call 2 once
-call 2 leave
-expect "host2 is out, the others do not know" '^0'
+expect "one of two is enough: host2 is out, the others do not know" 'generation 4'
 call 2 leave
 expect "it waits until a majority of those that stay has the list" '^0 0 of the 2 members that stay'
 call 1 once
@@ -211,11 +208,16 @@ out=$(gen 1)
 expect "host1 is alone" '^7 host1$'
 call 1 leave
 expect "the last one stays" '^1$'
+rm -r "$dir/data2"
+join 2 1 2
+call 2 enter
+expect "a list that went from two to one grows again" '^1$'
+call 1 once
 
 # etcd went back to a snapshot: the newer list is the one on disk.
 etcd_call delete /triarch/vip/members
 call 1 once
-expect "a lost list comes back from disk" '^etcd has the list of generation 7 from here now'
+expect "a lost list comes back from disk" '^etcd has the list of generation 8 from here now'
 etcd_call put /triarch/vip/members "$(etcd_call get /triarch/vip/members | cut -d' ' -f1 | head -1)" '{"list": 7}' >/dev/null
 call 1 once
 expect "a list that is none is refused by name" "EBADMSG: etcd's /triarch/vip/members is no list"

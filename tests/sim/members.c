@@ -10,8 +10,8 @@ static unsigned told_gen(const struct sim_host *h) {
         return h->running ? (unsigned)h->lease.p.list.gen : h->disk_gen;
 }
 
-/* Whether a majority of the list of `gen` goes by one of `at_least`. */
-static bool majority_stored(const struct sim *w, unsigned gen, unsigned at_least) {
+/* Whether at least half of the list of `gen` goes by one of `at_least`. */
+static bool half_stored(const struct sim *w, unsigned gen, unsigned at_least) {
         const struct vrrp_list *list = &w->list[gen];
         unsigned stored = 0;
 
@@ -19,11 +19,11 @@ static bool majority_stored(const struct sim *w, unsigned gen, unsigned at_least
                 if (w->host[i].exists && vrrp_list_find(list, w->host[i].id) &&
                     told_gen(&w->host[i]) >= at_least)
                         stored++;
-        return stored >= list->n / 2 + 1;
+        return 2 * (size_t)stored >= list->n;
 }
 
 void sim_members_watch(struct sim *w) {
-        if (w->gen > 1 && w->stored_us == 0 && majority_stored(w, w->gen - 1, w->gen))
+        if (w->gen > 1 && w->stored_us == 0 && half_stored(w, w->gen - 1, w->gen))
                 w->stored_us = w->now_us;
 }
 

@@ -187,8 +187,8 @@ struct sim {
         unsigned n_addresses;
         struct vrrp_list list[SIM_GENS]; /* by gen; list[0] is none */
         unsigned gen;                    /* newest that is published */
-        uint64_t stored_us;    /* since when a majority of the list before has stored it; 0: not yet */
-        bool telling, cut_off; /* the lost machines are in `gone`; they need not have heard of it */
+        uint64_t stored_us;              /* since when half of the list before has stored it; 0: not yet */
+        bool telling, cut_off;           /* the lost machines are in `gone`; they need not have heard of it */
         struct sim_network net;
         struct sim_trouble trouble;
 
@@ -394,8 +394,8 @@ bool sim_in_flight(const struct sim *w);
         X(BOOT, 2, "the boot is not random: it is the same after each start")                                \
         X(SOCKETS, 12, "who is not listed any more is heard")                                                \
         X(STORE, 12, "a list is adopted and not stored")                                                     \
-        X(PUBLISH_MAJORITY, 12, "a list is published before a majority goes by the one before")              \
-        X(PUBLISH_WAIT, 12, "a list is published at once when a majority goes by the one before")            \
+        X(PUBLISH_MAJORITY, 12, "a list is published before half go by the one before")                      \
+        X(PUBLISH_WAIT, 12, "a list is published at once when half go by the one before")                    \
         X(GUARD, 13, "there is no guard thread")                                                             \
         X(ADD_TIME, 13, "the address is added although lease - R has passed")                                \
         X(HEAR_GONE, 16, "lost machines are sent to, but their challenges are not heard")                    \

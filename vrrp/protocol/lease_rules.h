@@ -138,8 +138,8 @@
  *    - On a message of lower generation: NACK with the own list. On a message of higher generation without
  *      list: the same, so that the other sees who is behind and answers with its list. At most one NACK per
  *      A/4 and peer; a list that is being stored is not asked for again within D.
- *    - Generation g + 2 is published only when a majority of the list of g goes by g + 1 or later, and 1.1 D
- *      have passed since.
+ *    - Generation g + 2 is published only when at least half of the list of g go by g + 1 or later, and 1.1 D
+ *      have passed since. The rest is no majority of g. More cannot be asked: who left a list of two is off.
  *    - A member that has run for D before it is listed votes at once. If the second member is started only
  *      then, the two have no majority until its silence ends: about 1.2 A without an owner.
  *    - An owner that is removed from the list resigns to members that do not hear it any more: they wait for

@@ -246,7 +246,7 @@ static void test_status_tells_who_differs(void **state) {
         json_decref(listed);
 }
 
-/* A majority of the list before. */
+/* The rest is no majority of the list before. */
 static void test_settled(void **state) {
         struct vip_record r = { .n_previous = 0 };
 
@@ -256,8 +256,8 @@ static void test_settled(void **state) {
         assert_false(vip_record_settled(&r, 0));
         assert_true(vip_record_settled(&r, 1));
         r.n_previous = 2;
-        assert_false(vip_record_settled(&r, 1));
-        assert_true(vip_record_settled(&r, 2));
+        assert_false(vip_record_settled(&r, 0));
+        assert_true(vip_record_settled(&r, 1));
         r.n_previous = 3;
         assert_false(vip_record_settled(&r, 1));
         assert_true(vip_record_settled(&r, 2));

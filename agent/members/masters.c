@@ -2,7 +2,7 @@
 #include "agent/base/jread.h"
 #include "agent/base/ports.h"
 #include "agent/clients/etcd_kv.h"
-#include "agent/members/vip_record.h"
+#include "agent/members/gone.h"
 #include <errno.h>
 #include <sys/random.h>
 
@@ -146,8 +146,9 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
 
 /* What another cluster in this etcd would take for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
-        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, MASTERS_KEY };
-        static const char *const prefixes[] = { "/triarch/upkeep/", "/triarch/enroll/", "/triarch/leaving/" };
+        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, MASTERS_KEY };
+        static const char *const prefixes[] = { "/triarch/upkeep/", GONE_REMOVED_PREFIX, "/triarch/enroll/",
+                                                "/triarch/leaving/" };
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(prefixes) && r == 0; i++)

@@ -1,6 +1,7 @@
 #include "agent/setup/join.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/members/retired.h"
 #include "agent/render/in_force.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -177,7 +178,7 @@ int join_run(struct join *j, struct error *e) {
         };
         if (j->flags.dry_run)
                 return dry_run(j, e);
-        if ((r = phase_lock(j->root, &lock, e)) < 0)
+        if ((r = retired_refuse(j->root, e)) < 0 || (r = phase_lock(j->root, &lock, e)) < 0)
                 return r;
         phase_sweep(j->root, j->config ? j->config->cert_dir : NULL);
         if ((r = load_state(j, e)) < 0 || (r = check_same(j, e)) < 0)

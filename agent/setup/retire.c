@@ -4,11 +4,11 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
-#include "agent/clients/kube.h"
 #include "agent/clients/unit.h"
 #include "agent/members/gone.h"
 #include "agent/members/masters.h"
 #include "agent/members/retired.h"
+#include "agent/members/traces.h"
 #include "agent/runtime/cri_container.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -129,7 +129,7 @@ static int delete_node(const struct reconcile *x, const struct etcd_members *mas
         kube_limits(k, CALL_MS, PATIENCE_MS);
         if ((r = kube_get(k, &ref, &node, e)) < 0 || !has_address(node, &x->self))
                 return r;
-        if ((r = kube_delete(k, &ref, e)) == 0)
+        if ((r = traces_remove_node(k, ref.name, e)) == 0)
                 clean_line(stdout, "[retire] Node %s deleted", ref.name);
         return r;
 }

@@ -98,6 +98,22 @@ expect "the first endpoint has gone again" '^0$'
 out=$(python3 -c 'import json,sys; print(*[m["name"] for m in json.load(open(sys.argv[1]))["members"]])' "$dir/1/etc/triarch/members.json")
 expect "both are in the list of the address's members" '^host1 host2$'
 
+# An entry that etcd has lost comes back; one that the operator took out does not.
+two=$(etcd_call get /triarch/masters | sed '1s/^[^ ]* [^ ]* //')
+only_two() { etcd_call delete /triarch/masters && etcd_call put /triarch/masters 0 "$two"; } >/dev/null
+tree 3
+call 3 once
+only_two
+call 3 once
+masters
+expect "a master that etcd has lost enlists again" host3
+etcd_call put "/triarch/removed/$(cat "$dir/3/etc/triarch/master.id")" 0 {} >/dev/null
+only_two
+call 3 once
+expect "one that was removed retires" '^EOWNERDEAD: this machine is retired'
+masters
+expect "and stays out" 'host2 https://10.78.0.2:2380$'
+
 # Each listens for other routers for a while: all at once, with a lock of its own below /run.
 preflight() { # NAME SED-COMMAND: the lines about etcd, with the first tree's files outside a root
 	sed "s,/etc/etcd/,$dir/1/etc/etcd/,; ${2:-}" "$dir/1/etc/triarch/config.yaml" >"$dir/$1.yaml"

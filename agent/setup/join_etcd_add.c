@@ -119,7 +119,7 @@ static int back_to_add(struct join *j, struct error *e) {
         bool later = false;
 
         for (const struct join_step *step = join_steps(j->state.role); step->word; step++)
-                if ((later |= step->run == join_etcd_add))
+                if ((later |= !strcmp(step->word, "etcd-add")))
                         join_state_drop(&j->state, step->word);
         return join_state_save(j->root, &j->state, e);
 }

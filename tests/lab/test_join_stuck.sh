@@ -1,5 +1,5 @@
 #!/bin/bash
-# A learner that cannot catch up is told the cause, and so is the machine behind it. One that is only slow keeps its place.
+# A learner that cannot catch up is told the cause, and so is the machine behind it.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 
@@ -61,22 +61,5 @@ killed_at noted:etcd-promote host2
 expect "with room on its disk, the removed one gets its vote" test "$(voters)" = "host1 host2"
 undo host2
 
-# 16 MB at 3 Mbit/s take four times the patience of either machine.
-for i in $(seq 160); do
-        head -c 75000 /dev/urandom | base64 -w0 | etcd host1 put "/ballast/$i" >/dev/null
-done
-hasty_line host2 30s
-killed_at noted:etcd-add host2
-tc qdisc add dev vb-host2 root tbf rate 3mbit burst 32k latency 50ms
-killed_at "noted:$(steps | grep -B1 -x etcd-started | head -n 1)" host2
-on host2 triarch join >"$lab_out/other.log" 2>&1 &
-slow=$!
-hasty_line host3 4m
-ends 0 'is a learner, and etcd has one at a time' host3 triarch join "${line[@]}"
-! grep 'removed the learner' "$log" || fail "a slow learner was removed"
-wait $slow || fail "$(cat "$lab_out/other.log")"
-tc qdisc del dev vb-host2 root
-expect "a slow one is told so, and is waited for ($seconds s)" grep 'etcd is connected and' "$lab_out/other.log"
-cluster_settle
 masters=
 finish

@@ -7,6 +7,7 @@
 #include "agent/cli/command.h"
 #include "agent/host/parts.h"
 #include "agent/setup/retire.h"
+#include "agent/upkeep/witness.h"
 #include <errno.h>
 
 static const char usage[] =
@@ -58,6 +59,7 @@ static _Noreturn void follow(struct reconcile *x) {
                         r = reconcile_return(x, &e);
                 if (r == 0) {
                         last[0] = '\0';
+                        witness_yield(x->config);
                         r = reconcile_wait(x, (wait_left_s(&asking.next) + 1) * 1000, &e);
                 } else if (r == 1) {
                         wait_pause(PAUSE_MS);

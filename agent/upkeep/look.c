@@ -123,6 +123,7 @@ static void add_master(struct round *r, const struct config *c, const struct etc
 
         snprintf(ret->name, sizeof ret->name, "%s", m->name);
         ret->self = *m->name && c->node_name && !strcmp(m->name, c->node_name);
+        ret->id = m->id;
         ret->votes = !c->etcd_external.endpoints.n && !m->learner;
         if (vip_record_address(m, &ip) == 0) {
                 snprintf(ret->address, sizeof ret->address, "%s", vrrp_ip_text(&ip).v);

@@ -12,6 +12,7 @@ enum { LOOK_MS = 3000, LOOK_WHY = 256 };
 
 struct look_master {
         char name[254]; /* the node's; "" until its etcd has started */
+        uint64_t id;    /* in etcd */
         char address[64];
         bool self;
         bool witness;            /* it has no API server, and none was asked */

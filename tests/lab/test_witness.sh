@@ -1,0 +1,137 @@
+#!/bin/bash
+# Two masters and a witness survive the loss of each one. The witness never has the address, and gets none of the connections
+# that its owner spreads. With TEST_LONG=1 also: maintenance, a master that joins through the witness, reset.
+source "$(dirname "$0")/cluster.sh"
+lab_enter "$@"
+
+# says STATUS PATTERN MACHINE WORD...
+says() {
+        timed on "$3" triarch "${@:4}"
+        if [ "$status" = "$1" ] && grep -Eq -- "$2" "$log"; then
+                say "  ok: $3: $4: $(grep -Em1 -- "$2" "$log" | cut -c1-150)"
+        else
+                fail "$3: $4 ended with $status, wanted $1 and \"$2\": $(tail -n 20 "$log")"
+        fi
+}
+
+# holds EXPRESSION: of Python, about the JSON s on standard input.
+holds() {
+        python3 -c 'import json, sys; sys.exit(not eval(sys.argv[1], {"s": json.load(sys.stdin)}))' "$1"
+}
+
+no_control_plane() {
+        ! grep -q 'apiserver\|scheduler\|controller' "$log"
+}
+
+marked() {
+        on host1 /usr/lib/triarch-lab/api.py GET /api/v1/nodes/host3 | holds '
+[k for k in s["metadata"]["labels"] if "role" in k] == [t["key"] for t in s["spec"]["taints"] if "role" in t["key"]] \
+== ["node-role.kubernetes.io/witness"]'
+}
+
+spreads_over_masters() {
+        on "$(vip_holders)" triarch status -o json | holds "(b := s['loadBalancing'])['spreads'] and not b['problem'] and \
+sorted(b['targets']) == ['${machine_address[host1]}', '${machine_address[host2]}']"
+}
+
+leads() {
+        etcd "$1" endpoint status -w json | holds '(t := s[0]["Status"])["leader"] == t["header"]["member_id"]'
+}
+
+witness_leads() {
+        local id name
+
+        id=$(etcd host3 member list | awk -F', ' '$3 == "host3" { print $1 }')
+        for name in host1 host2; do
+                ! leads $name || etcd $name move-leader "$id"
+        done
+        leads host3
+}
+
+master_leads() {
+        leads host1 || leads host2
+}
+
+# Summed over the machine's processes: the most that each has held, shared pages counted again and again.
+peak_mib() {
+        on "$1" sh -c 'cat /proc/[0-9]*/status 2>/dev/null; true' | awk '/^VmHWM/ { kb += $2 } END { print int(kb / 1024) }'
+}
+
+lose() { # MACHINE SURVIVING_MASTER
+        mark
+        machine_kill "$1"
+        expect "without $1 a master has the address" wait_until 60 eval '[[ $(vip_holders) =~ ^host[12]$ ]]'
+        expect "etcd takes a write" wait_until 60 etcd "$2" --command-timeout 1s put "/lab/without-$1" yes
+        expect "the API server answers at the address" wait_until 60 livez
+        measure
+        say "  longest gap $gap_ms ms (with nothing happening $calm_ms ms), two owners $overlap_ms ms"
+        machine_boot "$1"
+        cluster_settle
+        expect "$1 is back, and has that write" wait_until 60 eval "etcd $1 get /lab/without-$1 | grep -x yes"
+}
+
+cluster_ensure host1 host2
+masters= # no other test begins with a witness
+for name in host1 host2; do
+        on $name sh -c 'dpkg -i /var/cache/triarch-lab/libnftables1_*.deb >/dev/null &&
+                sed -i "/^apiServerLoadBalancing/s/false/true/" /etc/triarch/config.yaml && systemctl restart triarch-agent'
+done
+cluster_settle 120 host1 host2
+
+read -ra words <<<"$(join_words) ${join_options[*]}"
+before=$(disk_list host3)
+says 3 'runs no workloads; give one' host3 join --witness --worker "${words[@]}"
+says 0 'manifests/etcd.yaml' host3 join --witness --dry-run "${words[@]}"
+expect "the dry run names nothing of the control plane" no_control_plane
+core=$(awk -F'[\t,-]' '/^Cpus_allowed_list/ { print $2 }' /proc/self/status)
+timed on host3 taskset -c "$core" triarch join "${words[@]}"
+expect "one core is too few for a master" grep -q 'ERROR NumCPU' "$log"
+expect "none of that has changed anything" [ "$(disk_list host3)" = "$before" ]
+timed on host3 taskset -c "$core" triarch join --witness "${words[@]}"
+[ "$status" = 0 ] || { cat "$log"; die "join --witness ended with $status"; }
+say "  after $seconds s: $(tail -n 1 "$log")"
+cluster_settle
+expect "etcd is its only static pod" [ "$(on host3 ls /etc/kubernetes/manifests)" = etcd.yaml ]
+expect "its node has a witness's label and taint, and not the control plane's" marked
+expect "connections are spread over the two masters" wait_until 60 spreads_over_masters
+says 0 'nothing was changed' host3 join --witness "${words[@]}"
+says 3 'as a witness, not as a master' host3 join "${words[@]}"
+says 3 'cannot begin a cluster' host3 init --config /etc/triarch/config.yaml
+says 0 'host3 .*witness' host1 status
+says 1 'is a witness' host1 vip move host3 --force
+says 0 '^renewed.*etcd-peer' host3 certs renew
+says 3 'no certificate "apiserver"' host3 certs renew apiserver
+says 0 'etcd-server' host3 certs check-expiration
+expect "it misses no certificate" no_control_plane
+says 0 'is not on a witness' host3 snapshot save /root/witness.snapshot
+
+on host3 systemctl stop triarch-reconcile
+expect "the witness is made etcd's leader" wait_until 60 witness_leads
+on host3 systemctl start triarch-reconcile
+expect "and hands that to a master" wait_until 90 master_leads
+
+expect "each master that is lost has the address then" wait_until 60 eval 'on host1 triarch vip move host1; holder_is host1'
+capture_start
+probe_start
+mac=$(on host3 cat /sys/class/net/host0/address)
+lose host1 host2
+lose host2 host1
+expect "all its processes together never held 512 MiB: $(peak_mib host3) MiB" [ "$(peak_mib host3)" -lt 512 ]
+lose host3 host1
+expect "the witness never announced the address, or answered from it" \
+        [ "$(tcpdump -nr "$capture" "ether src $mac and src host $vip" 2>/dev/null | wc -l)" = 0 ]
+[ "${TEST_LONG:-0}" = 1 ] || finish
+
+says 0 ' -> .*answer' host3 drill
+expect "the drill makes two moves" [ "$(grep -c ' -> .*answer' "$log")" = 2 ]
+for name in host3 host1; do
+        says 0 '^it ran' $name maintenance run -- echo it ran
+done
+says 0 'etcd member host2 removed' host2 reset --force
+read -ra words <<<"$(join_words host3) ${join_options[*]}"
+says 0 'is a master now' host2 join "${machine_address[host3]}" "${words[@]:1}"
+cluster_settle
+expect "who joins through the witness has an API server" livez "${machine_address[host2]}"
+says 0 'etcd member host3 removed' host3 reset --force
+cluster_settle 120 host1 host2
+finish

@@ -90,6 +90,7 @@ static void tell_self(struct agent *a) {
         struct health_self s = { .priority = t->vip->priority,
                                  .gen = t->list.gen,
                                  .witness = a->config->witness || (m && m->witness),
+                                 .space = etcd_probe_space(a->etcd),
                                  .upkeep = a->upkeep };
 
         fill_keys(t->keys, &s);

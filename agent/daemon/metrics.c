@@ -95,6 +95,20 @@ static void etcd_metrics(FILE *f, const struct report *r) {
                 gauge(f, "etcd_is_learner", "The local etcd is a learner.", r->etcd->is_learner);
 }
 
+/* With all digits. 0: not known. */
+static void bytes(FILE *f, const char *name, const char *help, uint64_t value) {
+        if (!value)
+                return;
+        report_metric_head(f, name, "gauge", help);
+        fprintf(f, "triarch_%s %" PRIu64 "\n", name, value);
+}
+
+static void space_metrics(FILE *f, const struct etcd_space *s) {
+        bytes(f, "etcd_size_bytes", "Size of the local etcd's database file.", s->size);
+        bytes(f, "etcd_size_in_use_bytes", "What a defragmentation would leave of that file.", s->in_use);
+        bytes(f, "etcd_quota_bytes", "Size of that file at which etcd refuses writes.", s->quota);
+}
+
 /* An alert compares it with time(). */
 static void certificate_metrics(FILE *f, const struct report *r) {
         const struct expiry *x = r->expiry;
@@ -130,6 +144,7 @@ int report_metrics(const struct report *r, char **ret, size_t *ret_size) {
         check_metrics(f, r);
         clock_metrics(f, r);
         etcd_metrics(f, r);
+        space_metrics(f, &r->space);
         certificate_metrics(f, r);
         report_vip_metrics(f, r);
         failed = ferror(f);

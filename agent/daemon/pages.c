@@ -88,6 +88,8 @@ static void fill_told(const struct exchange_peer *x, struct report_member *m) {
         m->standby = r->standby;
         m->upkeep = x->upkeep_us && now_us - x->upkeep_us < EXCHANGE_FRESH_US;
         m->gen = r->gen;
+        if (now_us - x->space_us < EXCHANGE_FRESH_US)
+                m->space = x->space;
         if (exchange_fresh(x, now_us)) {
                 m->sends = r->sends;
                 m->n_accepts = r->n_accepts;
@@ -178,6 +180,7 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
                 .health = &a->health,
                 .clock = a->clock ? clock_probe_state(a->clock) : NULL,
                 .etcd = a->etcd ? etcd_probe_facts(a->etcd) : NULL,
+                .space = etcd_probe_space(a->etcd),
                 .expiry = &a->expiry,
                 .history = &a->history,
                 .balance_problem = "",

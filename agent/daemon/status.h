@@ -41,6 +41,7 @@ struct report_member { /* of the list that the sealed groups of an interface fol
         const char *reason;
         bool compared; /* its clock minus ours, and how far that may be off */
         double offset_s, error_s;
+        struct etcd_space space; /* of another one, as it has told just now */
 };
 struct report_transport { /* sealed, of one interface */
         const char *interface, *key_file, *keys_problem;
@@ -63,6 +64,7 @@ struct report { /* everything borrowed */
         const struct health *health;
         const struct clock_state *clock; /* NULL: not checked */
         const struct etcd_facts *etcd;   /* NULL: not checked */
+        struct etcd_space space;         /* of this member */
         const struct expiry *expiry;     /* NULL, or n 0: not known */
         const struct history *history;
         const struct balance *balance; /* apiServerLoadBalancing as in force; NULL: off, or not known now */

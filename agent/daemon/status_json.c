@@ -63,6 +63,21 @@ static json_t *etcd_json(const struct report *r) {
                                     flag_json(r->etcd->is_learner));
 }
 
+/* This master first. All transports have the same machines. */
+static json_t *space_json(const struct report *r) {
+        json_t *a = json_array();
+
+        if (r->space.size)
+                json_array_append_new(a, etcd_space_json(r->config->node_name, &r->space));
+        for (size_t i = 0; r->n_transports && i < r->transports->n_members; i++) {
+                const struct report_member *m = &r->transports->members[i];
+
+                if (m->space.size)
+                        json_array_append_new(a, etcd_space_json(m->name, &m->space));
+        }
+        return a;
+}
+
 static json_t *history_json(const struct report *r) {
         json_t *a = json_array();
 
@@ -116,7 +131,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "withheld", json_boolean(r->health->pending.class != VRRP_HEALTHY)) == 0 &&
             add(root, "cluster", cluster_json(r)) == 0 && add(root, "checks", checks_json(r)) == 0 &&
             add(root, "clock", clock_json(r)) == 0 && add(root, "etcd", etcd_json(r)) == 0 &&
-            add(root, "peers", report_peers_json(r)) == 0 &&
+            add(root, "etcdSpace", space_json(r)) == 0 && add(root, "peers", report_peers_json(r)) == 0 &&
             add(root, "loadBalancing", balance_json(r)) == 0 && add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));
         json_decref(root);

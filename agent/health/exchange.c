@@ -77,6 +77,8 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
         if (own->upkeep) /* a message of its own: the first release drops reports with flags that it does not
                             know */
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_UPKEEP });
+        if (own->space.size)
+                send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
 }
 
 static void on_report(struct exchange *x, struct exchange_peer *p, const struct exchange_message *m,
@@ -196,6 +198,10 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
         case EXCHANGE_MOVED:
                 if (x->ops.moved)
                         x->ops.moved(x->userdata, m.nonce, m.moved);
+                break;
+        case EXCHANGE_SPACE:
+                p->space = m.space;
+                p->space_us = now.us;
                 break;
         case EXCHANGE_UPKEEP:
                 p->upkeep_us = now.us;

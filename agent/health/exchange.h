@@ -27,6 +27,8 @@ struct exchange_peer { /* one other master */
         uint64_t upkeep_us; /* when it last said that it is in the middle of a step of upkeep, 0: never */
         uint64_t last_us, owned_us; /* of `report`, its newest; of the newest that had an address, 0: none */
         struct exchange_report report;
+        struct etcd_space space; /* of its etcd, */
+        uint64_t space_us;       /* as told then */
         bool compared;
         double offset_s,
                 system_s; /* its clock minus ours: its own idea of the time, and the bare system clock */

@@ -81,6 +81,11 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
         case EXCHANGE_MOVED:
                 vrrp_write_uint(&w, m->moved, 1);
                 break;
+        case EXCHANGE_SPACE:
+                vrrp_write_uint(&w, m->space.size, 8);
+                vrrp_write_uint(&w, m->space.in_use, 8);
+                vrrp_write_uint(&w, m->space.quota, 8);
+                break;
         case EXCHANGE_UPKEEP:
                 break;
         }
@@ -106,6 +111,13 @@ static int64_t take_ns(struct vrrp_reader *r) {
 
         r->bad = r->bad || v <= -end || v >= end;
         return r->bad ? 0 : v;
+}
+
+static uint64_t take_size(struct vrrp_reader *r) {
+        uint64_t v = vrrp_read_u64(r);
+
+        r->bad = r->bad || v > ETCD_SPACE_MAX;
+        return v;
 }
 
 static void take_check(struct vrrp_reader *r, struct exchange_check *k) {
@@ -173,7 +185,7 @@ static void take_report(struct vrrp_reader *r, struct exchange_report *report) {
 
 /* Questions and their answers have a nonce; a report may be either. */
 static bool nonce_fits(const struct exchange_message *m) {
-        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP;
+        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP || m->type == EXCHANGE_SPACE;
 
         return m->type == EXCHANGE_REPORT || alone == (m->nonce == 0);
 }
@@ -209,6 +221,11 @@ bool exchange_decode(const uint8_t *body, size_t size, struct exchange_message *
                         (enum exchange_moved)take_known(&r, EXCHANGE_MOVED_RESULTS, EXCHANGE_MOVED_UNFIT);
                 break;
         case EXCHANGE_UPKEEP:
+                break;
+        case EXCHANGE_SPACE:
+                ret->space.size = take_size(&r);
+                ret->space.in_use = take_size(&r);
+                ret->space.quota = take_size(&r);
                 break;
         default:
                 return false;

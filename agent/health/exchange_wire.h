@@ -10,6 +10,7 @@
  *            that is made there has a result of a probe that began after the question came
  *   MOVE     give the address of this group to that member; MOVED answers
  *   UPKEEP   with each report to all, as long as this master is in the middle of a step of upkeep
+ *   SPACE    with each report to all, where the size of this master's etcd is known
  *
  * What a later release adds (docs/hacking.md) is passed over. A class beyond its range counts as failed, an
  * outcome and a state of chronyd as unknown, a result of MOVED as unfit. A message of another version is
@@ -55,12 +56,14 @@
  *   MOVE     group (4), member id (8; 0: the best), 1: forced (1)
  *   MOVED    1 byte: enum exchange_moved
  *   UPKEEP   nothing
+ *   SPACE    size, size in use, quota (0: none), in bytes: 8 bytes each, at most 2^50
  *
  * A full REPORT is tests/fuzz/corpus/exchange/report. */
 #ifndef AGENT_HEALTH_EXCHANGE_WIRE_H
 #define AGENT_HEALTH_EXCHANGE_WIRE_H
 
 #include "agent/clients/chrony.h"
+#include "agent/clients/etcd_space.h"
 #include "agent/health/checks.h"
 #include "vrrp/protocol/keyring.h"
 
@@ -79,6 +82,7 @@ enum exchange_type {
         EXCHANGE_MOVE,
         EXCHANGE_MOVED,
         EXCHANGE_UPKEEP,
+        EXCHANGE_SPACE,
 };
 enum exchange_moved {
         EXCHANGE_MOVED_DONE,       /* it has been given up, naming the member */
@@ -113,6 +117,7 @@ struct exchange_report {        /* as REPORT above */
         struct exchange_clock clock;
         int64_t clock_ns;
         char reason[EXCHANGE_REASON];
+        struct etcd_space space; /* goes as SPACE */
 };
 struct exchange_message {
         enum exchange_type type;
@@ -130,6 +135,7 @@ struct exchange_message {
                         bool force;
                 } move;
                 enum exchange_moved moved;
+                struct etcd_space space;
         };
 };
 

@@ -42,6 +42,7 @@ static struct exchange_report report_of(const struct health_node *n, uint64_t no
                                      .standby = n->self.standby,
                                      .witness = n->self.witness,
                                      .upkeep = n->self.upkeep,
+                                     .space = n->self.space,
                                      .gen = n->self.gen,
                                      .sends = n->self.sends,
                                      .n_accepts = n->self.n_accepts,

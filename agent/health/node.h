@@ -22,6 +22,7 @@ struct health_self {
         uint16_t accepts[VRRP_KEYS]; /* key ids */
         size_t n_accepts;
         uint8_t owns[EXCHANGE_GROUPS / 8]; /* bit by virtual router id: active */
+        struct etcd_space space;
 };
 /* Must not call back into health_node_*(), but arrange for it to be done by the loop. */
 struct health_node_ops {

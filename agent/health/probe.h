@@ -4,6 +4,7 @@
 #define AGENT_HEALTH_PROBE_H
 
 #include "agent/clients/chrony.h"
+#include "agent/clients/etcd_space.h"
 #include "agent/health/checks.h"
 #include "agent/health/http.h"
 
@@ -39,6 +40,7 @@ void etcd_probe_now(struct etcd_probe *p);
 /* A healthy member is reported as one that is not, for this reason; "": no more. */
 void etcd_probe_no_room(struct etcd_probe *p, const char *reason);
 const struct etcd_facts *etcd_probe_facts(const struct etcd_probe *p);
+struct etcd_space etcd_probe_space(const struct etcd_probe *p); /* zeros: not known, or p is NULL */
 void etcd_probe_free(struct etcd_probe *p);
 /* Pure: the gauges above in a text of Prometheus's format; what is missing is ETCD_FLAG_UNKNOWN. */
 void etcd_metrics_parse(const char *text, size_t size, struct etcd_facts *ret);

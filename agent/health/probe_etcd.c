@@ -16,6 +16,7 @@ struct etcd_probe {
         char detail[HEALTH_REASON], no_room[HEALTH_REASON];
         uint64_t metrics_due_us, started_us;
         struct etcd_facts facts;
+        struct etcd_space space; /* counts while the facts are known */
 };
 
 static const struct gauge {
@@ -90,8 +91,10 @@ static void on_metrics(void *userdata, const struct http_result *r) {
 
         p->call = NULL;
         p->facts = (struct etcd_facts){ ETCD_FLAG_UNKNOWN, ETCD_FLAG_UNKNOWN, ETCD_FLAG_UNKNOWN };
-        if (r->failure == HTTP_ANSWERED && r->status == 200)
+        if (r->failure == HTTP_ANSWERED && r->status == 200) {
                 etcd_metrics_parse(r->body, r->size, &p->facts);
+                p->space = etcd_space_parse(r->body, r->size);
+        }
         p->metrics_due_us = now_us() + (p->facts.has_leader == ETCD_FLAG_YES ? METRICS_EVERY_US : 0);
         report(p);
 }
@@ -177,6 +180,10 @@ int etcd_probe_new(const struct probe_env *env, const char *endpoint, uint32_t i
 
 const struct etcd_facts *etcd_probe_facts(const struct etcd_probe *p) {
         return &p->facts;
+}
+
+struct etcd_space etcd_probe_space(const struct etcd_probe *p) {
+        return p && p->facts.has_leader != ETCD_FLAG_UNKNOWN ? p->space : (struct etcd_space){ 0 };
 }
 
 void etcd_probe_free(struct etcd_probe *p) {

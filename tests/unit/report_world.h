@@ -84,6 +84,7 @@ static inline void snapshot(struct world *w) {
                                      .health = &w->health,
                                      .clock = &w->clock,
                                      .etcd = &w->etcd,
+                                     .space = { 1234567891, 1 << 20, 2000 << 20 },
                                      .history = &w->history };
 }
 
@@ -135,6 +136,7 @@ static inline void snapshot_sealed(struct world *w) {
                                                           .known = true,
                                                           .class = VRRP_DEGRADED,
                                                           .reason = "etcd: no leader",
+                                                          .space = { 1800 << 20, 100 << 20, 2000 << 20 },
                                                           .compared = true,
                                                           .offset_s = -0.25,
                                                           .error_s = 0.001 };

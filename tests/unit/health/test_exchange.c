@@ -34,7 +34,7 @@ static struct exchange_report full_report(void) {
         return r;
 }
 
-static size_t full_messages(struct exchange_message out[7]) {
+static size_t full_messages(struct exchange_message out[8]) {
         out[0] = (struct exchange_message){ .type = EXCHANGE_REPORT, .report = full_report() };
         out[1] = (struct exchange_message){ .type = EXCHANGE_REPORT, .nonce = 9, .report = full_report() };
         out[2] = (struct exchange_message){ .type = EXCHANGE_ECHO,
@@ -45,11 +45,12 @@ static size_t full_messages(struct exchange_message out[7]) {
                                             .nonce = 3,
                                             .moved = EXCHANGE_MOVED_UNFIT };
         out[6] = (struct exchange_message){ .type = EXCHANGE_UPKEEP };
-        return 7;
+        out[7] = (struct exchange_message){ .type = EXCHANGE_SPACE, .space = { 5, 3, ETCD_SPACE_MAX } };
+        return 8;
 }
 
 static void test_every_field_survives(void **state) {
-        struct exchange_message m[7];
+        struct exchange_message m[8];
         size_t n = full_messages(m);
 
         (void)state;
@@ -104,7 +105,7 @@ static void test_vectors(void **state) {
         static const uint8_t move[] = {
                 1, 4, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 51, 0, 0, 0, 0, 0, 0, 0, 88, 1
         };
-        struct exchange_message m[7];
+        struct exchange_message m[8];
         uint8_t a[EXCHANGE_MAX];
 
         (void)state;
@@ -116,7 +117,7 @@ static void test_vectors(void **state) {
 }
 
 static void test_every_cut_is_refused_and_what_follows_passed_over(void **state) {
-        struct exchange_message m[7], got;
+        struct exchange_message m[8], got;
         size_t n = full_messages(m);
 
         (void)state;
@@ -140,12 +141,13 @@ static void test_values_out_of_range_are_refused(void **state) {
         } v[] = {
                 { 0, 0, 2 },                    /* version */
                 { 0, 1, 0 },                    /* type */
-                { 0, 1, 7 },   { 0, 63, 0x40 }, /* clock_ns too far off */
+                { 0, 1, 99 },  { 0, 63, 0x40 }, /* clock_ns too far off */
                 { 0, 101, 0 },                  /* the same check again */
                 { 3, 9, 0 },                    /* a question without a nonce */
                 { 2, 9, 1 },                    /* an echo with one */
+                { 7, 10, 1 },                   /* a size that no disk has */
         };
-        struct exchange_message m[7], got;
+        struct exchange_message m[8], got;
 
         (void)state;
         full_messages(m);

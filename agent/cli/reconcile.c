@@ -7,6 +7,7 @@
 #include "agent/cli/command.h"
 #include "agent/host/parts.h"
 #include "agent/setup/retire.h"
+#include "agent/upkeep/space_alarm.h"
 #include "agent/upkeep/witness.h"
 #include <errno.h>
 
@@ -50,6 +51,7 @@ static void ask_others(struct reconcile *x, struct asking *a) {
 static _Noreturn void follow(struct reconcile *x) {
         char last[sizeof((struct error *)0)->message] = "";
         struct asking asking = { wait_begin(0, 0), PAUSE_MS };
+        uint64_t alarm_us = 0;
         struct error e;
 
         for (int r = 0;;) {
@@ -68,6 +70,8 @@ static _Noreturn void follow(struct reconcile *x) {
                         complain(last, &e);
                         wait_pause(RETRY_MS);
                 }
+                if (!*x->root)
+                        space_alarm_wake(x->config, &alarm_us);
         }
 }
 

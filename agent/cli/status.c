@@ -4,6 +4,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
+#include "agent/cli/status_space.h"
 #include "agent/cli/status_text.h"
 #include "agent/cli/status_voters.h"
 #include "agent/clients/agent.h"
@@ -73,6 +74,7 @@ static int print(json_t *report, const char *config_file, bool json) {
         struct error e;
 
         json_object_set_new(report, "etcdMembers", members);
+        status_space_add(report, config_file);
         json_object_set_new(report, "certificates", cluster ? certificates(config_file) : json_null());
         json_object_set_new(report, "snapshot", cluster ? snapshot(config_file) : json_null());
         if (!json) {

@@ -3,6 +3,7 @@
 #include "agent/base/jread.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
+#include "agent/cli/status_space.h"
 #include "agent/cli/status_voters.h"
 #include <stdbool.h>
 #include <string.h>
@@ -321,6 +322,7 @@ static void write_all(FILE *f, const json_t *report, const json_t *members) {
         print_checks(f, report);
         print_clock(f, json_object_get(report, "clock"));
         print_etcd(f, json_object_get(report, "etcd"), members);
+        status_space_text(f, report);
         status_certs_text(f, json_object_get(report, "certificates"));
         status_snapshot_text(f, json_object_get(report, "snapshot"));
         print_balance(f, json_object_get(report, "loadBalancing"));

@@ -4,6 +4,7 @@
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
+#include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/upkeep/news.h"
@@ -13,13 +14,16 @@
 
 static const char usage[] =
         "Usage: triarch upkeep status [-o text|json]\n"
+        "       triarch upkeep defragment [--force]\n"
         "       triarch upkeep pause | resume | run\n\n"
         "Restarts that have to be come by themselves, one master after the other: controller-manager and\n"
         "scheduler when their kubeconfig was renewed, the API server each year, and a server that does not\n"
-        "take up its new certificate.\n\n"
+        "take up its new certificate. So does the defragmentation of etcd.\n\n"
         "  status   who has the turn, what each master waits for and why, what will be due, and what was\n"
         "           done, with the longest time without an answer through the virtual address\n"
-        "  pause    none of these restarts begins, on any master. Certificates are still renewed\n"
+        "  defragment\n"
+        "           shrinks the file of this machine's member of etcd now, in its turn\n"
+        "  pause    none of these steps begins, on any master. Certificates are still renewed\n"
         "  resume   ends the pause\n"
         "  run      what triarch-upkeep.service does: whatever is open or due on this machine";
 
@@ -49,15 +53,17 @@ static void tell_phase(char last[1024], const struct turn_journal *j) {
         tell(last, text);
 }
 
-/* What is left needs no process of ours for now: the timer looks again. Another master's turn is waited for.
- */
+/* What is left needs no process of ours for now: the timer looks again. Another master's turn is waited for,
+ * and so is the next try: only this process counts its hour. */
 static bool may_leave(const struct runner *r, const struct turn_action *a) {
         const struct turn_journal *j = &r->turn.journal;
 
         if (j->phase == TURN_STRANGE)
                 return true;
+        if (r->facts.full || j->rescue)
+                return false;
         return (j->phase == TURN_IDLE || j->phase == TURN_LATER) &&
-               (a->why == TURN_WHY_NOTHING || a->why == TURN_WHY_LATER || turn_why_person(a->why));
+               (a->why == TURN_WHY_NOTHING || turn_why_person(a->why));
 }
 
 /* What etcd does not take now is carried the next time. */
@@ -66,7 +72,8 @@ static void carry_news(const struct runner *r) {
         struct error unused;
 
         client.timeout_ms = LOOK_MS;
-        (void)news_carry(r->config, &client, &unused);
+        if (!r->facts.full)
+                (void)news_carry(r->config, &client, &unused);
 }
 
 static int follow(struct runner *r, struct error *e) {
@@ -103,6 +110,9 @@ static int follow(struct runner *r, struct error *e) {
                 } else if (a.what == TURN_KEEP) {
                         tell_phase(last, &a.journal);
                         runner_tell(r, "");
+                } else if (upkeep_deed_text(r, &a, text, sizeof text)) {
+                        tell(last, text);
+                        said = a;
                 }
         }
         return 0;
@@ -152,11 +162,15 @@ static const struct verb {
         int (*run)(const struct config *c, struct error *e);
 } verbs[] = { { "pause", pause_upkeep }, { "resume", resume }, { "run", run } };
 
-static int dispatch(const struct common *common, struct error *e) {
+static int dispatch(const struct common *common, bool force, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         bool status = common->n_args == 1 && !strcmp(common->args[0], "status");
         int r = opt_refuse(common, status ? OPT_NO_ROOT : OPT_NO_JSON | OPT_NO_ROOT, "upkeep", e);
 
+        if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "defragment"))
+                return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_defragment(c, force, e);
+        if (r == 0 && force)
+                return error_set(e, EXIT_INPUT, "upkeep: only defragment has --force");
         if (r == 0 && status)
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
@@ -166,15 +180,23 @@ static int dispatch(const struct common *common, struct error *e) {
                                 return 0;
                         return r < 0 ? r : verbs[i].run(c, e);
                 }
-        return r < 0 ? r : error_set(e, EXIT_INPUT, "upkeep: want status [-o json], pause, resume or run");
+        return r < 0 ? r
+                     : error_set(e, EXIT_INPUT,
+                                 "upkeep: want status [-o json], defragment, pause, resume or run");
 }
 
 int cmd_upkeep(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         struct common common;
-        int r = opt_parse(argc, argv, usage, NULL, &common, &e);
+        bool force = false;
+        const struct opt table[] = {
+                { "force", 0, OPT_FLAG, &force, NULL,
+                  "defragment: a full etcd does not wait for members that are down" },
+                { 0 },
+        };
+        int r = opt_parse(argc, argv, usage, table, &common, &e);
 
         if (r == 0)
-                r = dispatch(&common, &e);
+                r = dispatch(&common, force, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -1,6 +1,9 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/base/paths.h"
+#include "agent/cli/snapshot_text.h"
+#include "agent/clients/etcd_care.h"
 #include "agent/clients/unit.h"
+#include "agent/upkeep/space.h"
 #include <errno.h>
 
 enum { START_S = 10 };
@@ -41,15 +44,66 @@ static const char *detail_of(const struct look *l, const struct turn_action *a) 
         for (size_t i = 0; i < l->n; i++)
                 if (!strcmp(l->v[i].name, a->whom))
                         return a->why == TURN_WHY_APISERVER ? l->v[i].api_why
-                               : a->why == TURN_WHY_VOTERS  ? l->v[i].etcd_why
-                                                            : "";
+                               : a->why == TURN_WHY_VOTERS || a->why == TURN_WHY_FULL_SILENT
+                                       ? l->v[i].etcd_why
+                                       : "";
         return "";
+}
+
+bool upkeep_deed_text(const struct runner *r, const struct turn_action *a, char *out, size_t size) {
+        const struct look_master *self = look_self(&r->look);
+        bool step = a->what == TURN_ACT && r->turn.journal.due.step == TURN_STEP_DEFRAGMENT;
+        char before[SNAPSHOT_TEXT], after[SNAPSHOT_TEXT];
+        struct etcd_space now;
+        struct error e;
+
+        if (a->what == TURN_END_ALARM)
+                snprintf(out, size, "the alarm NOSPACE is ended: etcd takes writes again");
+        else if (!step && a->what != TURN_MAKE_ROOM)
+                return false;
+        else if (self && etcd_space_ask(&r->etcd.client, &now, &e) == 0)
+                snprintf(out, size, "this member of etcd is defragmented: from %s to %s",
+                         snapshot_size_text(self->space.size, before), snapshot_size_text(now.size, after));
+        else
+                snprintf(out, size, "this member of etcd is defragmented");
+        return true;
+}
+
+/* Where the turn's own words would not fit a defragmentation. */
+static bool space_text(const struct runner *r, const struct turn_action *a, char *out, size_t size) {
+        const struct look_master *self = look_self(&r->look);
+        bool due = r->facts.due.step == TURN_STEP_DEFRAGMENT;
+        bool failed = due && r->turn.journal.phase == TURN_LATER &&
+                      (a->why == TURN_WHY_LATER || a->why == TURN_WHY_UNPROVEN);
+        struct space_try last = space_last();
+
+        if (r->facts.full && self && strstr(self->etcd_why, "CORRUPT"))
+                snprintf(out, size,
+                         "etcd has the alarm CORRUPT, too, so triarch leaves it alone: repair that member, "
+                         "or recover from a snapshot (%s)",
+                         self->etcd_why);
+        else if (due && a->why == TURN_WHY_COMMAND)
+                snprintf(out, size,
+                         "a defragmentation is due; it stops the service for a moment, so say when it suits: "
+                         "triarch upkeep defragment");
+        else if (*last.problem && (failed || a->why == TURN_WHY_FULL_DATA))
+                snprintf(out, size,
+                         "the defragmentation has failed, and is tried again: look at etcd's log (%s)",
+                         last.problem);
+        else
+                return false;
+        return true;
 }
 
 void upkeep_why_text(const struct runner *r, const struct turn_action *a, char *out, size_t size) {
         const char *detail = detail_of(&r->look, a);
+        struct error disk;
         size_t n;
 
+        if (space_text(r, a, out, size))
+                return;
+        if (a->why == TURN_WHY_DISK && space_no_disk(r->config, &r->look, &disk))
+                detail = disk.message;
         if (a->why == TURN_WHY_RUNNING && r->turn.journal.due.step == TURN_STEP_COMMAND) {
                 snprintf(out, size, "the command runs, or the machine goes down");
                 return;

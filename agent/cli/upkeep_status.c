@@ -3,11 +3,13 @@
 #include "agent/base/jread.h"
 #include "agent/base/time_text.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/status_space.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/members/masters.h"
 #include "agent/upkeep/facts.h"
 #include "agent/upkeep/news.h"
 #include "agent/upkeep/node_state.h"
+#include "agent/upkeep/space_alarm.h"
 #include <errno.h>
 
 /* Whole seconds: nothing here is known better. */
@@ -118,8 +120,9 @@ int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
                 return r;
         if (facts_record(&x, &record, &revision) != TURN_READ)
                 return error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version", TURN_KEY);
-        *ret = json_pack("{s:b, s:o, s:o, s:O}", "paused", paused.revision > 0, "turn", turn_json(&record),
-                         "refuted", refuted_json(&record), "masters", masters);
+        *ret = json_pack("{s:b, s:o, s:o, s:O, s:o}", "paused", paused.revision > 0, "turn",
+                         turn_json(&record), "refuted", refuted_json(&record), "masters", masters, "etcdFull",
+                         space_alarm_json(c));
         return *ret ? 0 : error_memory(e);
 }
 
@@ -178,6 +181,7 @@ void upkeep_status_text(FILE *f, const json_t *status) {
         const json_t *turn = json_object_get(status, "turn"), *o;
         size_t i;
 
+        status_space_text(f, status);
         if (json_is_true(json_object_get(status, "paused")))
                 fputs("paused: only commands of people begin anything; `triarch upkeep resume` ends that\n",
                       f);

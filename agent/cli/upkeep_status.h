@@ -8,8 +8,8 @@
 /* {"paused", "turn": {"node", "step", "stops", "since", "held"} or null, "refuted": [...], "masters":
  * [{"name", "phase", "change", "why", "since", "gapMs", "due": [{"what", "at"}], "done": [{"change",
  * "outcome", "began", "ended", "gapMs"}], "certificates": {"due", "renewed", "count", "refused": [{"name",
- * "why"}], "held": [{"name", "by", "until"}]}}]}: times as RFC 3339, what was not measured as null. The
- * caller's.
+ * "why"}], "held": [{"name", "by", "until"}]}}], "etcdFull": {"why"} or null}: times as RFC 3339, what was
+ * not measured as null. The caller's.
  */
 int upkeep_status_json(const struct config *c, json_t **ret, struct error *e);
 /* Prints it. */

@@ -11,13 +11,13 @@ enum { FOLLOW_MS = 5000, PAUSE_MS = 20, SETTLE_MS = 500 };
 
 /* With plain VRRP nobody knows the backups, so the agent wants to be forced. That another API server answers
  * is known by then. */
-static int post(const struct config *c, bool on, struct error *e) {
+static int post(const struct config *c, bool on, bool force, struct error *e) {
         bool blind = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
 
         return agent_post(c->socket_path, "/v1/vip/standby",
-                          !on     ? "{\"on\": false, \"upkeep\": true}"
-                          : blind ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
-                                  : "{\"on\": true, \"upkeep\": true}",
+                          !on              ? "{\"on\": false, \"upkeep\": true}"
+                          : blind || force ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
+                                           : "{\"on\": true, \"upkeep\": true}",
                           NULL, e);
 }
 
@@ -80,14 +80,28 @@ void aside_tell(const struct config *c, const struct aside *now, bool busy) {
                            NULL);
 }
 
-int aside_step(const struct config *c, struct error *e) {
+static bool other_is_degraded(const struct aside *a) {
+        const json_t *m;
+        size_t i;
+
+        json_array_foreach(json_object_get(a->report, "members"), i, m) {
+                if (json_is_true(json_object_get(m, "session")) &&
+                    !json_is_true(json_object_get(m, "standby")) &&
+                    !json_is_true(json_object_get(m, "witness")) &&
+                    !strcmp(json_text(m, "class"), "degraded"))
+                        return true;
+        }
+        return false;
+}
+
+int aside_step(const struct config *c, bool shared, struct error *e) {
         struct waiting w = wait_begin(FOLLOW_MS * UINT64_C(1000), PAUSE_MS);
         CLEANUP(aside_done) struct aside before;
         bool followed;
         int r;
 
         aside_read(c, &before);
-        r = c->vips.n ? post(c, true, e) : -ENOENT;
+        r = c->vips.n ? post(c, true, shared && other_is_degraded(&before), e) : -ENOENT;
         if (r == -ENOENT)
                 return 1;
         if (r < 0)
@@ -102,13 +116,13 @@ int aside_step(const struct config *c, struct error *e) {
                 wait_pause(SETTLE_MS);
                 return 1;
         }
-        post(c, false, NULL);
+        post(c, false, false, NULL);
         error_set(e, EXIT_FAILED, "no other node takes the virtual address");
         return 0;
 }
 
 int aside_return(const struct config *c, struct error *e) {
-        int r = c->vips.n ? post(c, false, e) : 0;
+        int r = c->vips.n ? post(c, false, false, e) : 0;
 
         return r == -ENOENT ? 0 : r;
 }

@@ -21,8 +21,9 @@ const json_t *aside_member(const struct aside *a, const char *name);
 void aside_tell(const struct config *c, const struct aside *now, bool busy);
 
 /* Returns when others have the addresses. 1: done; 0: not now, *e says why (no other node is fit to take
- * one), and nothing has changed. Where no agent runs there is nothing to give: 1. Negative errno with *e. */
-int aside_step(const struct config *c, struct error *e);
+ * one), and nothing has changed. Where no agent runs there is nothing to give: 1. Negative errno with *e.
+ * shared: all have the same fault, which only the owner keeps to itself: a degraded node will do. */
+int aside_step(const struct config *c, bool shared, struct error *e);
 /* This machine may have them again. Where no agent runs that is so by itself. */
 int aside_return(const struct config *c, struct error *e);
 

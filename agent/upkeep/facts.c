@@ -5,6 +5,7 @@
 #include "agent/clients/shutdown.h"
 #include "agent/upkeep/aside.h"
 #include "agent/upkeep/restart.h"
+#include "agent/upkeep/space.h"
 #include "agent/upkeep/state.h"
 #include <errno.h>
 #include <sys/random.h>
@@ -74,6 +75,7 @@ static void take_masters(const struct look *l, const struct aside *aside, struct
                                            .witness = from->witness,
                                            .voter = from->votes,
                                            .in_step = from->in_step,
+                                           .room = etcd_space_has_room(&from->space),
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
                 hear(aside, m);
@@ -118,6 +120,8 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct tu
         ret->address = aside.address;
         look_around(c, look, &e);
         ret->well = look->well;
+        ret->full = look->full;
+        ret->no_disk = space_no_disk(c, look, &e);
         take_masters(look, &aside, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
         ret->paused = ret->read != TURN_UNREAD && is_paused(x);
@@ -126,6 +130,8 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct tu
         ret->ended = note.id && note.id == j->id && note.ended;
         if (j->due.step == TURN_STEP_COMMAND || j->due.step == TURN_STEP_MAINTENANCE)
                 ret->effect = effect_of_command(j, &note, ret->boot);
+        else if (j->due.step == TURN_STEP_DEFRAGMENT)
+                ret->effect = space_effect(j, look);
         else
                 ret->effect = restart_effect(c, j->due.step);
         ret->proof = look->well ? TURN_IS_PROVEN : TURN_NO_PROOF;

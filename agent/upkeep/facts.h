@@ -21,7 +21,7 @@ int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error
 /* CLOCK_BOOTTIME: it goes on while the machine sleeps. */
 uint64_t upkeep_now_us(void);
 
-/* All but `due`, which is planned elsewhere. *look is what was seen, for people. */
+/* All but `due`, `in_vain` and `force`, which are planned elsewhere. *look is what was seen, for people. */
 void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct turn_journal *j,
                   struct look *look, struct turn_facts *ret);
 

@@ -1,6 +1,8 @@
 #include "agent/upkeep/look.h"
 #include "agent/base/paths.h"
 #include "agent/clients/curl.h"
+#include "agent/clients/etcd_care.h"
+#include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/members/list.h"
 #include "agent/members/masters.h"
@@ -18,6 +20,7 @@ struct question {
         char url[COMPONENT_URL_SIZE];
         bool good; /* it has answered, and well */
         struct etcd_status status;
+        struct etcd_space space;
         char why[LOOK_WHY];
 };
 struct look_files {
@@ -67,11 +70,25 @@ static void ask_http(struct question *q) {
                 snprintf(q->why, sizeof q->why, "HTTP status %ld", status);
 }
 
+/* Under the alarm all depends on the sizes, and on a read: a member that is being defragmented may still tell
+ * its status. */
+static int ask_member(const struct etcd_client *client, struct question *q, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        int r = etcd_status(client, &q->status, e);
+
+        if (r < 0)
+                return r;
+        r = etcd_space_ask(client, &q->space, e);
+        if (!q->status.full)
+                return 0;
+        return r < 0 ? r : etcd_get(client, "/triarch/none", &v, e);
+}
+
 static void ask_etcd(struct question *q) {
         struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, LOOK_MS);
         struct error e;
 
-        q->good = etcd_status(&client, &q->status, &e) == 0;
+        q->good = ask_member(&client, q, &e) == 0;
         if (!q->good)
                 snprintf(q->why, sizeof q->why, "%.*s", (int)sizeof q->why - 1, e.message);
 }
@@ -174,6 +191,8 @@ static void judge_etcd(const struct round *r, struct look *l) {
                         continue;
                 m->runs = q->good;
                 m->leads = q->good && q->status.leader == q->status.id;
+                m->space = q->space;
+                l->full |= q->status.full;
                 if (q->good)
                         m->in_step = etcd_status_in_step(&q->status, most ? most->leader : 0,
                                                          most ? most->committed : 0, m->etcd_why);
@@ -190,7 +209,7 @@ static void judge_api(const struct round *r, struct look *l) {
                 }
 }
 
-static const struct look_master *find_self(const struct look *l) {
+const struct look_master *look_self(const struct look *l) {
         for (size_t i = 0; i < l->n; i++)
                 if (l->v[i].self)
                         return &l->v[i];
@@ -198,7 +217,7 @@ static const struct look_master *find_self(const struct look *l) {
 }
 
 static void judge_self(const struct round *r, struct look *l) {
-        const struct look_master *self = find_self(l);
+        const struct look_master *self = look_self(l);
 
         if (!self)
                 snprintf(l->unwell, sizeof l->unwell, "this machine is not in the list of masters");

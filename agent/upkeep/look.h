@@ -5,6 +5,7 @@
 #define AGENT_UPKEEP_LOOK_H
 
 #include "agent/clients/etcd.h"
+#include "agent/clients/etcd_space.h"
 #include "agent/clients/etcd_status.h"
 #include "agent/config/settings.h"
 
@@ -22,11 +23,13 @@ struct look_master {
         bool runs, leads;        /* its etcd answers at all; is the leader */
         char etcd_why[LOOK_WHY]; /* why not, "" */
         char api_why[LOOK_WHY];
+        struct etcd_space space;
 };
 struct look {
         struct look_master v[ETCD_MAX_MEMBERS]; /* whole, learners among them */
         size_t n;
         bool external;              /* etcd runs elsewhere: no step here stops a voter */
+        bool full;                  /* a member tells of the alarm NOSPACE */
         bool well;                  /* all that a master has runs on this machine, as far as it has it */
         char unwell[LOOK_WHY + 64]; /* what is not, and why; "" */
 };
@@ -37,5 +40,7 @@ int look_at(const struct config *c, const struct etcd_members *members, struct l
 /* The list is etcd's (agent/members/masters.h), by a linearizable read. 0; errors as in agent/clients/etcd.h:
  * without the list nothing is known, and *ret says of this machine alone whether it is well (it is not). */
 int look_around(const struct config *c, struct look *ret, struct error *e);
+/* NULL: this machine is not listed, or the list is not known. */
+const struct look_master *look_self(const struct look *l);
 
 #endif

@@ -1,9 +1,12 @@
 #include "agent/upkeep/runner.h"
 #include "agent/base/wait.h"
 #include "agent/clients/curl.h"
+#include "agent/clients/etcd_care.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/upkeep/aside.h"
 #include "agent/upkeep/restart.h"
+#include "agent/upkeep/space.h"
+#include "agent/upkeep/space_alarm.h"
 #include "agent/upkeep/state.h"
 #include <errno.h>
 #include <time.h>
@@ -71,8 +74,8 @@ static void gauge_begin(struct runner *r) {
         enum turn_step step = r->turn.journal.due.step;
 
         /* A command may reboot the machine, and nobody here would see the end of the gap. */
-        if (r->gauge || step == TURN_STEP_COMMAND || step == TURN_STEP_MAINTENANCE || !c->vips.n ||
-            snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+        if (r->gauge || r->facts.full || step == TURN_STEP_COMMAND || step == TURN_STEP_MAINTENANCE ||
+            !c->vips.n || snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
                 return;
         snprintf(r->url, sizeof r->url, "https://%s/livez",
                  config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
@@ -120,7 +123,7 @@ static enum turn_result put(const struct runner *r, const struct turn_action *a,
 }
 
 static enum turn_result standby(const struct runner *r, bool on, struct error *e) {
-        int k = on ? aside_step(r->config, e) : aside_return(r->config, e);
+        int k = on ? aside_step(r->config, r->facts.full, e) : aside_return(r->config, e);
 
         return k < 0 || (on && k == 0) ? TURN_FAILS : TURN_WENT;
 }
@@ -128,11 +131,27 @@ static enum turn_result standby(const struct runner *r, bool on, struct error *e
 static enum turn_result act(const struct runner *r, uint64_t until_us, struct error *e) {
         enum turn_step step = r->turn.journal.due.step;
 
+        if (step == TURN_STEP_DEFRAGMENT)
+                return space_defragment(&r->etcd, &r->look, r->turn.journal.id, until_us, e);
         if (step != TURN_STEP_COMMAND && step != TURN_STEP_MAINTENANCE)
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
                 return r->begin(r->userdata, &r->turn.journal, until_us, e);
         error_set(e, EXIT_FAILED, "whoever asked for it is gone");
+        return TURN_FAILS;
+}
+
+static enum turn_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
+        enum turn_result result = space_defragment(&r->etcd, &r->look, 0, until_us, e);
+
+        r->tried |= result != TURN_FAILS;
+        return result;
+}
+
+static enum turn_result end_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
+        if (upkeep_now_us() < until_us)
+                return etcd_end_nospace(&r->etcd.client, e) < 0 ? TURN_UNSURE : TURN_WENT;
+        error_set(e, EXIT_FAILED, "it took too long to ask");
         return TURN_FAILS;
 }
 
@@ -152,6 +171,10 @@ static enum turn_result perform(struct runner *r, const struct turn_action *a, s
                 return standby(r, a->what == TURN_STANDBY_ON, e);
         case TURN_ACT:
                 return act(r, a->until_us, e);
+        case TURN_MAKE_ROOM:
+                return make_room(r, a->until_us, e);
+        case TURN_END_ALARM:
+                return end_alarm(r, a->until_us, e);
         case TURN_TAKE_BACK:
                 break;
         }
@@ -186,12 +209,26 @@ static void plan(struct runner *r, struct turn_due *ret) {
         note_due(&r->state, list);
 }
 
+/* After the restarts. A person who asks gets one try, whatever the last one has come to. */
+static void plan_space(const struct runner *r, struct turn_facts *f) {
+        const struct look_master *self = look_self(&r->look);
+        struct space_try last = space_last();
+
+        f->force = r->force;
+        f->in_vain = r->wish.step == TURN_STEP_DEFRAGMENT ? r->tried
+                                                          : space_in_vain(&last, r->etcd.at, time(NULL));
+        if (f->due.step == TURN_STEP_NONE && self && self->votes &&
+            space_is_due(&self->space, &last, time(NULL)))
+                f->due = space_step(f->wall_s);
+}
+
 enum turn_result runner_round(struct runner *r, struct turn_action *ret, struct error *e) {
         enum turn_result result;
 
         *e = (struct error){ .status = EXIT_FAILED };
         facts_gather(r->config, &r->etcd, &r->turn.journal, &r->look, &r->facts);
         plan(r, &r->facts.due);
+        plan_space(r, &r->facts);
         turn_next(&r->turn, &r->facts, ret);
         result = perform(r, ret, e);
         if (ret->what == TURN_KEEP && result == TURN_WENT && ret->journal.phase != r->turn.journal.phase) {
@@ -209,6 +246,9 @@ void runner_tell(struct runner *r, const char *why) {
         struct error e;
 
         gauge_look(r);
+        space_alarm_note(r->facts.full ? why : NULL);
+        if (r->facts.full) /* a put could only raise the alarm anew */
+                return;
         why = *why ? why : r->blind;
         if (r->told && !strcmp(r->state.why, why))
                 return;

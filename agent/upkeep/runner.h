@@ -17,6 +17,7 @@ struct runner {
         enum turn_result (*begin)(void *userdata, const struct turn_journal *j, uint64_t until_us,
                                   struct error *e);
         void *userdata;
+        bool force; /* as in struct turn_facts */
 
         struct turn turn;
         struct turn_facts facts; /* of the last round, */
@@ -29,6 +30,7 @@ struct runner {
         uint64_t gauge_us;   /* when it began */
         char url[CONFIG_HOST_PORT_SIZE + 32], ca_file[PATH_MAX]; /* of its questions */
         char blind[256]; /* why nobody can tell which restart is due, "" */
+        bool tried;      /* this process has defragmented under the alarm */
         int lock;
 };
 

@@ -35,6 +35,8 @@ static enum turn_why against(const struct turn *t, const struct turn_facts *f, c
 
         if (f->paused && !due->by_command)
                 return TURN_WHY_PAUSED;
+        if (due->step == TURN_STEP_DEFRAGMENT && f->no_disk && TURN_RULE(DISK))
+                return TURN_WHY_DISK;
         if (node && !due->again) {
                 *whom = node;
                 return TURN_WHY_REFUTED;
@@ -273,6 +275,8 @@ void turn_next(struct turn *t, const struct turn_facts *f, struct turn_action *r
         }
         watch(t, f);
         turn_steady(t, f);
+        if (turn_rescue(t, f, ret))
+                return;
         if (turn_busy(&t->journal) && turn_is_old(t, f))
                 turn_keep(t, f, ret, TURN_IDLE, TURN_OPEN);
         else

@@ -1,4 +1,4 @@
-/* The turn: when this master may stop something, and what comes next (rules 4 to 7, 10 and 11 of
+/* The turn: when this master may stop something, and what comes next (rules 4 to 7, and 10 to 12 of
  * agent/upkeep/turn_rules.h). A value: no clock, socket, file, log or heap.
  *
  * The caller goes round: it looks, asks turn_next() for the one action that comes next, does it, says with
@@ -32,6 +32,7 @@ struct turn_master {
         bool witness; /* it has no API server, and never the address */
         bool voter;   /* votes in etcd, by the list as committed; none does beside an external etcd */
         bool in_step; /* its member answers, has a leader, and is not behind */
+        bool room;    /* and its file is well below its quota */
         bool answers; /* its API server is ready, asked at its own address */
         bool heard;   /* its agent speaks */
         bool busy;    /* and says that a step is under way there: turn_busy() of its journal */
@@ -77,6 +78,11 @@ struct turn_facts {
         bool standby;        /* on standby; true also where there is no virtual address */
         bool address;        /* this master still has the address */
 
+        bool full;    /* the alarm NOSPACE, of an etcd that is ours */
+        bool no_disk; /* a copy of this member's data would not fit on its disk */
+        bool in_vain; /* it was defragmented under the alarm, and another try is not worth it yet */
+        bool force;   /* a person says that the silent members are down */
+
         enum turn_effect effect;
         enum turn_proof proof;
         bool foreign; /* rule 9: somebody else changed the step's files since, or took them away */
@@ -93,6 +99,8 @@ enum turn_do {
         TURN_STANDBY_OFF,
         TURN_ACT,       /* do the step of the journal */
         TURN_TAKE_BACK, /* put the old files back and start what runs by them */
+        TURN_MAKE_ROOM, /* compact, and defragment this member */
+        TURN_END_ALARM, /* NOSPACE, and no other */
 };
 enum turn_why {
         TURN_WHY_NOTHING,   /* nothing is due */
@@ -102,28 +110,32 @@ enum turn_why {
         TURN_WHY_DEAD,      /* * `whom` has it for a step that stops etcd or the machine, and is silent */
         TURN_WHY_LOOKED_AT, /* * `whom` stands by after a failure until a person has looked (rule 7) */
         TURN_WHY_LOST, /* * etcd was set back, and `whom` is not heard: it may be in the middle of a step */
-        TURN_WHY_SET_BACK,  /* etcd was set back, and others may still tell what it has lost */
-        TURN_WHY_BUSY,      /* `whom` says that it is in the middle of a step */
-        TURN_WHY_APISERVER, /* * no other API server answers */
-        TURN_WHY_VOTERS,    /* * without this one etcd would have no majority: `whom` is not in step */
-        TURN_WHY_AGENTS,    /* * nor would the address: the agent of `whom` is not heard */
-        TURN_WHY_COMMAND,   /* * only a command may do this here (rule 5) */
-        TURN_WHY_PAUSED,    /* * */
-        TURN_WHY_REFUTED,   /* * `whom` refuted this change */
-        TURN_WHY_STANDBY,   /* for the address to go */
-        TURN_WHY_RUNNING,   /* * the command runs, or `maintenance end` was not said yet */
-        TURN_WHY_REBOOT,    /* * the machine has not booted anew */
-        TURN_WHY_PROOF,     /* for proof that all is well */
-        TURN_WHY_UNPROVEN,  /* * proof is long overdue, and the step cannot be taken back */
-        TURN_WHY_FOREIGN,   /* * somebody else changed the step's files */
-        TURN_WHY_LATER,     /* came to nothing, and is tried again */
-        TURN_WHYS,          /* * waits for a person's act: turn_why_person() */
+        TURN_WHY_SET_BACK,    /* etcd was set back, and others may still tell what it has lost */
+        TURN_WHY_BUSY,        /* `whom` says that it is in the middle of a step */
+        TURN_WHY_APISERVER,   /* * no other API server answers */
+        TURN_WHY_VOTERS,      /* * without this one etcd would have no majority: `whom` is not in step */
+        TURN_WHY_AGENTS,      /* * nor would the address: the agent of `whom` is not heard */
+        TURN_WHY_COMMAND,     /* * only a command may do this here (rule 5) */
+        TURN_WHY_PAUSED,      /* * */
+        TURN_WHY_REFUTED,     /* * `whom` refuted this change */
+        TURN_WHY_DISK,        /* * no room for a defragmentation */
+        TURN_WHY_FULL,        /* etcd is full, and `whom` makes room next */
+        TURN_WHY_FULL_SILENT, /* * etcd is full, and the member of `whom` is not in step */
+        TURN_WHY_FULL_DATA,   /* * etcd is full of live data */
+        TURN_WHY_STANDBY,     /* for the address to go */
+        TURN_WHY_RUNNING,     /* * the command runs, or `maintenance end` was not said yet */
+        TURN_WHY_REBOOT,      /* * the machine has not booted anew */
+        TURN_WHY_PROOF,       /* for proof that all is well */
+        TURN_WHY_UNPROVEN,    /* * proof is long overdue, and the step cannot be taken back */
+        TURN_WHY_FOREIGN,     /* * somebody else changed the step's files */
+        TURN_WHY_LATER,       /* came to nothing, and is tried again */
+        TURN_WHYS,            /* * waits for a person's act: turn_why_person() */
 };
 
 struct turn_action {
         enum turn_do what;
-        /* ACT, TAKE_BACK: read the clock once more, last of all, and act only before this moment; later say
-         * TURN_FAILS. WAIT: look again then at the latest. */
+        /* ACT, TAKE_BACK, MAKE_ROOM, END_ALARM: read the clock once more, last of all, and act only before
+         * this moment; later say TURN_FAILS. WAIT: look again then at the latest. */
         uint64_t until_us;
         struct turn_journal journal; /* KEEP */
         struct turn_record record;   /* PUT */
@@ -147,6 +159,8 @@ struct turn {
         uint64_t tried_us;            /* last time that the old files were put back */
         uint64_t seen;                /* as the journal's, where the disk was full */
         uint64_t watch_revision, watch_us; /* the record of another as it was first seen, and when */
+        uint64_t tight_us, tight_look_us;  /* since when each look found this member full; the last look */
+        uint64_t rescue_us;                /* since when it tries to stand by for that */
 };
 
 void turn_init(struct turn *t, const struct turn_journal *j);

@@ -12,6 +12,7 @@ static const struct {
         [TURN_STEP_ETCD] = { "etcd", TURN_STOPS_ETCD },
         [TURN_STEP_COMMAND] = { "command", TURN_STOPS_MACHINE },
         [TURN_STEP_MAINTENANCE] = { "maintenance", TURN_STOPS_MACHINE },
+        [TURN_STEP_DEFRAGMENT] = { "defragment", TURN_STOPS_ETCD },
 };
 
 const char *turn_step_word(enum turn_step s) {
@@ -46,5 +47,6 @@ const char *turn_phase_word(enum turn_phase p) {
 bool turn_busy(const struct turn_journal *j) {
         bool stops = turn_step_stops(j->due.step) != TURN_STOPS_NOTHING;
 
-        return (stops && j->phase >= TURN_BEGUN && j->phase <= TURN_HELD) || j->phase == TURN_STRANGE;
+        return (stops && j->phase >= TURN_BEGUN && j->phase <= TURN_HELD) || j->phase == TURN_STRANGE ||
+               j->rescue;
 }

@@ -19,6 +19,7 @@ enum turn_step {
         TURN_STEP_ETCD,               /* "etcd" */
         TURN_STEP_COMMAND,            /* "command": `maintenance run`; may stop the machine */
         TURN_STEP_MAINTENANCE,        /* "maintenance": from `maintenance begin` to `maintenance end` */
+        TURN_STEP_DEFRAGMENT,         /* "defragment": blocks this member of etcd */
         TURN_STEPS,
 };
 const char *turn_step_word(enum turn_step s);
@@ -62,6 +63,7 @@ struct turn_journal {
         enum turn_outcome outcome;
         unsigned tries; /* that came to nothing, of this change */
         bool standby;   /* this step put the master on standby, and ends it */
+        bool rescue;    /* rule 12, in whichever phase: this member may be blocked */
         uint64_t seen; /* highest number of the record that this machine knows: a lower one says that etcd was
                           set back */
         char strange[TURN_WORD]; /* the word that was not understood */

@@ -71,6 +71,9 @@ enum turn_why turn_lost(const struct turn *t, const struct turn_facts *f, const 
 /* turn.c: on standby, and the address gone? Else *a sees to it. */
 bool turn_stands_by(const struct turn *t, const struct turn_facts *f, struct turn_action *a);
 
+/* turn_rescue.c, rule 12. True: etcd is full, or was; *a goes before whatever the phase would do. */
+bool turn_rescue(struct turn *t, const struct turn_facts *f, struct turn_action *a);
+
 /* turn_prove.c: the phases from PROVING on. */
 void turn_proving(struct turn *t, const struct turn_facts *f, struct turn_action *a);
 void turn_taking_back(struct turn *t, const struct turn_facts *f, struct turn_action *a);

@@ -10,12 +10,15 @@
  *   S1  no voter of etcd is stopped unless the rest, in step now, is a majority of the whole list; no API
  *       server unless another answers now. Exceptions: one or two voters, and one master alone, by rule 5
  *   S2  no second master is touched while one is between "begun" and "proven or taken back", frozen and
- *       dead ones included. Only exception: the take-over of rule 4
+ *       dead ones included. Exceptions: the take-over of rule 4, and rule 12
  *   S4  what was refuted on one master begins on no second one; what somebody else changed stays
  *   S6  no API server stops while its master has the virtual address; of three or more no machine that
  *       the address needs for its majority
+ *   S7  no two members are defragmented at once, and none without room on its disk; the alarm NOSPACE ends
+ *       only when all have room
  *   L3  when faults stop, everything is done or waits for a named act of a person; at most two stops per
  *       master, change and try
+ *   L4  a full etcd takes writes again without a person, unless live data fills it or a member is down
  *
  * S3, L1 and L2 are about certificates: leaf_rules.h.
  *
@@ -28,6 +31,7 @@
  *   4                 turn_hold.c; turn_record.h: the record
  *   5                 turn_budget.c
  *   6, 9, 10, 11      turn.c; turn_journal.h: the journal
+ *   12                turn_rescue.c
  *
  *  3. Proof is *proven*, *refuted* (it ends, or answers wrongly) or *unknown*. It counts when each look of
  *     two minutes had it: a process can answer, and die a minute later. What is not proven within 15
@@ -57,6 +61,8 @@
  *                                       two voters: by command only
  *       the machine                     and the other agents, heard now, are a majority for the address
  *
+ *     A defragmentation blocks the member, and counts as a stop of etcd. It needs room on the disk, too.
+ *
  *  6. Look, take the turn, look again. Who wants to stop something asks the others itself, at that moment:
  *     a look counts for 15 seconds. Act only if the plan is still the same step, and no other master says
  *     that it is in the middle of one. What is not begun yet gives the turn back at the first doubt.
@@ -73,7 +79,18 @@
  *     with the step.
  *
  * 11. Each transition is on disk before it is acted on. A journal or a record of a later release is left
- *     alone. */
+ *     alone.
+ *
+ * 12. Under the alarm NOSPACE no turn can be taken or cleared, and no step proven. Each step rests where it
+ * is, and the sizes of the members' files give the order: only a defragmentation makes a file smaller.
+ *     - Of the voters without room the first by name compacts and defragments, while all voters are in step
+ * and answer a read. A person may say that the silent ones are down.
+ *     - Before that it has seen itself without room for longer than a look counts. Whatever another master
+ *       decided without knowing so has then begun, and shows, or never begins.
+ *     - It stands by if it can. It needs no API server, and no command with one or two voters: the cluster
+ *       takes no writes anyway. So it does not wait for a person's maintenance either.
+ *     - If that has made no room, live data fills the quota: a person is told, and the others stay untouched.
+ *     - Who sees that all voters have room ends the alarm. No other alarm is ever ended. */
 #ifndef AGENT_UPKEEP_TURN_RULES_H
 #define AGENT_UPKEEP_TURN_RULES_H
 
@@ -114,7 +131,13 @@
         X(ADDRESS, 10, "nobody waits until the address has gone")                                            \
         X(OWN_STANDBY, 10, "a standby of before is ended, too")                                              \
         X(JOURNAL, 11, "a step is begun before the journal says so")                                         \
-        X(STRANGE, 11, "a journal of a later release is overwritten")
+        X(STRANGE, 11, "a journal of a later release is overwritten")                                        \
+        X(DISK, 5, "a member is defragmented on a full disk")                                                \
+        X(RESCUE, 12, "a full etcd waits for the turn")                                                      \
+        X(ORDER, 12, "each member without room begins at once")                                              \
+        X(ALL, 12, "silent members are passed over")                                                         \
+        X(SETTLE, 12, "who is first begins at the first look")                                               \
+        X(IN_VAIN, 12, "live data is defragmented again and again")
 
 #define TURN_RULE_NAME(name, rule, without) TURN_RULE_##name,
 enum turn_rule { TURN_RULES(TURN_RULE_NAME) TURN_N_RULES };

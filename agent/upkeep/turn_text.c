@@ -187,6 +187,7 @@ void turn_journal_parse(const char *text, size_t size, struct turn_journal *ret)
         if (!journal_words(ret, phase, step, outcome))
                 return;
         ret->id = id_of(id);
+        ret->rescue = json_is_true(json_object_get(o, "rescue"));
         ret->tries = (unsigned)tries;
         ret->seen = (uint64_t)seen;
 }
@@ -196,12 +197,13 @@ int turn_journal_render(const struct turn_journal *j, char *out, size_t size) {
         char id[17];
 
         hex_of(j->id, id);
-        return render(json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:i, s:b, s:I}",
-                                "format", 1, "phase", turn_phase_word(j->phase), "step",
-                                turn_step_word(d->step), "change", d->change, "can_take_back",
-                                d->can_take_back, "by_command", d->by_command, "again", d->again, "reboots",
-                                d->reboots, "last_week", d->last_week, "id", id, "boot", j->boot, "outcome",
-                                outcome_word(j->outcome), "tries", (int)j->tries, "standby", j->standby,
-                                "seen", (json_int_t)j->seen),
-                      out, size);
+        return render(
+                json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:i, s:b, s:I, s:o*}",
+                          "format", 1, "phase", turn_phase_word(j->phase), "step", turn_step_word(d->step),
+                          "change", d->change, "can_take_back", d->can_take_back, "by_command", d->by_command,
+                          "again", d->again, "reboots", d->reboots, "last_week", d->last_week, "id", id,
+                          "boot", j->boot, "outcome", outcome_word(j->outcome), "tries", (int)j->tries,
+                          "standby", j->standby, "seen", (json_int_t)j->seen, "rescue",
+                          j->rescue ? json_true() : NULL),
+                out, size);
 }

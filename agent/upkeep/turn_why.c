@@ -33,6 +33,18 @@ static const struct {
                                "last week" },
         [TURN_WHY_PAUSED] = { "upkeep is paused", "triarch upkeep resume" },
         [TURN_WHY_REFUTED] = { "the same change failed on %s", "look at %s, then begin it with --again" },
+        [TURN_WHY_DISK] = { "etcd's disk has no room for the copy that a defragmentation makes",
+                            "free some space there" },
+        [TURN_WHY_FULL] = { "etcd is full, and %s makes room next; if that lasts, triarch status there tells "
+                            "why",
+                            NULL },
+        [TURN_WHY_FULL_SILENT] = { "etcd is full, and the member of %s does not answer",
+                                   "start it, or if it is lost say on each other master: triarch upkeep "
+                                   "defragment --force" },
+        [TURN_WHY_FULL_DATA] = { "live data fills etcd's quota, so defragmenting has not helped",
+                                 "raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml, one "
+                                 "master after the other, or delete keys with etcdctl; the alarm then ends "
+                                 "by itself" },
         [TURN_WHY_STANDBY] = { "the virtual address is still here", NULL },
         [TURN_WHY_RUNNING] = { "maintenance is under way here",
                                "it ends with its command, or by triarch maintenance end" },

@@ -176,7 +176,7 @@ class Probe:
             status = self.status(self.path)
             # Debian's etcd 3.4 knows /health alone; from 3.5.11 on the rendered path exists.
             if status == 404 and self.path in ("/livez", "/readyz"):
-                status = self.status("/health")
+                status = self.status("/health?exclude=NOSPACE")
             return 200 <= status < 400
         except OSError:
             return False

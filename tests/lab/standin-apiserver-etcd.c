@@ -44,9 +44,10 @@ static BIO *connect_etcd(const char *host, const char *port) {
 }
 
 static bool get_health(SSL *ssl, const char *host) {
-        char request[128], answer[16] = { 0 };
+        char request[192], answer[16] = { 0 };
         int n = snprintf(request, sizeof request,
-                         "GET /health HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n", host);
+                         "GET /health?exclude=NOSPACE HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n",
+                         host);
 
         if (SSL_connect(ssl) != 1 || SSL_write(ssl, request, n) != n)
                 return false;

@@ -22,3 +22,7 @@ set_target_properties(clockshift PROPERTIES PREFIX "")
 # Frames at a given rate, for the tests with hostile packets.
 add_executable(flood net/flood.c)
 target_link_libraries(flood PRIVATE triarch-flags)
+
+# A full etcd, through agent/clients/etcd_care.h.
+add_executable(etcdcare net/etcdcare.c)
+target_link_libraries(etcdcare PRIVATE triarch-agent-upkeep)

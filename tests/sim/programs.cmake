@@ -25,7 +25,7 @@ target_compile_definitions(lease_mutants PRIVATE VRRP_LEASE_SWITCHES)
 target_link_libraries(lease_mutants PRIVATE triarch-flags)
 
 # Upkeep's turn on virtual time (agent/upkeep/turn_rules.h), in the same two forms.
-set(turn_world batch fate history look oracle orders perform person world)
+set(turn_world batch fate history look oracle orders perform person space world)
 list(TRANSFORM turn_world PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_)
 list(TRANSFORM turn_world APPEND .c)
 add_executable(turn_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_sim.c ${turn_world})
@@ -36,7 +36,7 @@ endif()
 add_test(NAME turn_sim COMMAND turn_sim --no-orders --seeds 1-200)
 set_tests_properties(turn_sim PROPERTIES LABELS unit TIMEOUT 300)
 
-set(turn_sources turn turn_budget turn_hold turn_journal turn_prove turn_record turn_why)
+set(turn_sources turn turn_budget turn_hold turn_journal turn_prove turn_record turn_rescue turn_why)
 list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/upkeep/)
 list(TRANSFORM turn_sources APPEND .c)
 add_executable(turn_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_mutants.c ${turn_world} ${turn_sources})

@@ -146,6 +146,8 @@ static void do_by_hand(struct ts_world *w, unsigned n) {
                 return;
         w->nodes[n].parts[c].applied = true;
         w->nodes[n].fault_api_us = w->now_us;
+        if (turn_step_stops(w->changes[c].due.step) == TURN_STOPS_ETCD && ts_member_runs(w, n))
+                w->nodes[n].fault_etcd_us = w->now_us;
         ts_start(w, n, w->changes[c].due.step);
         w->count.by_hand++;
         ts_tell(w, n, "somebody does %s", w->changes[c].due.change);
@@ -200,7 +202,7 @@ static void stand_by(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
         /* In the middle of a step it would end with that. */
-        if (!d->standby && ts_on(w, n) && d->disk.phase == TURN_IDLE) {
+        if (!d->standby && ts_on(w, n) && d->disk.phase == TURN_IDLE && !d->disk.rescue) {
                 d->standby = d->standby_person = true;
                 d->leaves_us = w->now_us + TS_S(3);
         }
@@ -209,10 +211,10 @@ static void stand_by(struct ts_world *w, unsigned n) {
 /* Rare ones come once in the table, the usual ones more often. */
 void ts_fate(struct ts_world *w) {
         static void (*const faults[])(struct ts_world *, unsigned) = {
-                kill_process, cut_power,   freeze,        ts_die,        fill_disk,      unsure,
-                read_stale,   lose_quorum, set_etcd_back, set_disk_back, end_api,        end_member,
-                slow_down,    fail_back,   change_files,  do_by_hand,    change_members, take_old_program,
-                pause_upkeep, stand_by,    undo,
+                kill_process, cut_power,   freeze,        ts_die,        fill_disk,         unsure,
+                read_stale,   lose_quorum, set_etcd_back, set_disk_back, end_api,           end_member,
+                slow_down,    fail_back,   change_files,  do_by_hand,    change_members,    take_old_program,
+                pause_upkeep, stand_by,    undo,          ts_fill_etcd,  ts_fill_etcd_disk,
         };
         unsigned kind = (unsigned)ts_random(w, sizeof faults / sizeof faults[0]);
         unsigned n = (unsigned)ts_random(w, w->n);
@@ -226,6 +228,8 @@ void ts_fate(struct ts_world *w) {
 void ts_fate_aimed(struct ts_world *w, unsigned n) {
         const struct turn_action *a = &w->nodes[n].action;
 
+        if (a->what == TURN_MAKE_ROOM && !w->quiet && ts_random(w, 2))
+                ts_fill_aimed(w, n);
         if (w->quiet || !(w->kinds & 1) || ts_random(w, 8))
                 return;
         if (a->what == TURN_KEEP && a->journal.phase == TURN_READY)

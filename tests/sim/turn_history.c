@@ -72,11 +72,12 @@ static void run(struct ts_world *w, uint64_t until_us) {
 
 static void plan(struct ts_world *w) {
         static const enum turn_step steps[] = {
-                TURN_STEP_FILES,     TURN_STEP_CONTROLLER_MANAGER,
-                TURN_STEP_SCHEDULER, TURN_STEP_APISERVER,
-                TURN_STEP_APISERVER, TURN_STEP_ETCD,
-                TURN_STEP_COMMAND,   TURN_STEP_COMMAND,
-                TURN_STEP_COMMAND,   TURN_STEP_MAINTENANCE,
+                TURN_STEP_FILES,      TURN_STEP_CONTROLLER_MANAGER,
+                TURN_STEP_SCHEDULER,  TURN_STEP_APISERVER,
+                TURN_STEP_APISERVER,  TURN_STEP_ETCD,
+                TURN_STEP_COMMAND,    TURN_STEP_COMMAND,
+                TURN_STEP_COMMAND,    TURN_STEP_MAINTENANCE,
+                TURN_STEP_DEFRAGMENT,
         };
 
         w->n_changes = 1 + (unsigned)ts_random(w, 4);
@@ -85,9 +86,11 @@ static void plan(struct ts_world *w) {
                 struct turn_due *due = &g->due;
 
                 due->step = steps[ts_random(w, sizeof steps / sizeof steps[0])];
-                if (due->step == TURN_STEP_ETCD && w->external)
+                if (turn_step_stops(due->step) == TURN_STOPS_ETCD && w->external)
                         due->step = TURN_STEP_APISERVER;
                 snprintf(due->change, sizeof due->change, "change-%u", c);
+                if (due->step == TURN_STEP_DEFRAGMENT) /* it changes no file of ours */
+                        continue;
                 due->by_command = turn_step_stops(due->step) == TURN_STOPS_MACHINE;
                 due->can_take_back = !due->by_command && ts_random(w, 3);
                 due->reboots = due->step == TURN_STEP_COMMAND && ts_random(w, 2);
@@ -115,8 +118,8 @@ bool ts_done(const struct ts_world *w) {
 
                 if (!w->listed[n] || !ts_on(w, n))
                         continue;
-                if ((d->disk.phase != TURN_IDLE && d->disk.phase != TURN_LATER) ||
-                    strcmp(w->record.node, ts_name(n)) == 0)
+                if ((d->disk.phase != TURN_IDLE && d->disk.phase != TURN_LATER) || d->disk.rescue ||
+                    w->alarm_us || strcmp(w->record.node, ts_name(n)) == 0)
                         return false;
                 for (unsigned c = 0; c < w->n_changes; c++)
                         if (!w->changes[c].withdrawn && d->parts[c].wanted && !d->parts[c].applied)
@@ -204,6 +207,27 @@ static void asleep(struct ts_world *w) {
                         ts_violated(w, TS_L2, n, "does not serve as before");
 }
 
+/* L4: in the middle of whatever step, and with processes that are killed. */
+static void filled(struct ts_world *w) {
+        ts_init(w, 1 + (unsigned)ts_random(w, 5), w->random);
+        renewal(w);
+        w->changes[0].due =
+                (struct turn_due){ .step = TURN_STEP_DEFRAGMENT, .change = "space", .by_command = true };
+        for (unsigned c = 0; c < w->n_changes; c++)
+                come_up(w, c);
+        run(w, w->now_us + ts_random(w, HOUR));
+        ts_fill_etcd(w, (unsigned)ts_random(w, w->n));
+        w->live = false;
+        for (unsigned k = 0; k < 5; k++) {
+                run(w, w->now_us + ts_random(w, TS_S(120)));
+                ts_restart(w, (unsigned)ts_random(w, w->n));
+        }
+        run(w, w->now_us + HOUR);
+        if (w->alarm_us)
+                ts_violated(w, TS_L4, 0, "etcd is still full");
+        settle(w);
+}
+
 void ts_history(struct ts_world *w, uint64_t seed, FILE *story) {
         static const unsigned masters[] = { 1, 2, 3, 3, 3, 3, 5 };
         uint64_t end, often;
@@ -211,6 +235,10 @@ void ts_history(struct ts_world *w, uint64_t seed, FILE *story) {
         w->random = seed;
         w->exact = false;
         w->story = story;
+        if (seed % 16 == 2) {
+                filled(w);
+                return;
+        }
         if (seed % 16 < 2) {
                 (seed % 2 ? lonely : asleep)(w);
                 return;

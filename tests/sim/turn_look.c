@@ -113,4 +113,5 @@ void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct turn_facts
         f->address = ts_address(w) == (int)n;
         f->ended = d->ended;
         step(w, n, f);
+        ts_look_space(w, n, f);
 }

@@ -238,7 +238,7 @@ void ts_orders(enum turn_step step, enum ts_truth truth, unsigned faults, struct
         stack->changes[0] = (struct ts_change){ .truth = truth, .on = true };
         stack->changes[0].due = (struct turn_due){ .step = step, .change = "change-0" };
         stack->changes[0].due.by_command = stack->changes[0].due.reboots = step == TURN_STEP_COMMAND;
-        stack->changes[0].due.can_take_back = step != TURN_STEP_COMMAND;
+        stack->changes[0].due.can_take_back = step != TURN_STEP_COMMAND && step != TURN_STEP_DEFRAGMENT;
         for (unsigned n = 0; n < 3; n++)
                 stack->nodes[n].parts[0].wanted = true;
         visit(&s, stack, 0, faults);

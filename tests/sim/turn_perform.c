@@ -31,7 +31,7 @@ void ts_written(struct ts_world *w, unsigned n) {
 }
 
 static bool put_now(struct ts_world *w, unsigned n, const struct turn_record *r, uint64_t revision) {
-        if (!ts_quorum(w) || revision != w->revision)
+        if (!ts_quorum(w) || w->alarm_us || revision != w->revision)
                 return false;
         ts_judge_put(w, n, r);
         if (strcmp(r->node, w->record.node) != 0)
@@ -122,6 +122,8 @@ static enum turn_result act(struct ts_world *w, unsigned n, const struct turn_ac
         w->count.backs += back;
         if (!back && turn_step_stops(due->step) == TURN_STOPS_MACHINE)
                 run_command(w, n, due, p);
+        else if (due->step == TURN_STEP_DEFRAGMENT)
+                ts_defragment(w, n);
         else
                 ts_start(w, n, due->step);
         return TURN_WENT;
@@ -140,6 +142,10 @@ static enum turn_result perform(struct ts_world *w, unsigned n, const struct tur
         case TURN_ACT:
         case TURN_TAKE_BACK:
                 return act(w, n, a);
+        case TURN_MAKE_ROOM:
+                return ts_make_room(w, n);
+        case TURN_END_ALARM:
+                return ts_end_alarm(w, n);
         case TURN_WAIT:
         case TURN_LOOK:
                 break;

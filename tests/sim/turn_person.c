@@ -109,6 +109,20 @@ static void act(struct ts_world *w, unsigned n, const struct turn_action *a) {
                 for (unsigned c = 0; c < w->n_changes; c++)
                         w->changes[c].due.by_command = true;
                 return;
+        case TURN_WHY_DISK:
+                d->no_disk_us = 0;
+                return;
+        case TURN_WHY_FULL_DATA:
+                w->live = false;
+                return;
+        case TURN_WHY_FULL_SILENT:
+                if (w->nodes[whom].gone && ts_random(w, 2)) {
+                        w->force = true;
+                        return;
+                }
+                start(w, whom);
+                repair(w, whom);
+                return;
         case TURN_WHY_PAUSED:
                 w->paused = false;
                 return;

@@ -27,6 +27,7 @@ static const struct {
         { "API server dies later", TURN_STEP_APISERVER, TS_DIES_LATER, 1 },
         { "scheduler restarts", TURN_STEP_SCHEDULER, TS_GOOD, 0 },
         { "etcd restarts", TURN_STEP_ETCD, TS_GOOD, 0 },
+        { "etcd is defragmented", TURN_STEP_DEFRAGMENT, TS_GOOD, 0 },
         { "machines reboot by command", TURN_STEP_COMMAND, TS_GOOD, 1 },
 };
 

@@ -16,9 +16,11 @@ enum { TS_NODES = 6, TS_CHANGES = 6, TS_PAST = 8 };
         X(S2, "one master at a time")                                                                        \
         X(S4, "refuted changes begin nowhere else; what others did stays")                                   \
         X(S6, "no API server stops under the virtual address, which keeps its majority")                     \
+        X(S7, "one member is defragmented at a time; the alarm ends when all have room")                     \
         X(L1, "renewal goes on with one master dead for ever, and files without etcd")                       \
         X(L2, "all off for 400 days, then on: it serves without a person")                                   \
-        X(L3, "all is done, or waits for a named act; two stops at most")
+        X(L3, "all is done, or waits for a named act; two stops at most")                                    \
+        X(L4, "a full etcd heals without a person")
 enum ts_claim {
 #define X(name, text) TS_##name,
         TS_CLAIMS(X)
@@ -67,9 +69,11 @@ struct ts_node {
         uint64_t unheard_us, full_us, stale_us, slow_us; /* troubles until then */
         bool back_fails, disk_back;                      /* disk_back: once it was set back */
         bool standby, standby_person;
-        uint64_t leaves_us; /* on standby, the address is gone then */
-        bool ended;         /* `maintenance end` */
-        bool strange;       /* an old program, which does not know the journal */
+        uint64_t leaves_us;            /* on standby, the address is gone then */
+        bool ended;                    /* `maintenance end` */
+        bool strange;                  /* an old program, which does not know the journal */
+        uint64_t tight_us, no_disk_us; /* its member, and the disk of that, lack room from then on; 0: no */
+        uint64_t blocked_us;           /* its last defragmentation lasts until then */
         struct ts_part parts[TS_CHANGES];
         /* the oracle's */
         unsigned saw;          /* bit: a master whose turn this one has read of */
@@ -106,6 +110,9 @@ struct ts_node {
         X(aimed, "faults between the last look and the stop")                                                \
         X(members, "masters added or removed")                                                               \
         X(old_program, "old programs that found a new journal")                                              \
+        X(defragmented, "members defragmented")                                                              \
+        X(nospace, "alarms NOSPACE")                                                                         \
+        X(forced, "of them ended by force")                                                                  \
         X(paused, "pauses")                                                                                  \
         X(person, "acts of a person")                                                                        \
         X(lonely, "histories with one master dead for ever, or without etcd")                                \
@@ -133,6 +140,9 @@ struct ts_world {
         bool exact;                 /* nothing is random, and what is not waited for takes no time */
         bool paused, quiet, unsure; /* quiet: the faults have stopped */
         uint64_t kinds;             /* of faults in this history */
+
+        uint64_t alarm_us; /* NOSPACE since then; 0: not */
+        bool live, force;  /* live data fills etcd; a person has said --force */
 
         unsigned violations[TS_N_CLAIMS];
         struct ts_counters count;
@@ -171,6 +181,15 @@ void ts_perform(struct ts_world *w, unsigned n);
 void ts_put_late(struct ts_world *w, unsigned n);
 void ts_written(struct ts_world *w,
                 unsigned n); /* the journal that n was writing when it ended is on disk, if it was */
+
+/* turn_space.c */
+void ts_fill_etcd(struct ts_world *w, unsigned n);
+void ts_fill_aimed(struct ts_world *w, unsigned n); /* n is about to make room, and is slow */
+void ts_fill_etcd_disk(struct ts_world *w, unsigned n);
+void ts_look_space(const struct ts_world *w, unsigned n, struct turn_facts *f);
+void ts_defragment(struct ts_world *w, unsigned n);
+enum turn_result ts_make_room(struct ts_world *w, unsigned n);
+enum turn_result ts_end_alarm(struct ts_world *w, unsigned n);
 
 /* turn_oracle.c */
 void ts_violated(struct ts_world *w, enum ts_claim claim, unsigned n, const char *what);

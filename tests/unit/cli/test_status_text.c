@@ -48,6 +48,8 @@ static void test_members_text(void **state) {
                 "  n1         10.0.0.1        backup  priority 250  degraded  30 ms ago, standing by, clock "
                 "-0.250 s, key 2, "
                 "list 5: etcd: no leader",
+                "warning  etcd's file is near its quota, where writes end: `triarch upkeep defragment` on "
+                "each master shrinks it now",
                 "  n3         10.0.0.3        witness priority   0  unknown   never heard",
                 "keys     /k: is gone (the keys from before stay in use)",
                 "refused  3 datagrams on eth0 that none of our keys opens: forged, or a member has other "

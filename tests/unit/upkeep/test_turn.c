@@ -69,6 +69,14 @@ static void perform(struct host *h, const struct turn_action *a) {
                 tell(h, "ACT", "");
                 f->effect = TURN_DONE;
                 return;
+        case TURN_MAKE_ROOM:
+                tell(h, "MAKE ROOM", "");
+                f->masters[0].room = true;
+                return;
+        case TURN_END_ALARM:
+                tell(h, "END ALARM", "");
+                f->full = false;
+                return;
         case TURN_TAKE_BACK:
                 tell(h, "TAKE BACK", "");
                 f->effect = TURN_DONE;
@@ -108,6 +116,40 @@ static void test_restart_of_an_api_server(void **state) {
                             "journal asking\nturn master-0\njournal ready\njournal ready\nstandby on\n"
                             "journal begun\nACT\njournal proving\nturn master-0\njournal ending\n"
                             "standby off\nturn free\njournal idle\n");
+}
+
+/* Also with two voters, and while the other has the turn. */
+static void test_a_full_etcd_heals_without_a_put(void **state) {
+        struct host h;
+
+        (void)state;
+        host_init(&h, TURN_STEP_NONE);
+        h.facts.n_masters = 2;
+        h.facts.record = (struct turn_record){ .node = "master-1", .stops = TURN_STOPS_ETCD };
+        h.facts.full = h.facts.paused = h.facts.masters[1].room = true;
+        run(&h, TURN_WHY_PAUSED);
+        h.facts.paused = h.facts.masters[1].in_step = false;
+        run(&h, TURN_WHY_FULL_SILENT);
+        assert_string_equal(h.story, "");
+        h.facts.masters[1].in_step = true;
+        run(&h, TURN_WHY_NOTHING);
+        assert_string_equal(h.story,
+                            "journal idle\nstandby on\nMAKE ROOM\nstandby off\njournal idle\nEND ALARM\n");
+}
+
+static void test_two_voters_are_defragmented_by_command(void **state) {
+        struct host h;
+
+        (void)state;
+        host_init(&h, TURN_STEP_DEFRAGMENT);
+        h.facts.n_masters = 2;
+        run(&h, TURN_WHY_COMMAND);
+        h.facts.due.by_command = h.facts.no_disk = true;
+        run(&h, TURN_WHY_DISK);
+        assert_string_equal(h.story, "");
+        h.facts.no_disk = false;
+        run(&h, TURN_WHY_PROOF);
+        assert_non_null(strstr(h.story, "standby on\njournal begun\nACT\n"));
 }
 
 static void test_what_is_refuted_is_taken_back_and_told(void **state) {
@@ -272,6 +314,8 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_restart_of_an_api_server),
                 cmocka_unit_test(test_a_witness_votes_and_is_no_other_api_server),
+                cmocka_unit_test(test_a_full_etcd_heals_without_a_put),
+                cmocka_unit_test(test_two_voters_are_defragmented_by_command),
                 cmocka_unit_test(test_what_is_refuted_is_taken_back_and_told),
                 cmocka_unit_test(test_killed_after_the_stop_it_goes_on_with_the_proof),
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),

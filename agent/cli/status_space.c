@@ -1,0 +1,86 @@
+#include "agent/cli/status_space.h"
+#include "agent/base/clean.h"
+#include "agent/base/jread.h"
+#include "agent/cli/snapshot_text.h"
+#include "agent/clients/etcd_care.h"
+#include "agent/upkeep/facts.h"
+#include "agent/upkeep/space_alarm.h"
+
+enum { ASK_MS = 1000 };
+
+static bool any(const json_t *list, const char *key, const char *value) {
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (!strcmp(json_text(json_array_get(list, i), key), value))
+                        return true;
+        return false;
+}
+
+static void ask_others(const struct config *c, const json_t *members, json_t *list) {
+        struct upkeep_etcd x;
+        const json_t *m;
+        struct error e;
+        size_t i;
+
+        if (c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
+                return;
+        json_array_foreach(members, i, m) {
+                struct etcd_client client = etcd_client_with(&x.files, json_text(m, "clientURL"), ASK_MS);
+                const char *name = json_text(m, "name");
+                struct etcd_space s;
+
+                if (*client.endpoint && !any(list, "name", name) && etcd_space_ask(&client, &s, &e) == 0)
+                        json_array_append_new(list, etcd_space_json(name, &s));
+        }
+}
+
+void status_space_add(json_t *report, const char *config_file) {
+        const json_t *members = json_object_get(json_object_get(report, "etcdMembers"), "members");
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error e;
+        bool may_ask = members && config_load(config_file, NULL, &c, &e) >= 0;
+
+        json_object_set_new(report, "etcdFull", may_ask ? space_alarm_json(c) : json_null());
+        if (may_ask && json_array_size(json_object_get(report, "members")) == 0)
+                ask_others(c, members, json_object_get(report, "etcdSpace"));
+}
+
+static uint64_t bytes(const json_t *o, const char *key) {
+        return (uint64_t)json_integer_value(json_object_get(o, key));
+}
+
+static void print_member(FILE *f, const json_t *m) {
+        uint64_t size = bytes(m, "sizeBytes"), quota = bytes(m, "quotaBytes");
+        char one[SNAPSHOT_TEXT], other[SNAPSHOT_TEXT];
+
+        fprintf(f, "  %-10s %s, %s in use, ", json_text(m, "name"), snapshot_size_text(size, one),
+                snapshot_size_text(bytes(m, "inUseBytes"), other));
+        if (quota)
+                fprintf(f, "%u%% of the quota of %s\n", (unsigned)(size * 100 / quota),
+                        snapshot_size_text(quota, one));
+        else
+                fputs("no quota\n", f);
+}
+
+void status_space_text(FILE *f, const json_t *report) {
+        const json_t *list = json_object_get(report, "etcdSpace"),
+                     *full = json_object_get(report, "etcdFull");
+
+        if (json_array_size(list))
+                fputs("space    of etcd's database\n", f);
+        for (size_t i = 0; i < json_array_size(list); i++)
+                print_member(f, json_array_get(list, i));
+        if (json_is_object(full))
+                clean_line(f, "alarm    NOSPACE, etcd takes no writes: %s",
+                           *json_text(full, "why") ? json_text(full, "why")
+                                                   : "triarch-upkeep.service makes room");
+        else if (any(list, "warning", "data"))
+                fputs("warning  etcd's data is near its quota, where writes end: delete objects that are not "
+                      "needed, "
+                      "or raise etcd's --quota-backend-bytes on each master\n",
+                      f);
+        else if (any(list, "warning", "file"))
+                fputs("warning  etcd's file is near its quota, where writes end: `triarch upkeep defragment` "
+                      "on each "
+                      "master shrinks it now\n",
+                      f);
+}

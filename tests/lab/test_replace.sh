@@ -9,7 +9,7 @@ requests=/apis/certificates.k8s.io/v1/certificatesigningrequests
 api() { on "$at" /usr/lib/triarch-lab/api.py "$@"; }
 absent() { [[ $(api GET "$1" 2>&1) == *"HTTP 404"* ]]; }
 vip_key() { on "$at" sha256sum /etc/triarch/vip.key; }
-writes() { etcd "$at" --command-timeout 1s put /lab/replace x; }
+write_gap() { "$lab_dir/gap.py" "$lab_state/writes" "$mark_ns" "$(now_ns)" | cut -d. -f1; }
 retired() { on "$1" test ! -e /etc/kubernetes/manifests/etcd.yaml && ! on "$1" systemctl -q is-active kubelet; }
 
 agreed() {
@@ -53,9 +53,10 @@ destroy() { # MACHINE: while it has the address
         wait_until 60 give_address "$1" || fail "the address does not come to $1"
         mark
         machine_kill "$1"
-        wait_until 60 writes && wait_until 60 livez || fail "the other two do not go on"
+        sleep 0.1 # what it confirmed last is no sign of the others
+        wait_until 60 write_gap || fail "the other two do not go on"
         measure
-        say "  $1 destroyed: longest gap $gap_ms ms"
+        say "  $1 destroyed: longest gap $gap_ms ms, of writes $(write_gap) ms"
 }
 
 offer() { # WORD...: sets words, through the address
@@ -73,7 +74,7 @@ replaces() { # NEW OLD MASTER...
         at=$1
         cluster_settle 120 "${@:3}"
         measure
-        say "  $1 replaces $2: the line in $offered s, the join in $seconds s; longest gap $gap_ms ms, two owners $overlap_ms ms"
+        say "  $1 replaces $2: the line in $offered s, the join in $seconds s; longest gap $gap_ms ms, of writes $(write_gap) ms, two owners $overlap_ms ms"
         expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
         expect "etcd has ${*:3}" [ "$(members "$1"), $(voters "$1")" = "${*:3}, ${*:3}" ]
         expect "the key is another" [ "$(vip_key)" != "$key" ]
@@ -84,6 +85,8 @@ replaces() { # NEW OLD MASTER...
 cluster_ensure
 capture_start
 probe_start 20
+nsenter --net=/run/netns/client -- python3 -B "$lab_dir/writer.py" "$lab_state/host1/root/etc/kubernetes/admin.conf" >"$lab_state/writes" &
+trap "kill $!; watch_end" EXIT
 cluster_ca=$lab_state/ca.crt at=host2 machines+=(host4) workers=()
 another host4
 
@@ -155,7 +158,7 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
                 [ "$status" = 0 ] || fail "$(cat "$log")"
                 expect "$name retires" wait_until 120 retired $name
                 measure
-                say "  $name removed alive in $seconds s: longest gap $gap_ms ms"
+                say "  $name removed alive in $seconds s: longest gap $gap_ms ms, of writes $(write_gap) ms"
         done
         on host1 triarch reset --force >/dev/null
         offer host3

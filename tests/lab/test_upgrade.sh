@@ -39,6 +39,7 @@ cluster_join host2
 cluster_join host3
 cluster_settle
 before=$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)
+words=$(join_words host1 --worker)
 capture_start
 probe_start
 
@@ -66,4 +67,10 @@ expect "upkeep has begun" on host1 systemctl -q is-active triarch-certs.timer tr
 timed on host1 triarch certs renew
 expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 14" ]
 cluster_settle
+machine_boot host4
+wait_clocks host4
+# shellcheck disable=SC2086 # words
+timed on host4 triarch join $words "${join_options[@]}"
+expect "a token of the release lets a machine in" [ "$status" = 0 ]
+machine_wipe host4
 finish

@@ -1,0 +1,56 @@
+#!/bin/bash
+# Beside an administrator's etcd: a dead master is replaced and does not enlist again, and a living one is removed.
+source "$(dirname "$0")/cluster.sh"
+lab_enter "$@"
+
+masters_are() {
+        [ "$(on host2 triarch master list -o json | python3 -c '
+import json, sys
+print(*(m["name"] for m in json.load(sys.stdin)["masters"] if m["up"]))')" = "$*" ] && all_list "$@"
+}
+
+retired() { on "$1" test ! -e /etc/kubernetes/manifests/kube-apiserver.yaml; }
+
+succeeds() { # MACHINE WORD...
+        timed on "$@"
+        [ "$status" = 0 ] || { cat "$log"; die "$3 on $1 ended with $status"; }
+}
+
+machines_fresh host1 host2 host3 host4
+admin=$(mktemp -d -p "$lab_state") url=https://$server_address:2379
+pki=$admin/pki/etcd
+"$lab_programs/etcdclient" certs "$admin" etcd1 "$server_address"
+env etcd --data-dir "$admin/data" --listen-client-urls "$url" --advertise-client-urls "$url" --cert-file "$pki/server.crt" \
+        --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth >"$lab_out/$test_name.etcd" 2>&1 &
+trap "kill $!" EXIT
+wait_until 60 "$lab_programs/etcdclient" "$url" "$pki/ca.crt" "$pki"/healthcheck-client.{crt,key} list || die "etcd does not start"
+cp -r "$pki" "$lab_state/host1/root/etc/outside"
+cat >"$lab_state/host1/root/root/cluster.yaml" <<END
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+etcd:
+  external:
+    endpoints: ["$url"]
+    caFile: /etc/outside/ca.crt
+    certFile: /etc/outside/healthcheck-client.crt
+    keyFile: /etc/outside/healthcheck-client.key
+END
+join_options=(--ignore-preflight-errors CRI,ExternalEtcdVersion)
+succeeds host1 triarch init --config /root/cluster.yaml --vip "$vip/$prefix" "${join_options[@]}"
+cluster_join host2
+cluster_join host3
+expect "three masters" wait_until 60 masters_are host1 host2 host3
+
+machine_kill host1
+# shellcheck disable=SC2046 # words
+succeeds host4 $(on host2 triarch master replace host1) "${join_options[@]}"
+expect "host4 replaces host1 in $seconds s" wait_until 60 masters_are host2 host3 host4
+expect "with a new key" grep -q 'has a new key' "$log"
+machine_boot host1
+expect "host1 is switched on, and retires" wait_until 120 retired host1
+
+succeeds host2 triarch master remove host3
+expect "host3 is removed alive, and retires" wait_until 120 retired host3
+expect "neither has come back" wait_until 60 masters_are host2 host4
+expect "the address serves" livez
+finish

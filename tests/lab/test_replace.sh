@@ -57,6 +57,8 @@ destroy() { # MACHINE: while it has the address
         wait_until 60 write_gap || fail "the other two do not go on"
         measure
         say "  $1 destroyed: longest gap $gap_ms ms, of writes $(write_gap) ms"
+        # etcd's leader blocks once on its full socket to a dead member, and a removal waits for that. No person is so fast.
+        [ "${TEST_LONG:-0}" != 1 ] || sleep 60
 }
 
 offer() { # WORD...: sets words, through the address

@@ -91,6 +91,7 @@ triarch_library(agent/daemon PkgConfig::MICROHTTPD)
 triarch_library(agent/enroll)
 triarch_library(agent/setup)
 triarch_library(agent/upkeep)
+triarch_library(agent/recover)
 triarch_library(agent/adopt)
 triarch_library(agent/cli)
 

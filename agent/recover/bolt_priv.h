@@ -1,0 +1,36 @@
+/* bbolt's pages, as they lie in the file. */
+#ifndef AGENT_RECOVER_BOLT_PRIV_H
+#define AGENT_RECOVER_BOLT_PRIV_H
+
+#include "agent/recover/bolt.h"
+
+#define BOLT_MAGIC UINT32_C(0xed0cdaed)
+enum { BOLT_VERSION = 2, BOLT_IS_BUCKET = 1 };
+enum bolt_kind { BOLT_BRANCH = 1, BOLT_LEAF = 2, BOLT_META = 4, BOLT_FREELIST = 16 };
+
+struct bolt_page { /* `count` elements follow, then their keys and values */
+        uint64_t id;
+        uint16_t kind, count;
+        uint32_t overflow; /* so many further pages belong to it */
+};
+union bolt_element { /* `at` counts from the element to its key; the value follows the key */
+        struct {
+                uint32_t flags, at, key_size, value_size;
+        } leaf;
+        struct {
+                uint32_t at, key_size;
+                uint64_t page;
+        } branch;
+};
+struct bolt_bucket {
+        uint64_t root; /* 0: its only page follows at once */
+        uint64_t sequence;
+};
+struct bolt_meta { /* in pages 0 and 1: the whole one of the later transaction counts */
+        uint32_t magic, version, page_size, flags;
+        struct bolt_bucket buckets;
+        uint64_t freelist, pages, transaction, sum;
+};
+uint64_t bolt_meta_sum(const struct bolt_meta *m);
+
+#endif

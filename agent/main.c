@@ -28,6 +28,7 @@ static const struct command {
         { "upkeep", cmd_upkeep, "restarts that have to be, one master after the other" },
         { "reconcile", cmd_reconcile, "keep the address's members in step with etcd's" },
         { "snapshot", cmd_snapshot, "the cluster's data, keys and configuration in one file" },
+        { "recover", cmd_recover, "go on with this machine alone, when most masters are lost" },
         { "report", cmd_report, "one archive for support, without secrets" },
         { "version", cmd_version, "print the version" },
 };

@@ -111,29 +111,6 @@ static int save_daily(const struct args *a, struct error *e) {
 
 /* ---- check, unseal ---- */
 
-/* The first line that is no comment. */
-static int read_key(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e) {
-        char *text = NULL, *rest, *line;
-        size_t size;
-        int r = config_read_file(file, &text, &size, e);
-
-        if (r < 0)
-                return r;
-        r = -EINVAL;
-        for (rest = text; r < 0 && (line = strsep(&rest, "\r\n"));)
-                if (*line && *line != '#') {
-                        r = pki_seal_key_parse(line, false, key);
-                        break;
-                }
-        pki_wipe(text, size);
-        free(text);
-        return r < 0 ? error_at(e, file, 0, 0,
-                                "has no private key, or it is mistyped: the line "
-                                "open-... that `triarch "
-                                "snapshot new-key` has printed")
-                     : 0;
-}
-
 static int check(const struct args *a, struct error *e) {
         CLEANUP(freep) struct snapshot_verdict *v = calloc(1, sizeof *v);
         const char *file = a->common.args[1];
@@ -141,7 +118,7 @@ static int check(const struct args *a, struct error *e) {
         int r = v ? 0 : error_memory(e);
 
         if (r == 0 && a->key_file)
-                r = read_key(a->key_file, key, e);
+                r = snapshot_key_read(a->key_file, key, e);
         if (r == 0)
                 r = snapshot_check_file(file, a->key_file ? key : NULL, v, e);
         pki_wipe(key, sizeof key);
@@ -166,7 +143,7 @@ static int unseal(const struct args *a, struct error *e) {
 
         if (!a->key_file)
                 return error_set(e, EXIT_INPUT, "unseal: --key FILE is missing, with the private half");
-        if ((r = read_key(a->key_file, key, e)) == 0 && (r = snapshot_out_open(&out, &to, e)) == 0 &&
+        if ((r = snapshot_key_read(a->key_file, key, e)) == 0 && (r = snapshot_out_open(&out, &to, e)) == 0 &&
             (r = snapshot_unseal(a->common.args[1], key, &out, e)) == 0)
                 r = snapshot_out_end(&out, e);
         pki_wipe(key, sizeof key);

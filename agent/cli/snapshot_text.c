@@ -1,6 +1,8 @@
 #include "agent/cli/snapshot_text.h"
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
+#include "agent/config/settings.h"
+#include <errno.h>
 #include <inttypes.h>
 #include <time.h>
 
@@ -97,4 +99,27 @@ void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size
                 printf("  and %zu more\n", of - n);
         puts("They serve to go back by hand after an upgrade that failed. When the cluster runs well, remove "
              "them: rm -r PATH");
+}
+
+/* The first line that is no comment. */
+int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e) {
+        char *text = NULL, *rest, *line;
+        size_t size;
+        int r = config_read_file(file, &text, &size, e);
+
+        if (r < 0)
+                return r;
+        r = -EINVAL;
+        for (rest = text; r < 0 && (line = strsep(&rest, "\r\n"));)
+                if (*line && *line != '#') {
+                        r = pki_seal_key_parse(line, false, key);
+                        break;
+                }
+        pki_wipe(text, size);
+        free(text);
+        return r < 0 ? error_at(e, file, 0, 0,
+                                "has no private key, or it is mistyped: the line "
+                                "open-... that `triarch "
+                                "snapshot new-key` has printed")
+                     : 0;
 }

@@ -19,4 +19,7 @@ void snapshot_print_remarks(const char *file, const struct snapshot_verdict *v);
 /* kubeadm's old copies, with what to do. */
 void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size_t of);
 
+/* The private half, out of the file that `snapshot new-key` has printed. */
+int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);
+
 #endif

@@ -1,6 +1,5 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
-#include "agent/base/time_text.h"
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
@@ -128,17 +127,12 @@ static int run(const struct config *c, struct error *e) {
 
 static int pause_upkeep(const struct config *c, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        CLEANUP(json_decrefp) json_t *o = NULL;
-        CLEANUP(freep) char *text = NULL;
-        char now[TIME_TEXT_SIZE];
+        CLEANUP(freep) char *text = upkeep_paused_text(c);
         struct upkeep_etcd x;
         int r;
 
         if ((r = upkeep_etcd_init(&x, c, e)) < 0 || (r = etcd_get(&x.client, UPKEEP_PAUSED, &v, e)) < 0)
                 return r;
-        o = json_pack("{s:i, s:s, s:s}", "format", 1, "node", c->node_name, "since",
-                      time_text((struct timespec){ .tv_sec = time(NULL) }, now));
-        text = o ? json_dumps(o, JSON_COMPACT) : NULL;
         if (!text)
                 return error_memory(e);
         if (v.revision == 0 && (r = etcd_put_if(&x.client, UPKEEP_PAUSED, 0, text, strlen(text), e)) < 0)

@@ -1,5 +1,6 @@
 #include "agent/upkeep/facts.h"
 #include "agent/base/jread.h"
+#include "agent/base/time_text.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/shutdown.h"
@@ -18,6 +19,15 @@ uint64_t upkeep_now_us(void) {
 
         clock_gettime(CLOCK_BOOTTIME, &t);
         return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+char *upkeep_paused_text(const struct config *c) {
+        char now[TIME_TEXT_SIZE];
+        CLEANUP(json_decrefp)
+        json_t *o = json_pack("{s:i, s:s, s:s}", "format", 1, "node", c->node_name, "since",
+                              time_text((struct timespec){ .tv_sec = time(NULL) }, now));
+
+        return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
 int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error *e) {

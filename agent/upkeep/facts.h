@@ -9,6 +9,8 @@
 #include "agent/upkeep/turn.h"
 
 #define UPKEEP_PAUSED "/triarch/upkeep/paused" /* there: a person paused upkeep; who, and when */
+/* Its value, for this machine and now; malloc'ed, NULL without memory. */
+char *upkeep_paused_text(const struct config *c);
 
 /* Whom it asks: this machine's etcd, as long as `config` and `files` live. */
 struct upkeep_etcd {

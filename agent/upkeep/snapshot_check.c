@@ -200,6 +200,8 @@ static void judge_database(const struct snapshot_check *c, struct snapshot_verdi
                 remark(&ret->missing, "etcd's database is cut short or altered: its SHA-256 is another");
         else if (!is_bolt(d))
                 remark(&ret->missing, SNAPSHOT_ETCD " is no database of etcd's");
+        else
+                ret->database_whole = true;
 }
 
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret) {

@@ -14,6 +14,7 @@ struct snapshot_verdict {
         struct snapshot_about about;
         uint64_t database; /* bytes, with its hash */
         char sha256[65];   /* of the database, as etcd has sent it */
+        bool database_whole;
         size_t files;
         struct snapshot_remarks missing; /* what keeps it from being of use */
         struct snapshot_remarks notes;   /* what has to come from elsewhere */

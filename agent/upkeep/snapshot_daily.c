@@ -139,3 +139,21 @@ int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn wa
                 return r;
         return c->snapshot_copies && (r = copy(c, &other, ret, e)) < 0 ? r : 1;
 }
+
+int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                   struct error *e) {
+        char dir[PATH_MAX], prefix[PREFIX];
+        const struct snapshot_store own = { .dir = dir, .prefix = prefix };
+        const struct snapshot_job job = {
+                root, c, { .path = ret->file, .free_percent = SNAPSHOT_FREE }, warn
+        };
+        CLEANUP(closep) int lock = -1;
+        int r = make_prefix(root, c, prefix, e);
+
+        if (r < 0)
+                return r;
+        if ((r = root_path(dir, root, TRIARCH_SNAPSHOT_DIR)) < 0 ||
+            (r = snapshot_store_name(&own, time(NULL), ret->file)) < 0)
+                return error_errno(e, r, TRIARCH_SNAPSHOT_DIR, "cannot take a snapshot");
+        return (lock = open_dir(dir, e)) < 0 ? lock : snapshot_save(&job, &ret->verdict, e);
+}

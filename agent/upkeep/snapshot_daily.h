@@ -20,5 +20,8 @@ struct snapshot_day {
  * whether the copy alone has failed. */
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
                    const char **ret_why, struct error *e);
+/* One more among them, without a copy. No old one gives way to it. 0, or negative with *e. */
+int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                   struct error *e);
 
 #endif

@@ -124,8 +124,7 @@ static const char *host_path_of(const struct static_pod *p, const char *volume) 
         return "";
 }
 
-/* The container's path as this machine has it: by the longest mount that holds it. False: none does. */
-static bool on_host(const struct static_pod *p, const char *path, char out[PATH_MAX]) {
+bool snapshot_files_on_host(const struct static_pod *p, const char *path, char out[PATH_MAX]) {
         const struct ynode *list = ynode_get(p->container, "volumeMounts");
         size_t longest = 0;
 
@@ -152,7 +151,8 @@ static int add_named(struct find *x, const struct static_pod *pod, struct error 
         for (size_t i = 0; r >= 0 && (value = static_pod_nth(pod, i, name)); i++) {
                 bool encryption = !strcmp(name, "encryption-provider-config");
 
-                if (!*name || *value != '/' || strstr(name, "log") || !on_host(pod, value, path))
+                if (!*name || *value != '/' || strstr(name, "log") ||
+                    !snapshot_files_on_host(pod, value, path))
                         continue;
                 if ((r = add_file(x, path)) < 0 || !encryption)
                         continue;

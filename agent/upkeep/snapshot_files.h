@@ -19,4 +19,8 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
                         struct snapshot_files *ret, struct error *e);
 void snapshot_files_done(struct snapshot_files *f);
 
+struct static_pod;
+/* The container's path as this machine has it: by the longest mount that holds it. False: none does. */
+bool snapshot_files_on_host(const struct static_pod *p, const char *path, char out[PATH_MAX]);
+
 #endif

@@ -1,0 +1,194 @@
+/* The machine that the cluster is made on. What is on its disk wins. Only a bare one, which has no
+ * configuration or no CA, gets files from the snapshot, and so becomes the master that the snapshot was taken
+ * on. */
+#include "agent/clients/etcd_own.h"
+#include "agent/recover/priv.h"
+#include "agent/setup/phase.h"
+#include "agent/upkeep/snapshot_files.h"
+#include "pki/kubelet.h"
+#include <libgen.h>
+
+enum { ASK_MS = 3000 };
+
+static char *on_disk(const char *root, const char *below, const char *path) {
+        char real[PATH_MAX], *text;
+        size_t size;
+
+        if (root_path_below(real, root, below, path + 1) < 0 ||
+            pki_file_read(real, SNAPSHOT_FILE_MAX, &text, &size) < 0)
+                return NULL;
+        return text;
+}
+
+char *recover_file(const struct recover *x, const char *path) {
+        const struct source_file *f = x->bare && x->source ? source_file(x->source, path) : NULL;
+        char *text = on_disk(x->root, "", path);
+
+        if (!text)
+                text = on_disk(x->root, RECOVER_DIR, path);
+        return text || !f ? text : strdup(f->text);
+}
+
+int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e) {
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        char path[PATH_MAX];
+
+        snprintf(path, sizeof path, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if (!(text = recover_file(x, path)))
+                return error_file(e, -ENOENT, path,
+                                  "is not there. Put it back: recover stops and starts the pods itself");
+        return static_pod_parse(text, strlen(text), path, ret, e);
+}
+
+/* ---- what it is ---- */
+
+static bool has_address(const char *address) {
+        CLEANUP(closep) int fd = -1;
+        struct sockaddr_storage sa;
+        struct vrrp_ip ip;
+
+        return vrrp_ip_parse(address, &ip) == 0 &&
+               (fd = socket(ip.family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) >= 0 &&
+               bind(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(&ip, 0, 0, &sa)) == 0;
+}
+
+static bool has_name(const struct recover *x) {
+        CLEANUP(pki_wipe_freep) char *flags = recover_file(x, PKI_KUBELET_HOME "/kubeadm-flags.env");
+        char name[HOST_NAME_MAX + 1] = "";
+
+        (void)gethostname(name, sizeof name - 1);
+        return !strcasecmp(name, x->config->node_name) || (flags && strstr(flags, "--hostname-override"));
+}
+
+/* Certificates and manifests in the snapshot are for one name and one address. */
+static int check_bare(const struct recover *x, struct error *e) {
+        const struct snapshot_verdict *v = &x->source->verdict;
+        const struct config *c = x->config;
+
+        if (v->missing.n)
+                return error_file(e, -ENODATA, x->from, "%s; use another snapshot", v->missing.v[0]);
+        if (strcmp(v->about.node, c->node_name) != 0)
+                return error_file(e, -EINVAL, x->from,
+                                  "is of %s. This machine has lost its keys: use a snapshot of %s",
+                                  v->about.node, c->node_name);
+        if (!*x->root && (!has_name(x) || !has_address(c->advertise_address)))
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "this machine is no master. Run this on a master that lives. If none does, give this "
+                        "machine the name and the address that the snapshot is of: %s, %s",
+                        c->node_name, c->advertise_address);
+        return 0;
+}
+
+static int no_master(struct error *e) {
+        return error_set(
+                e, EXIT_PREFLIGHT,
+                "this machine has no configuration or no keys of a master. Run this on a master that lives, "
+                "or give a snapshot: --from FILE");
+}
+
+static int read_config(struct recover *x, struct error *e) {
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        int r;
+
+        x->bare = root_has(x->root, RECOVER_BARE) || !root_has(x->root, TRIARCH_CONFIG_FILE);
+        if (!(text = recover_file(x, TRIARCH_CONFIG_FILE)))
+                return no_master(e);
+        if ((r = config_parse(text, strlen(text), TRIARCH_CONFIG_FILE, NULL, &x->config, e)) < 0)
+                return r;
+        if (!x->config->cluster || !x->config->advertise_address)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this machine runs the agent alone. Run this on a master");
+        if (x->config->etcd_external.endpoints.n)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the cluster's data is in an external etcd, not on the masters. Restore "
+                                 "that etcd with its own tools");
+        x->bare |= !root_has_below(x->root, x->config->cert_dir, "ca.crt");
+        if (x->bare && !*x->journal.next && (r = x->source ? check_bare(x, e) : no_master(e)) < 0)
+                return r;
+        return *x->root ? 0 : config_resolve(x->config, e);
+}
+
+static int read_dir(const struct recover *x, const struct static_pod *pod, const char *flag,
+                    char out[PATH_MAX], struct error *e) {
+        const char *value = static_pod_flag(pod, flag);
+        char path[PATH_MAX];
+
+        if (!value || !snapshot_files_on_host(pod, value, path) || root_path(out, x->root, path) < 0)
+                return error_file(e, -EINVAL, KUBE_ETCD_MANIFEST,
+                                  "its command needs --%s=DIR, within a hostPath volume", flag);
+        return 0;
+}
+
+/* The manifest knows of patches and of changes by hand. */
+static int read_etcd(struct recover *x, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        const char *name, *url;
+        int r = recover_pod(x, "etcd", &pod, e);
+
+        if (r < 0 || (r = read_dir(x, &pod, "data-dir", x->data_dir, e)) < 0 ||
+            (static_pod_flag(&pod, "wal-dir") && (r = read_dir(x, &pod, "wal-dir", x->wal_dir, e)) < 0))
+                return r;
+        if (!(name = static_pod_flag(&pod, "name")) ||
+            !(url = static_pod_flag(&pod, "initial-advertise-peer-urls")))
+                return error_file(e, -EINVAL, KUBE_ETCD_MANIFEST,
+                                  "its command needs --name=NAME and --initial-advertise-peer-urls=URL");
+        snprintf(x->self.name, sizeof x->self.name, "%s", name);
+        snprintf(x->self.peer_url, sizeof x->self.peer_url, "%.*s", (int)strcspn(url, ","), url);
+        return etcd_own_client(x->config, x->root, ASK_MS, &x->files, &x->client, e);
+}
+
+int recover_machine_read(struct recover *x, struct error *e) {
+        int r = read_config(x, e);
+
+        return r < 0 ? r : read_etcd(x, e);
+}
+
+/* ---- a bare one ---- */
+
+/* Manifests wait with those that were stopped: no etcd may start before its data is there. */
+static int fill_in(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
+        bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
+                     recover_pod_is_stopped(strrchr(f->path, '/') + 1);
+        bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
+        char path[PATH_MAX], dir[PATH_MAX];
+        int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
+
+        if (r == 0 && (r = pki_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), 0755)) == 0)
+                r = pki_file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size,
+                                   PKI_FILE_EXCL);
+        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "cannot be written") : 0;
+}
+
+/* kubelet.conf names a certificate that no snapshot has: both are made again. */
+int recover_machine_fill(struct recover *x, struct error *e) {
+        const struct phase_ctx ctx = { .config = x->config, .root = x->root };
+        char mark[PATH_MAX];
+        gid_t agent;
+        int r;
+
+        if (!x->bare)
+                return 0;
+        recover_say("taking keys and configuration of %s from the snapshot", x->config->node_name);
+        if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
+            (r = pki_file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
+                return error_errno(e, r, RECOVER_BARE, "cannot be written");
+        r = phase_agent_gid(&ctx, &agent, e);
+        for (const struct source_file *f = x->source->files; f && r >= 0; f = f->next)
+                if (strcmp(f->path, KUBE_KUBELET_CONF) != 0 && !root_has(x->root, f->path))
+                        r = fill_in(x, f, agent, e);
+        return r;
+}
+
+/* `upgraded`: what came from the snapshot stays as it is. */
+int recover_machine_set_up(struct recover *x, struct error *e) {
+        struct phase_ctx ctx = { .config = x->config, .root = x->root, .upgraded = true };
+        int r;
+
+        if (!x->bare)
+                return 0;
+        if ((r = phase_run(&ctx, "host", e)) < 0 || (r = phase_run(&ctx, "runtime", e)) < 0 ||
+            (r = phase_kubeconfig(&ctx, "kubelet", e)) < 0 || (r = phase_kubelet_start(&ctx, NULL, e)) < 0)
+                return r;
+        return phase_agent(&ctx, NULL, e);
+}

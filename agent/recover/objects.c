@@ -1,0 +1,77 @@
+/* What is put right in Kubernetes once its API answers again. */
+#include "agent/base/jread.h"
+#include "agent/members/traces.h"
+#include "agent/recover/priv.h"
+#include "agent/setup/phase_kube.h"
+#include <inttypes.h>
+
+/* They keep the nodes' rules and routes by what they have cached. */
+static const struct kube_ref daemons[] = {
+        { "apps/v1", "DaemonSet", "kube-system", "kube-proxy" },
+        { "apps/v1", "DaemonSet", "kube-flannel", "kube-flannel-ds" },
+};
+
+/* As `kubectl rollout restart`, but a second run changes nothing. */
+static int restart(const struct recover *x, struct kube *k, const struct kube_ref *ref, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *patch = json_pack("{s:{s:{s:{s:{s:o}}}}}", "spec", "template", "metadata", "annotations",
+                                  "triarch.dev/recovered", json_sprintf("%" PRId64, x->journal.revision));
+        int r = patch ? kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
+
+        if (r == 0)
+                recover_say("the pods of %s restart", ref->name);
+        return r == -ENOENT ? 0 : r;
+}
+
+/* The data may be older than this master. One that it knows keeps the taints that the operator has left it.
+ */
+static int mark(struct phase_ctx *ctx, struct kube *k, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, ctx->config->node_name }, &node, e);
+
+        if ((r < 0 && r != -ENOENT) ||
+            kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL))
+                return r;
+        return phase_run(ctx, "mark-control-plane", e);
+}
+
+/* A webhook whose pods were on the lost machines may refuse each write. The cluster is recovered all the
+ * same. */
+static void leave_to_operator(const struct error *e, const char *command, const char *what) {
+        recover_say("warning: %s. Later, run: %s %s", e->message, command, what);
+}
+
+static int forget_lost(const struct recover *x, struct kube *k, struct error *e) {
+        const struct vrrp_list *l = &x->journal.masters;
+        int r = 0;
+
+        for (const struct vrrp_list_member *m = l->v; m < l->v + l->n && r == 0; m++) {
+                if (recover_is_self(x, m))
+                        continue;
+                if (!k)
+                        error_set(e, EXIT_FAILED, "a witness has no API server");
+                if (!k || traces_remove_node(k, m->name, e) < 0)
+                        leave_to_operator(e, "kubectl delete node", m->name);
+                r = traces_remove_endpoint(x->config, &x->client, vrrp_ip_text(&m->address).v, e);
+        }
+        return r;
+}
+
+int recover_objects(struct recover *x, struct error *e) {
+        struct phase_ctx ctx = { .config = x->config, .root = x->root };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r = x->config->witness ? 0 : phase_kube_open(&ctx, &k, e);
+
+        if (r < 0 || (r = forget_lost(x, k, e)) < 0 || !k)
+                return r;
+        for (const struct kube_ref *d = daemons; d < daemons + ARRAY_SIZE(daemons); d++) {
+                char what[64];
+
+                snprintf(what, sizeof what, "%s -n %s", d->name, d->namespace);
+                if (restart(x, k, d, e) < 0)
+                        leave_to_operator(e, "kubectl rollout restart daemonset", what);
+        }
+        if (mark(&ctx, k, e) < 0)
+                leave_to_operator(e, "triarch init phase", "mark-control-plane");
+        return 0;
+}

@@ -1,0 +1,148 @@
+/* The static pods stop while the data changes, and all start anew: their caches hold a future that is gone.
+ */
+#include "agent/base/ports.h"
+#include "agent/base/wait.h"
+#include "agent/clients/etcd_snapshot.h"
+#include "agent/clients/unit.h"
+#include "agent/recover/priv.h"
+#include "agent/runtime/cri_container.h"
+#include "agent/setup/phase.h"
+#include "agent/setup/preflight.h"
+#include <sys/stat.h>
+
+#define PARKED RECOVER_DIR KUBE_MANIFESTS_DIR
+
+enum { GRACE_S = 2, PAUSE_MS = 100, KUBELET_S = 120 };
+enum { ETCD, APISERVER, PODS = 4 };
+
+static const struct pod {
+        const char *name, *file;
+        unsigned port; /* 0: the configuration's */
+} pods[PODS] = {
+        { "etcd", "etcd.yaml", PORT_ETCD_MEMBERS },
+        { "kube-apiserver", "kube-apiserver.yaml", 0 },
+        { "kube-controller-manager", "kube-controller-manager.yaml", PORT_CONTROLLER_MANAGER },
+        { "kube-scheduler", "kube-scheduler.yaml", PORT_SCHEDULER },
+};
+
+bool recover_pod_is_stopped(const char *file) {
+        for (size_t i = 0; i < PODS; i++)
+                if (!strcmp(pods[i].file, file))
+                        return true;
+        return false;
+}
+
+/* By a copy: /etc and /var may be two file systems. One that the operator has put back meanwhile stays. */
+static int move(const struct recover *x, const struct pod *p, bool back, struct error *e) {
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        char from[PATH_MAX], dir[PATH_MAX], to[PATH_MAX];
+        struct stat st;
+        size_t size;
+        int r;
+
+        if (root_path_below(from, x->root, back ? PARKED : KUBE_MANIFESTS_DIR, p->file) < 0 ||
+            root_path(dir, x->root, back ? KUBE_MANIFESTS_DIR : PARKED) < 0 ||
+            root_path_below(to, "", dir, p->file) < 0)
+                return error_set(e, EXIT_INPUT, "--root: the path is too long");
+        if ((r = pki_file_read_stat(from, YAML_MAX_SIZE, &text, &size, &st)) == -ENOENT)
+                return 0;
+        if (r == 0 && (r = pki_mkdir_p(dir, 0700)) == 0)
+                r = pki_file_write(to, st.st_mode & 0777, st.st_gid, text, size, back ? PKI_FILE_EXCL : 0);
+        if (r == 0 || (back && r == -EEXIST))
+                r = pki_file_remove(from);
+        return r < 0 ? error_errno(e, r, from, "cannot be moved to %s", dir) : 0;
+}
+
+/* The kubelet would wait half a minute for an API server without etcd, and it may be down itself. Where the
+ * runtime does not answer, the port tells. */
+static bool has_ended(const struct recover *x, const struct pod *p) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_container container;
+        struct error why;
+        int r = cri_new(x->config->cri_socket, &cri, &why);
+
+        if (r == 0 && (r = cri_container_find(cri, p->name, x->config->node_name, &container, &why)) > 0)
+                (void)cri_container_stop(cri, container.id, GRACE_S, &why);
+        if (r < 0)
+                r = preflight_try_listen((uint16_t)(p->port ? p->port : x->config->bind_port),
+                                         (struct in_addr){ INADDR_ANY }) == -EADDRINUSE;
+        return r == 0 && (p != &pods[ETCD] || !recover_data_in_use(x));
+}
+
+static int stop(const struct recover *x, size_t first, size_t end, struct error *e) {
+        struct waiting w = wait_begin(x->config->timeouts.control_plane_us, PAUSE_MS);
+        int r = 0;
+
+        for (size_t i = first; i < end && r == 0; i++)
+                r = move(x, &pods[i], false, e);
+        for (size_t i = first; i < end && r == 0 && !*x->root; i++)
+                while (!has_ended(x, &pods[i])) {
+                        if (!wait_more(&w))
+                                return error_set(e, EXIT_FAILED,
+                                                 "%s does not stop. Look at `journalctl -u kubelet`",
+                                                 pods[i].name);
+                        if (wait_seconds(&w) > 5 && wait_tells(&w))
+                                recover_say("waiting for %s to stop, %u s more", pods[i].name,
+                                            wait_left_s(&w));
+                }
+        return r;
+}
+
+int recover_pods_stop(struct recover *x, struct error *e) {
+        int r = stop(x, APISERVER, PODS, e);
+
+        return r < 0 ? r : stop(x, ETCD, APISERVER, e);
+}
+
+/* No member can join before the cluster has a version. To decide it is a write, which proves the quorum. */
+static int ask_etcd(const struct etcd_client *client, struct etcd_store *ret, struct error *e) {
+        struct etcd_version version;
+        int r;
+
+        if ((r = etcd_store_now(client, ret, e)) < 0 || (r = etcd_version(client, &version, e)) < 0)
+                return r;
+        return strcmp(version.cluster, "not_decided") != 0
+                       ? 0
+                       : error_set(e, EXIT_FAILED, "etcd has not decided its version");
+}
+
+static int prove_etcd(const struct recover *x, struct error *e) {
+        struct waiting w = wait_begin(x->config->timeouts.control_plane_us, PAUSE_MS);
+        struct etcd_store store;
+        struct error why;
+
+        while (ask_etcd(&x->client, &store, &why) < 0) {
+                if (!wait_more(&w))
+                        return error_set(e, EXIT_FAILED, "%s. Its log is in /var/log/pods/kube-system_etcd-*",
+                                         why.message);
+                if (wait_seconds(&w) > 5 && wait_tells(&w))
+                        recover_say("waiting for etcd, %u s more: %s", wait_left_s(&w), why.message);
+        }
+        if (store.cluster != (uint64_t)x->journal.cluster || store.revision < (uint64_t)x->journal.revision)
+                return error_set(e, EXIT_FAILED,
+                                 "etcd runs with other data than was put into %s. Remove " RECOVER_JOURNAL
+                                 " to begin anew",
+                                 x->data_dir);
+        return 0;
+}
+
+/* The kubelet has caches, too. Its restart also renews certificates that have ended (triarch-certs.service).
+ */
+int recover_etcd_start(struct recover *x, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = move(x, &pods[ETCD], true, e);
+
+        if (r < 0 || *x->root || (r = unit_bus_open(&b, e)) < 0 ||
+            (r = unit_restart(b, UNIT_KUBELET, KUBELET_S, e)) < 0)
+                return r;
+        return prove_etcd(x, e);
+}
+
+int recover_pods_start(struct recover *x, struct error *e) {
+        struct phase_ctx ctx = { .config = x->config, .root = x->root };
+        int r = 0;
+
+        for (size_t i = APISERVER; i < PODS && r == 0; i++)
+                r = move(x, &pods[i], true, e);
+        return r < 0 ? r : phase_wait(&ctx, NULL, e);
+}

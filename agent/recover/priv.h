@@ -1,0 +1,42 @@
+/* What the parts of a recovery share. Calls return 0, or negative errno with *e. Steps may be repeated. */
+#ifndef AGENT_RECOVER_PRIV_H
+#define AGENT_RECOVER_PRIV_H
+
+#include "agent/base/rootpath.h"
+#include "agent/recover/job.h"
+#include "agent/render/static_pod.h"
+
+#define RECOVER_BARE RECOVER_DIR "/bare" /* there: a run has begun to fill in this machine's files */
+
+void recover_say(const char *fmt, ...) PRINTF_LIKE(1, 2);
+
+/* machine.c */
+/* Fills in config, bare, client, the directories and self. */
+int recover_machine_read(struct recover *x, struct error *e);
+/* A file as it will be: this machine's, or on a bare one the snapshot's. NULL: none. pki_wipe_free(). */
+char *recover_file(const struct recover *x, const char *path);
+int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e);
+int recover_machine_fill(struct recover *x, struct error *e);
+int recover_machine_set_up(struct recover *x, struct error *e);
+
+/* lost.c */
+int recover_refuse_quorum(const struct recover *x, struct error *e);
+/* Fills in journal.masters. All of them but this machine must be named, and silent. */
+int recover_find_lost(struct recover *x, struct error *e);
+bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m);
+
+/* data.c */
+int recover_data_make(struct recover *x, struct error *e);
+int recover_data_swap(struct recover *x, struct error *e);
+bool recover_data_in_use(const struct recover *x);
+
+/* pods.c: meanwhile the manifests lie below RECOVER_DIR, by their own paths. */
+bool recover_pod_is_stopped(const char *file); /* "etcd.yaml" is */
+int recover_pods_stop(struct recover *x, struct error *e);
+int recover_etcd_start(struct recover *x, struct error *e);
+int recover_pods_start(struct recover *x, struct error *e);
+
+/* objects.c */
+int recover_objects(struct recover *x, struct error *e);
+
+#endif

@@ -1,0 +1,179 @@
+/* The steps of a recovery, in their order. */
+#include "agent/base/clean.h"
+#include "agent/base/wait.h"
+#include "agent/clients/unit.h"
+#include "agent/members/gone.h"
+#include "agent/members/reconcile.h"
+#include "agent/recover/priv.h"
+#include "agent/upkeep/snapshot_daily.h"
+#include <ftw.h>
+
+enum { UNIT_S = 90 };
+
+void recover_say(const char *fmt, ...) {
+        va_list ap;
+
+        fputs("[recover] ", stdout);
+        va_start(ap, fmt);
+        clean_vline(stdout, fmt, ap);
+        va_end(ap);
+        fflush(stdout);
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at) {
+        (void)st;
+        (void)at;
+        return type == FTW_DP ? (rmdir(path) < 0 ? errno : 0) : -pki_file_remove(path);
+}
+
+static int remove_all(const struct recover *x, const char *path, struct error *e) {
+        char real[PATH_MAX];
+        int r;
+
+        if (!root_has(x->root, path) || root_path(real, x->root, path) < 0 ||
+            (r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS)) == 0)
+                return 0;
+        return error_errno(e, r < 0 ? -errno : -r, real, "cannot be removed");
+}
+
+/* They would act on what is half done. */
+static int units_stop(const struct recover *x, struct error *e) {
+        static const char *const units[] = { UNIT_RECONCILE, UNIT_UPKEEP, UNIT_ENROLL_SOCKET, UNIT_ENROLL };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = *x->root ? 0 : unit_bus_open(&b, e);
+
+        for (size_t i = 0; b && i < ARRAY_SIZE(units) && r == 0; i++)
+                r = unit_stop(b, units[i], UNIT_S, e);
+        return r;
+}
+
+/* What the operator has disabled stays off. */
+static int units_start(struct recover *x, struct error *e) {
+        static const char *const units[] = { UNIT_AGENT, UNIT_RECONCILE, UNIT_ENROLL_SOCKET };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = unit_bus_open(&b, e);
+        bool enabled;
+
+        (void)x;
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
+                if ((r = unit_enabled(b, units[i], &enabled, e)) == 0 && enabled)
+                        r = unit_start(b, units[i], UNIT_S, e);
+        return r;
+}
+
+/* Tokens in etcd do not come into the new data. */
+static int give_up(struct recover *x, struct error *e) {
+        int r;
+
+        if ((r = units_stop(x, e)) < 0 || (r = gone_recover(x->root, x->config, &x->journal.masters, e)) < 0)
+                return r;
+        return remove_all(x, TRIARCH_TOKEN_DIR, e);
+}
+
+/* One step, for a manifest may be put back between two runs. */
+static int change_data(struct recover *x, struct error *e) {
+        int r = recover_pods_stop(x, e);
+
+        return r < 0 ? r : recover_data_swap(x, e);
+}
+
+static int publish(struct recover *x, struct error *e) {
+        const struct waiting w = wait_begin(x->config->timeouts.control_plane_us, 500);
+        struct reconcile list;
+        int r = reconcile_init(&list, x->root, x->config, NULL, e);
+
+        if (r < 0)
+                return r;
+        do
+                r = reconcile_once(&list, e);
+        while (r == -EAGAIN && wait_more(&w));
+        return r < 0 ? r : units_start(x, e);
+}
+
+static void on_left_out(const char *path, const char *text) {
+        recover_say("%s %s", path, text);
+}
+
+/* The cluster works without it. */
+static int snapshot(struct recover *x, struct error *e) {
+        CLEANUP(freep) struct snapshot_day *day = calloc(1, sizeof *day);
+
+        if (!day)
+                return error_memory(e);
+        if (snapshot_extra(x->root, x->config, on_left_out, day, e) < 0)
+                recover_say("warning: %s: %s. Make one by `triarch snapshot save FILE`", e->file, e->message);
+        else
+                recover_say("made %s", day->file);
+        return 0;
+}
+
+static const struct step {
+        const char *word, *text;
+        int (*run)(struct recover *x, struct error *e);
+        bool live; /* left out under a root */
+} steps[] = {
+        { "gone", "giving up the lost masters, and all tokens", give_up, false },
+        { "data", "stopping the control plane, and changing its data", change_data, false },
+        { "machine", NULL, recover_machine_set_up, false },
+        { "etcd", "starting etcd", recover_etcd_start, false },
+        { "list", "writing members and key of the address into etcd", publish, true },
+        { "pods", "starting the control plane", recover_pods_start, false },
+        { "objects", "removing what Kubernetes has of the lost masters", recover_objects, true },
+        { "snapshot", "making a new snapshot", snapshot, true },
+};
+
+/* A journal of before goes first: it would take data that is half written for its own. */
+static int begin(struct recover *x, struct error *e) {
+        char dir[PATH_MAX];
+        struct gone gone;
+        int r;
+
+        if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0 || (r = recover_data_make(x, e)) < 0)
+                return r;
+        if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0 ||
+            (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0)
+                return error_errno(e, r, dir, "cannot be made");
+        if ((r = recover_machine_fill(x, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
+                return r;
+        x->journal.gone_before = (int64_t)gone.since;
+        memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
+        source_free(TAKE_PTR(x->source)); /* etcd may need the room */
+        return 0;
+}
+
+static int go_on(const struct recover *x, size_t *ret, struct error *e) {
+        for (*ret = 0; *ret < ARRAY_SIZE(steps); ++*ret)
+                if (!strcmp(steps[*ret].word, x->journal.next)) {
+                        recover_say("going on with the recovery that was begun");
+                        return 0;
+                }
+        return error_file(e, -EPROTO, RECOVER_JOURNAL, "is of a later release; go on with that");
+}
+
+static int take(struct recover *x, const struct step *s, struct error *e) {
+        size_t n;
+        int r;
+
+        snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
+        if ((r = recover_journal_store(x->root, &x->journal, e)) == 0 && s->text)
+                recover_say("%s", s->text);
+        if (r == 0 && (r = s->run(x, e)) >= 0)
+                return 0;
+        n = strlen(e->message);
+        snprintf(e->message + n, sizeof e->message - n,
+                 ". The recovery is not complete: the same command goes on with it");
+        return r;
+}
+
+int recover_run(struct recover *x, struct error *e) {
+        size_t i = 0;
+        int r = x->source ? begin(x, e) : go_on(x, &i, e);
+
+        for (; i < ARRAY_SIZE(steps) && r == 0; i++)
+                if (!steps[i].live || !*x->root)
+                        r = take(x, &steps[i], e);
+        if (r < 0 || (r = remove_all(x, RECOVER_BARE, e)) < 0 ||
+            (r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
+                return r;
+        return remove_all(x, RECOVER_DIR, e);
+}

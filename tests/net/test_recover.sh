@@ -1,0 +1,161 @@
+#!/bin/bash
+# triarch recover --root with a real etcd: it serves what was made, and a member that joins gets the same; refusals.
+# ETCD names another etcd than Debian's, ETCD_BEFORE the one that wrote the data.
+set -u
+. "$(dirname "$0")/alone.sh"
+needs etcd etcdctl zstd
+alone "$@"
+root=$dir/m pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
+ip address add $self/32 dev lo
+
+start() { # NAME DATA PORT [OPTION...]; sets pid
+	"${ETCD:-etcd}" --name "$1" --data-dir "$2" --{listen,advertise}-client-urls="https://127.0.0.1:$3" \
+		--{listen,initial-advertise}-peer-urls="https://$self:$(($3 + 1))" --{,peer-}cert-file="$pki/peer.crt" \
+		--{,peer-}key-file="$pki/peer.key" --{,peer-}trusted-ca-file="$pki/ca.crt" --{,peer-}client-cert-auth \
+		--heartbeat-interval 20 --election-timeout 200 "${@:4}" >"$dir/$1.log" 2>&1 &
+	pid=$!
+	port=$3 until_ok 60 serves || { tail -20 "$dir/$1.log"; exit 1; }
+}
+serves() { ss -Htln "sport = $port" | grep -q . && ctl get --consistency s none >/dev/null; }
+stop() { kill $pid; wait $pid; }
+ctl() {
+	ETCDCTL_API=3 etcdctl --endpoints "https://127.0.0.1:${port:-2379}" --cacert "$pki/ca.crt" --cert "$pki/peer.crt" \
+		--key "$pki/peer.key" --command-timeout 30s "$@" 2>&1
+}
+# Keys and values, with their revisions, versions and leases.
+all() { ctl get /registry --prefix --consistency s -w fields | sed -n '/^"Key"/,$p' | sha256sum; }
+revision() { ctl get none -w fields | sed -n 's/^"Revision" : //p'; }
+tree() { find "$root" -type d -o -printf '%p %s %T@\n' | sort; }
+recover() { out=$("$triarch" recover --root "$root" "$@" 2>&1); }
+recovers() { recover "$@" || { bad "recover $*" "$out"; exit 1; }; }
+refused() { # STATUS PATTERN OPTION...
+	local before=$(tree)
+	recover "${@:3}"
+	out="$? ${out##*$'\n'}"
+	expect "refused" "^$1 .*$2"
+	[ "$before" = "$(tree)" ] || bad "a refusal has changed files"
+}
+is() { out=$2; expect "$1" "^$3\$"; }
+init() {
+	mkdir -p "$1"
+	"$triarch" init --root "$1" --vip 172.18.0.192/22 --interface eth0 --node-name host1 --apiserver-advertise-address $self \
+		>/dev/null || exit 1
+}
+keys() { echo "resources: [{providers: [{aescbc: {keys: [{name: $1, secret: $2}]}}]}]" >"$root/etc/kubernetes/pki/keys.yaml"; }
+
+init "$root"
+cp -r "$root/etc/kubernetes/pki/etcd" "$pki"
+keys one b25l
+sed -i '/^    - kube-apiserver$/a\    - --encryption-provider-config=/etc/kubernetes/pki/keys.yaml' "$manifests/kube-apiserver.yaml"
+ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
+{
+	{ echo; printf 'put /registry/pods/%s %0300d\n' $(seq 6000); echo; echo; } | ctl txn
+	head -c 1000000 /dev/urandom | ctl put /registry/large
+	ctl put /registry/pods/1 again
+	ctl del /registry/pods/3 --prefix
+	ctl put /registry/pods/3 back
+	lease=$(ctl lease grant 3600 | cut -d' ' -f2)
+	ctl put /registry/events/a '' --lease "$lease"
+	ctl put /registry/secrets/a k8s:enc:aescbc:v1:one:xyz
+	ctl put /triarch/enroll/token old
+	ctl role add reader
+	"$triarch" snapshot new-key >"$dir/key" 2>"$dir/public"
+	"$triarch" snapshot save "$dir/plain" --root "$root"
+	"$triarch" snapshot save "$dir/sealed" --root "$root" --seal-to "$(cat "$dir/public")"
+} >/dev/null
+saved=$(all)
+stop
+cp -a "$data" "$dir/behind"
+ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379
+ctl put /registry/later x >/dev/null
+latest=$(all) seen=$(revision)
+stop
+cp -a "$data" "$dir/ahead"
+
+before=$(tree)
+recovers --check --from "$dir/sealed" --key "$dir/key"
+expect "--check tells the age" 'whole, [0-9]+ (second|minute)s? old'
+expect "... and what is in it" 'pods 2445, .*secrets 1,'
+recovers --check -o json
+is "... of the member, for programs" "$(python3 -c 'import json,sys; d=json.load(sys.stdin); print(d["keys"], *d["members"])' <<<"$out")" '2449 host1'
+[ "$before" = "$(tree)" ] || bad "--check has changed files"
+
+head -c 500000 "$dir/plain" >"$dir/cut"
+refused 1 'cut short.*use another copy' --from "$dir/cut"
+refused 3 'sealed to .*--key' --from "$dir/sealed"
+refused 3 'host9 is no master' --lost host9
+refused 3 'host1 is this machine' --lost host1
+refused 3 'has no member/snap/db' --disk "$dir"
+refused 3 'not both' --disk "$dir/ahead" --from "$dir/plain"
+TMPDIR=$dir/none refused 1 'Name another directory in TMPDIR' --from "$dir/plain"
+keys two b25l
+refused 2 'encrypted with the key aescbc:v1:one.*Add it to /etc/kubernetes/pki/keys.yaml'
+keys one dHdv
+refused 2 'encrypted with .*has its keys in files/etc/' --from "$dir/plain"
+keys one b25l
+cp "$manifests/kube-apiserver.yaml" "$dir"
+sed -i 's/kube-apiserver:v.*/kube-apiserver:v1.30.9/' "$manifests/kube-apiserver.yaml"
+refused 3 'this machine has v1.30.9' --from "$dir/plain"
+rm "$manifests/kube-apiserver.yaml"
+refused 1 'kube-apiserver.yaml: is not there. Put it back'
+cp "$dir/kube-apiserver.yaml" "$manifests"
+init "$dir/other"
+root=$dir/other refused 3 'Use a snapshot of this cluster' --from "$dir/plain"
+root=$dir/other refused 2 'of no use.*--from FILE'
+mount -t tmpfs -o size=200k full "$data"
+refused 1 'No space left' --from "$dir/plain"
+umount "$data"
+
+# The newest of several disks.
+recovers --check --disk "$dir/behind"
+expect "an older disk is passed over" "^$data: "
+rm -r "$data"
+cp -a "$dir/behind" "$data"
+recovers --disk "$dir/ahead"
+expect "it tells what may be lost" 'last writes may be missing'
+is "the old data is set aside" "$(diff -r "$dir/behind/member" "$data"/member.before-* && echo same)" same
+start host1 "$data" 2379
+is "a newer disk is taken" "$(all)" "$latest"
+first=$(revision)
+stop
+refused 3 'from before a recovery' --disk "$dir/ahead"
+
+# From the snapshot.
+echo '# renewed' >>"$root/etc/kubernetes/pki/apiserver.crt"
+recovers --from "$dir/sealed" --key "$dir/key"
+is "this disk's PKI wins" "$(tail -1 "$root/etc/kubernetes/pki/apiserver.crt")" '# renewed'
+start host1 "$data" 2379
+is "all keys are as they were" "$(all)" "$saved"
+is "of /triarch/ there is the pause alone" "$(ctl get /triarch/ --prefix --keys-only | xargs)" /triarch/upkeep/paused
+is "the revision is raised each time" $((first >= seen + 10 ** 9 && $(revision) >= first + 10 ** 9)) 1
+is "a watcher from the lost future is told" "$(ctl watch /registry --prefix --rev $((first + 1)))" '.*has been compacted.*'
+is "roles stay" "$(ctl role list)" reader
+ctl lease revoke "$lease" >/dev/null
+is "a key ends with its lease" "$(ctl get /registry/events/a)" ''
+until_ok 60 grep -q "initial cluster version" "$dir/host1.log" # nobody joins before
+ctl member add host2 --learner --peer-urls https://$self:2480 >/dev/null
+leader=$pid
+start host2 "$dir/joined" 2479 --initial-cluster-state existing --initial-cluster host1=https://$self:2380,host2=https://$self:2480
+is "a member that joins gets all" "$(port=2479 all)" "$(all)"
+stop
+pid=$leader
+is "etcd changes the tree that was written" "$(ctl del /registry/pods --prefix && ctl compact --physical "$(revision)")" 'compacted revision.*'
+stop
+
+# The log in a directory of its own.
+mv "$data/member/wal" "$data/log"
+sed -i '/^    - etcd$/a\    - --wal-dir=/var/lib/etcd/log' "$manifests/etcd.yaml"
+recovers --from "$dir/plain"
+start host1 "$data" 2379 --wal-dir "$data/log"
+is "with --wal-dir" "$(all) $(ls "$data"/log/*.wal.before-* | wc -l)" "$saved 1"
+stop
+
+# A machine that has nothing.
+mv "$root" "$dir/old"
+mkdir "$root"
+refused 2 'no keys of a master.*--from FILE'
+recovers --from "$dir/plain"
+is "a bare machine gets the keys" "$(cmp {"$root","$dir/old"}/etc/kubernetes/pki/ca.key && stat -c %a "$root/etc/kubernetes/pki/ca.key")" 600
+start host1 "$data" 2379
+is "... and the data" "$(all)" "$saved"
+exit $failed

@@ -3,7 +3,7 @@
 #include "agent/base/wait.h"
 #include <errno.h>
 
-enum { POLL_MS = 200, TRIES = 10 };
+enum { POLL_MS = 100, TRIES = 10 };
 
 /* name=value into patch.metadata[map], unless the node has just that. */
 static int want_meta(const json_t *node, json_t *patch, const char *map, const char *name,

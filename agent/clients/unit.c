@@ -70,7 +70,7 @@ static int reload_if(struct unit_bus *b, bool changed, struct error *e) {
         return changed ? unit_daemon_reload(b, e) : 0;
 }
 
-int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
+int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         int install, r;
@@ -81,7 +81,13 @@ int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct 
                 return bus_failed(e, r, &be, "enable", unit);
         if ((r = sd_bus_message_read(reply, "b", &install)) < 0 || (r = read_changes(reply, ret_changed)) < 0)
                 return bus_failed(e, r, NULL, "enable", unit);
-        return reload_if(b, *ret_changed, e);
+        return 0;
+}
+
+int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
+        int r = unit_link(b, unit, ret_changed, e);
+
+        return r < 0 ? r : reload_if(b, *ret_changed, e);
 }
 
 int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
@@ -99,6 +105,8 @@ int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct
 }
 
 struct job {
+        const char *verb, *unit;
+        sd_bus_slot *match;
         char path[256], result[32]; /* result "": not yet ended */
 };
 
@@ -145,36 +153,68 @@ static int job_failed(struct unit_bus *b, const char *verb, const char *unit, co
 }
 
 /* The match is in place before the call: a job that ends at once would be missed otherwise. */
-static int unit_job(struct unit_bus *b, const char *method, const char *verb, const char *unit,
-                    unsigned timeout_s, struct error *e) {
+static int job_begin(struct unit_bus *b, struct job *j, const char *method, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
-        CLEANUP(sd_bus_slot_unrefp) sd_bus_slot *slot = NULL;
-        struct job j = { 0 };
         const char *path;
         int r;
 
-        r = sd_bus_match_signal(b->bus, &slot, SD_NAME, SD_PATH, SD_MANAGER, "JobRemoved", on_job_removed,
-                                &j);
+        r = sd_bus_match_signal(b->bus, &j->match, SD_NAME, SD_PATH, SD_MANAGER, "JobRemoved", on_job_removed,
+                                j);
         if (r < 0)
-                return bus_failed(e, r, NULL, "watch the jobs for", unit);
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, method, &be, &reply, "ss", unit,
+                return bus_failed(e, r, NULL, "watch the jobs for", j->unit);
+        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, method, &be, &reply, "ss", j->unit,
                                "replace");
         if (r < 0)
-                return bus_failed(e, r, &be, verb, unit);
+                return bus_failed(e, r, &be, j->verb, j->unit);
         if ((r = sd_bus_message_read(reply, "o", &path)) < 0)
-                return bus_failed(e, r, NULL, verb, unit);
-        snprintf(j.path, sizeof j.path, "%s", path);
-        r = job_wait(b, &j, timeout_s);
+                return bus_failed(e, r, NULL, j->verb, j->unit);
+        snprintf(j->path, sizeof j->path, "%s", path);
+        return 0;
+}
+
+static int job_end(struct unit_bus *b, const struct job *j, unsigned timeout_s, struct error *e) {
+        int r = job_wait(b, j, timeout_s);
+
         if (r == -ETIMEDOUT) {
                 error_set(e, EXIT_FAILED,
                           "systemd: %s of %s has not ended within %u s; its log tells why: journalctl -u %s",
-                          verb, unit, timeout_s, unit);
+                          j->verb, j->unit, timeout_s, j->unit);
                 return r;
         }
         if (r < 0)
-                return bus_failed(e, r, NULL, verb, unit);
-        return strcmp(j.result, "done") ? job_failed(b, verb, unit, j.result, e) : 0;
+                return bus_failed(e, r, NULL, j->verb, j->unit);
+        return strcmp(j->result, "done") ? job_failed(b, j->verb, j->unit, j->result, e) : 0;
+}
+
+static int unit_job(struct unit_bus *b, const char *method, const char *verb, const char *unit,
+                    unsigned timeout_s, struct error *e) {
+        struct job j = { .verb = verb, .unit = unit };
+        int r = job_begin(b, &j, method, e);
+
+        if (r == 0)
+                r = job_end(b, &j, timeout_s, e);
+        sd_bus_slot_unref(j.match);
+        return r;
+}
+
+int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
+                   struct error *e) {
+        CLEANUP(freep) struct job *jobs = calloc(n + 1, sizeof *jobs);
+        int r = 0;
+
+        if (!jobs)
+                return error_memory(e);
+        for (size_t i = 0; i < n && r == 0; i++) {
+                jobs[i] = (struct job){ .verb = v[i].restart ? "restart" : "start", .unit = v[i].unit };
+                r = job_begin(b, &jobs[i], v[i].restart ? "RestartUnit" : "StartUnit", e);
+        }
+        for (size_t i = 0; i < n; i++) {
+                if (r == 0)
+                        r = job_end(b, &jobs[i], timeout_s, e);
+                sd_bus_slot_unref(jobs[i].match);
+        }
+        return r;
 }
 
 int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e) {

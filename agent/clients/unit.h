@@ -23,10 +23,19 @@ int unit_daemon_reload(struct unit_bus *b, struct error *e);
 /* Enabling and disabling reload the unit files when a link was made or removed. */
 int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
 int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+/* Enable without the reload, which is slow: the caller makes one for all. */
+int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
 /* Start (or restart) and wait for the job's end: failed jobs are errors that name the result. */
 int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
 int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
 int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+/* Several side by side. The error is of the first that fails; the others' jobs go on. */
+struct unit_order {
+        const char *unit;
+        bool restart;
+};
+int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
+                   struct error *e);
 /* Nobody can start a masked unit; it goes on if it runs. One whose file stands in /etc cannot be masked: it
  * is disabled instead. Unmasking what is not masked is no error. */
 int unit_mask(struct unit_bus *b, const char *unit, struct error *e);

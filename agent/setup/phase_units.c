@@ -7,29 +7,66 @@
 #include "pki/file.h"
 #include <errno.h>
 
-enum { MAX_KUBELET_FILES = 8 };
+enum { MAX_KUBELET_FILES = 8, MAX_UNITS = 3, START_S = 90 };
 
-/* Enabled, and running with the files it was given (NULL-ended). */
-static int converge(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, const char *unit,
-                    const char *const *files, struct error *e) {
+struct wanted {
+        const char *unit;
+        const char *const *files; /* that it reads; NULL-ended */
+};
+
+static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, const char *unit,
+                  struct error *e) {
         bool changed, enabled;
+        char state[32];
+        int r;
+
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || enabled)
+                return r;
+        if ((r = unit_link(b, unit, &changed, e)) < 0) {
+                (void)host_unit_state(b, unit, state, e); /* has better words for one that is not installed */
+                return r;
+        }
+        printf("[%s] enabled %s\n", phase, unit);
+        ctx->unit_changes++;
+        return 0;
+}
+
+/* 1 and *ret: it does not run, or with older files. */
+static int needs_start(struct unit_bus *b, const struct wanted *w, struct unit_order *ret, struct error *e) {
         uint64_t since_us = 0;
         char state[32];
         int r;
 
-        if ((r = host_unit_state(b, unit, state, e)) < 0 || (r = unit_enabled(b, unit, &enabled, e)) < 0)
+        if ((r = host_unit_state(b, w->unit, state, e)) < 0 ||
+            (r = unit_active_since(b, w->unit, &since_us, e)) < 0)
                 return r;
-        if (!enabled) {
-                if ((r = unit_enable(b, unit, &changed, e)) < 0)
+        *ret = (struct unit_order){ w->unit, !strcmp(state, "active") };
+        return !ret->restart || host_files_newer(w->files, since_us);
+}
+
+/* Enabled, and running with their files. A reload takes a second while pods start: one serves all links and
+ * drop-ins. */
+static int converge(struct phase_ctx *ctx, const char *phase, const struct wanted *v, size_t n,
+                    struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct unit_order orders[MAX_UNITS];
+        unsigned due = 0;
+        int r = unit_bus_open(&b, e);
+
+        for (size_t i = 0; i < n && r >= 0; i++)
+                r = enable(ctx, phase, b, v[i].unit, e);
+        if (r < 0 || (r = unit_daemon_reload(b, e)) < 0)
+                return r;
+        for (size_t i = 0; i < n; i++) {
+                if ((r = needs_start(b, &v[i], &orders[due], e)) < 0)
                         return r;
-                printf("[%s] enabled %s\n", phase, unit);
-                ctx->unit_changes++;
+                if (r > 0)
+                        printf("[%s] %s %s\n", phase, orders[due++].restart ? "restarting" : "starting",
+                               v[i].unit);
         }
-        if (strcmp(state, "active") != 0)
-                return host_unit_start(ctx, phase, b, unit, false, e);
-        if ((r = unit_active_since(b, unit, &since_us, e)) < 0 || !host_files_newer(files, since_us))
-                return r;
-        return host_unit_start(ctx, phase, b, unit, true, e);
+        fflush(stdout);
+        ctx->unit_changes += due;
+        return unit_start_all(b, orders, due, START_S, e);
 }
 
 struct reporter {
@@ -38,10 +75,10 @@ struct reporter {
 };
 
 /* Under a root nothing is started anyway. */
-static bool only_said(const struct phase_ctx *ctx, const char *phase, const char *const *units, size_t n) {
+static bool only_said(const struct phase_ctx *ctx, const char *phase, const struct wanted *units, size_t n) {
         for (size_t i = 0; i < n && phase_is_dry(ctx) && !*ctx->root; i++)
                 phase_would(ctx, phase, "enabled %s, and started it, or restarted it for new files",
-                            units[i]);
+                            units[i].unit);
         return phase_is_dry(ctx) || *ctx->root;
 }
 
@@ -84,9 +121,8 @@ static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
 
 /* The client certificate is none of the files that a restart is for: the kubelet itself renews it. */
 int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        static const char *const units[] = { UNIT_KUBELET };
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         const char *files[MAX_KUBELET_FILES + 1] = { 0 }, *name;
+        const struct wanted units[] = { { UNIT_KUBELET, files } };
         int r;
 
         (void)sub;
@@ -94,9 +130,7 @@ int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e)
                 return r;
         for (size_t i = 0; i < MAX_KUBELET_FILES && (name = tmpl_kubelet_file(i)); i++)
                 files[i] = tmpl_path(name, NULL);
-        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_daemon_reload(b, e)) < 0)
-                return r;
-        return converge(ctx, "kubelet-start", b, UNIT_KUBELET, files, e);
+        return converge(ctx, "kubelet-start", units, 1, e);
 }
 
 /* kubelet-start has done it before the kubelet's first start; where kubelet.conf was made anew since then,
@@ -174,20 +208,17 @@ static int agent_files(struct phase_ctx *ctx, struct error *e) {
 int phase_agent(struct phase_ctx *ctx, const char *sub, struct error *e) {
         static const char *const agent[] = { TRIARCH_CONFIG_FILE, NULL };
         static const char *const enroll[] = { TRIARCH_ENROLL_DROPIN, NULL };
-        static const char *const units[] = { UNIT_AGENT, UNIT_ENROLL_SOCKET, UNIT_RECONCILE };
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        bool majority = config_by_majority(ctx->config);
+        static const struct wanted units[MAX_UNITS] = {
+                { UNIT_AGENT, agent },
+                { UNIT_ENROLL_SOCKET, enroll },
+                { UNIT_RECONCILE, agent },
+        };
+        size_t n = config_by_majority(ctx->config) ? 3 : 2;
         int r;
 
         (void)sub;
-        if ((r = agent_files(ctx, e)) < 0 || only_said(ctx, "agent", units, majority ? 3 : 2) ||
+        if ((r = agent_files(ctx, e)) < 0 || only_said(ctx, "agent", units, n) ||
             (r = phase_vip_fetch(ctx, e)) < 0)
                 return r;
-        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_daemon_reload(b, e)) < 0)
-                return r;
-        if ((r = converge(ctx, "agent", b, UNIT_AGENT, agent, e)) < 0)
-                return r;
-        if (majority && (r = converge(ctx, "agent", b, UNIT_RECONCILE, agent, e)) < 0)
-                return r;
-        return converge(ctx, "agent", b, UNIT_ENROLL_SOCKET, enroll, e);
+        return converge(ctx, "agent", units, n, e);
 }

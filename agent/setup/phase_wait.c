@@ -9,7 +9,7 @@
 #include "agent/setup/phase.h"
 #include <errno.h>
 
-enum { TRY_TIMEOUT_MS = 2000, PAUSE_MS = 200, REPORT_S = 10, POLL_MS = 1000 };
+enum { TRY_TIMEOUT_MS = 2000, PAUSE_MS = 100, REPORT_S = 10, POLL_MS = 1000 };
 
 /* One address that is asked again and again, and what it said last. */
 struct probe {

@@ -1,4 +1,4 @@
-#include "agent/runtime/containerd.h"
+#include "agent/runtime/containerd_priv.h"
 #include <errno.h>
 #include <time.h>
 
@@ -66,6 +66,22 @@ static int failed(struct containerd *c, int r, const struct grpc_status *s, stru
         else
                 error_set(e, EXIT_FAILED, "containerd does not answer: %.700s; is it running?", s->message);
         return r;
+}
+
+int containerd_ask(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
+                   void *userdata, struct error *e) {
+        struct grpc_call q = { .method = method,
+                               .request = request,
+                               .reply = reply,
+                               .userdata = userdata,
+                               .timeout_s = TRANSFER_S };
+        struct grpc_status s;
+        int r = grpc_run(c->grpc, &q, &s);
+
+        pb_out_done(request);
+        if (r < 0)
+                r = failed(c, r, &s, e);
+        return says(r, &s, GRPC_NOT_FOUND) ? -ENOENT : says(r, &s, GRPC_ALREADY_EXISTS) ? -EEXIST : r;
 }
 
 int containerd_open(const char *socket_path, struct containerd **ret, struct error *e) {
@@ -160,14 +176,20 @@ int containerd_get_image(struct containerd *c, const char *name, struct oci_blob
         return r < 0 ? failed(c, r, &s, e) : 0;
 }
 
-static void put_image(struct pb_out *q, const char *name, const struct oci_blob *target) {
-        struct pb_out image = { 0 }, descriptor = { 0 };
+void containerd_put_descriptor(struct pb_out *q, unsigned field, const struct oci_blob *blob) {
+        struct pb_out descriptor = { 0 };
 
-        pb_text(&descriptor, 1, target->media_type);
-        pb_text(&descriptor, 2, target->digest);
-        pb_number(&descriptor, 3, target->size);
+        pb_text(&descriptor, 1, blob->media_type);
+        pb_text(&descriptor, 2, blob->digest);
+        pb_number(&descriptor, 3, blob->size);
+        pb_sub(q, field, &descriptor);
+}
+
+static void put_image(struct pb_out *q, const char *name, const struct oci_blob *target) {
+        struct pb_out image = { 0 };
+
         pb_text(&image, 1, name);
-        pb_sub(&image, 3, &descriptor);
+        containerd_put_descriptor(&image, 3, target);
         pb_sub(q, 1, &image);
 }
 
@@ -350,16 +372,17 @@ static int next_chunk(void *userdata, struct pb_out *out) {
         return 1;
 }
 
-static int update_labels(struct containerd *c, const struct upload *u, struct error *e) {
+int containerd_label(struct containerd *c, const char *digest, const struct containerd_label *labels,
+                     struct error *e) {
         struct pb_out q = { 0 }, info = { 0 }, mask = { 0 };
         struct grpc_status s;
         char path[96];
         int r;
 
-        if (!u->labels)
+        if (!labels)
                 return 0;
-        pb_text(&info, 1, u->blob->digest);
-        for (const struct containerd_label *l = u->labels; *l->key; l++) {
+        pb_text(&info, 1, digest);
+        for (const struct containerd_label *l = labels; *l->key; l++) {
                 pb_entry(&info, 5, l->key, l->value);
                 snprintf(path, sizeof path, "labels.%s", l->key);
                 pb_text(&mask, 1, path);
@@ -396,7 +419,7 @@ int containerd_write(struct containerd *c, const struct oci_blob *blob, containe
         snprintf(u.ref, sizeof u.ref, "triarch-load-%s", blob->digest);
         r = grpc_run(c->grpc, &write, &s);
         if (says(r, &s, GRPC_ALREADY_EXISTS))
-                return update_labels(c, &u, e);
+                return containerd_label(c, blob->digest, labels, e);
         if (r < 0) {
                 r = u.source_failed ? r : failed(c, r, &s, e);
                 abandon(c, u.ref);

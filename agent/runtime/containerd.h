@@ -45,6 +45,10 @@ struct containerd_label {
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,
                      void *userdata, const struct containerd_label *labels, struct error *e);
 
+/* Unpack an image whose blobs are in the store, under a lease. Layers that are unpacked already are kept. */
+int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const char *snapshotter,
+                      struct error *e);
+
 /* What is put in from now on is kept although no image names it yet, for an hour at most. */
 int containerd_lease(struct containerd *c, struct error *e);
 /* This blob, too, although somebody else has put it in. */

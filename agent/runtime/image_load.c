@@ -13,6 +13,7 @@ struct load {
         uint64_t bytes;  /* to be written */
         struct error *e; /* of the source while a blob is written */
         struct archive_stream *from;
+        char directory[PATH_MAX]; /* where the runtime unpacks images; "": it does not say */
 };
 
 static bool is_named(const struct str_list *names, const char *name) {
@@ -72,15 +73,21 @@ static int want_images(struct load *l, struct error *e) {
         return r;
 }
 
-/* Better known before than in the middle. Where the runtime's directory is not ours to see, it will tell. */
-static int check_room(const struct load *l, const struct config *c, struct error *e) {
+static void ask_directory(struct load *l, const struct config *c) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
-        char directory[PATH_MAX], need[24], have[24];
-        struct statvfs st;
         struct error ignored;
 
-        if (cri_new(c->cri_socket, &cri, &ignored) < 0 || cri_image_directory(cri, directory, &ignored) < 0 ||
-            statvfs(directory, &st) < 0)
+        if (cri_new(c->cri_socket, &cri, &ignored) < 0 ||
+            cri_image_directory(cri, l->directory, &ignored) < 0)
+                *l->directory = '\0';
+}
+
+/* Better known before than in the middle. Where the runtime's directory is not ours to see, it will tell. */
+static int check_room(const struct load *l, struct error *e) {
+        char need[24], have[24];
+        struct statvfs st;
+
+        if (statvfs(l->directory, &st) < 0)
                 return 0;
         if (l->bytes <= (uint64_t)st.f_bavail * st.f_frsize)
                 return 0;
@@ -88,7 +95,7 @@ static int check_room(const struct load *l, const struct config *c, struct error
                 e, EXIT_FAILED,
                 "%s: %s are to be put under %s, which has room for %s, and unpacking takes more; make room, "
                 "then run the command again (nothing was changed)",
-                l->a->file, images_size(l->bytes, need), directory,
+                l->a->file, images_size(l->bytes, need), l->directory,
                 images_size((uint64_t)st.f_bavail * st.f_frsize, have));
         return -ENOSPC;
 }
@@ -189,17 +196,32 @@ static int name_image(struct load *l, const struct archive_image *image, struct 
         return 0;
 }
 
-/* Nothing is unpacked here: containerd does so when a container first needs the image, and which snapshotter
- * it uses is its own affair. */
+/* As a pull does. Else containerd unpacks when a container first needs the image, and init or join wait for
+ * that. So a failure loses only time. The directory is named after the snapshotter; containerd 2 tells it
+ * nowhere else. */
+static void unpack(struct load *l, const struct archive_image *image) {
+        static const char plugin[] = "/io.containerd.snapshotter.v1.";
+        const char *at = strstr(l->directory, plugin);
+        struct error why;
+
+        if (at && containerd_unpack(l->c, &image->manifest, at + strlen(plugin), &why) < 0)
+                clean_line(stderr, "triarch: warning: %s is not unpacked yet: %s", image->name, why.message);
+}
+
 static int put_in(struct load *l, const struct config *c, struct error *e) {
         int r;
 
+        ask_directory(l, c);
         if ((r = containerd_lease(l->c, e)) < 0 || (r = want_images(l, e)) < 0 ||
-            (r = check_room(l, c, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0)
+            (r = check_room(l, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0)
                 return r;
         for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
                 if (l->a->images[i]->wanted)
                         r = name_image(l, l->a->images[i], e);
+        fflush(stdout);
+        for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
+                if (l->a->images[i]->wanted)
+                        unpack(l, l->a->images[i]);
         return r;
 }
 

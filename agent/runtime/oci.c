@@ -118,6 +118,23 @@ int oci_manifest_parse(const char *text, size_t size, const char *what, struct o
 }
 
 /* Of the machine that this program was made for. */
+int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n, char ret[][OCI_DIGEST],
+                       struct error *e) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        const json_t *ids = json_object_get(json_object_get(o, "rootfs"), "diff_ids");
+
+        if (json_array_size(ids) != n)
+                return bad(e, what, "the configuration and the manifest differ in the number of layers");
+        for (size_t i = 0; i < n; i++) {
+                const char *id = json_string_value(json_array_get(ids, i));
+
+                if (!id || !oci_digest_valid(id))
+                        return bad(e, what, "a layer has no SHA-256 digest (\"diff_ids\")");
+                memcpy(ret[i], id, OCI_DIGEST);
+        }
+        return 0;
+}
+
 const char *oci_arch(void) {
 #if defined __x86_64__
         return "amd64";

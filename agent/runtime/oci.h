@@ -52,6 +52,11 @@ bool oci_digest_matches(const char *digest, const void *data, size_t size);
 int oci_index_parse(const char *text, size_t size, const char *what, struct oci_index *ret, struct error *e);
 int oci_manifest_parse(const char *text, size_t size, const char *what, struct oci_manifest *ret,
                        struct error *e);
+/* The digests of its n layers, uncompressed, out of an image's configuration. */
+int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n, char ret[][OCI_DIGEST],
+                       struct error *e);
+/* The name of a layer on top of those named `parent` ("": none). -ENOMEM. */
+int oci_chain_id(const char *parent, const char *diff_id, char ret[OCI_DIGEST]);
 /* The machine's architecture as images name it ("amd64", "arm64", ...). */
 const char *oci_arch(void);
 /* The entry for this machine: linux and oci_arch(), or, when there is but one entry and it names no

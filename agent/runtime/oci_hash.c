@@ -53,3 +53,19 @@ bool oci_digest_matches(const char *digest, const void *data, size_t size) {
         write_digest(sha256, found);
         return !strcmp(found, digest);
 }
+
+int oci_chain_id(const char *parent, const char *diff_id, char ret[OCI_DIGEST]) {
+        CLEANUP(oci_hash_freep) struct oci_hash *h = NULL;
+
+        if (!*parent) {
+                snprintf(ret, OCI_DIGEST, "%s", diff_id);
+                return 0;
+        }
+        if (oci_hash_new(&h) < 0)
+                return -ENOMEM;
+        oci_hash_feed(h, parent, strlen(parent));
+        oci_hash_feed(h, " ", 1);
+        oci_hash_feed(h, diff_id, strlen(diff_id));
+        oci_hash_end(h, ret);
+        return 0;
+}

@@ -42,6 +42,9 @@ static void documents(const char *text, size_t size) {
         if (oci_manifest_parse(text, size, "x", manifest, &e) == 0 &&
             !oci_digest_valid(manifest->config.digest))
                 abort();
+        if (oci_diff_ids_parse(text, size, "x", 1, &manifest->config.digest, &e) == 0 &&
+            !oci_digest_valid(manifest->config.digest))
+                abort();
         free(manifest);
         free(index);
 }

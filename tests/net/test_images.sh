@@ -73,6 +73,8 @@ has_images() { [ "$(in_containerd "$1" images ls -q | grep -vc ^sha256:)" = "$2"
 complete() { # NAME: all blobs of all images are there
 	! in_containerd "$1" images check | grep -v ^REF | grep -vq ' complete '
 }
+unpacked() { [ "$(in_containerd "$1" images check | grep -v ^sha256: | grep -c ' true *$')" = "$2" ]; } # NAME N
+snapshots() { in_containerd "$1" snapshots ls | sort; }
 start_registry() { # NAME PORT [OPTIONS]
 	python3 "$here/registry.py" serve "$dir/registry" "10.77.0.1:$2" --log "$dir/$1.requests" "${@:3}" &
 	daemon[$1]=$!
@@ -261,6 +263,7 @@ check "load: one by its name" eval 'done_with 0 && counts 1 "loaded " && has_ima
 images two load "$dir/all.tar"
 check "load: the others" eval 'done_with 0 && counts $((n - 1)) "loaded " && counts 1 "kept $pause" && has_images two $n'
 check "every blob of every image is there" complete two
+check "all are unpacked, as a pull does it" eval 'unpacked two $n && [ "$(snapshots two)" = "$(snapshots one)" ]'
 images two pull
 check "the runtime has all, no registry needed" eval 'done_with 0 && counts $n "kept "'
 images two load "$dir/all.tar"
@@ -280,6 +283,25 @@ in_containerd three images rm "$pause" "$some" >/dev/null
 images three load "$dir/ctr.tar"
 check "an archive of ctr images export is read" eval 'done_with 0 && counts 2 "loaded " && has_images three $n'
 
+python3 - "$dir/false.tar" <<-'END'
+	import hashlib, io, json, sys, tarfile
+	archive = tarfile.open(sys.argv[1], "w")
+	def put(name, data):
+	    info = tarfile.TarInfo(name)
+	    info.size = len(data)
+	    archive.addfile(info, io.BytesIO(data))
+	def blob(kind, data):
+	    digest = hashlib.sha256(data).hexdigest()
+	    put("blobs/sha256/" + digest, data)
+	    return {"mediaType": "application/vnd.oci.image." + kind, "digest": "sha256:" + digest, "size": len(data)}
+	config = blob("config.v1+json", json.dumps({"rootfs": {"type": "layers", "diff_ids": ["sha256:" + "0" * 64]}}).encode())
+	image = blob("manifest.v1+json", json.dumps({"config": config, "layers": [blob("layer.v1.tar", bytes(1024))]}).encode())
+	put("index.json", json.dumps({"manifests": [{**image, "annotations": {"io.containerd.image.name": "example.org/false:1"}}]}).encode())
+	archive.close()
+END
+images two load "$dir/false.tar"
+check "a layer under another's name is not unpacked" eval 'says "is not what its configuration names" && [ "$(snapshots two)" = "$(snapshots one)" ]'
+
 # --- a disk that is full: known before, or in the middle
 mkdir -p "$dir/four/root" && mount -t tmpfs -o size=3m four "$dir/four/root"
 start_containerd four
@@ -296,7 +318,7 @@ for after in 0.02 0.05 0.1; do
 		>/dev/null 2>&1
 done
 images four load "$dir/all.tar"
-check "with room, and after three that were killed: complete" eval 'done_with 0 && has_images four $n && complete four'
+check "with room, and after three that were killed: complete" eval 'done_with 0 && has_images four $n && complete four && unpacked four $n'
 
 # --- not containerd
 python3 -c '

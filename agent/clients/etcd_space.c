@@ -20,7 +20,7 @@ static bool number(const char *text, size_t size, uint64_t *ret) {
         return true;
 }
 
-static bool gauge(const char *text, size_t size, const char *name, uint64_t *ret) {
+bool etcd_gauge(const char *text, size_t size, const char *name, uint64_t *ret) {
         size_t n = strlen(name);
         const char *nl;
 
@@ -37,9 +37,9 @@ static bool gauge(const char *text, size_t size, const char *name, uint64_t *ret
 struct etcd_space etcd_space_parse(const char *text, size_t size) {
         struct etcd_space s;
 
-        if (gauge(text, size, "etcd_mvcc_db_total_size_in_bytes ", &s.size) &&
-            gauge(text, size, "etcd_mvcc_db_total_size_in_use_in_bytes ", &s.in_use) &&
-            gauge(text, size, "etcd_server_quota_backend_bytes ", &s.quota))
+        if (etcd_gauge(text, size, "etcd_mvcc_db_total_size_in_bytes ", &s.size) &&
+            etcd_gauge(text, size, "etcd_mvcc_db_total_size_in_use_in_bytes ", &s.in_use) &&
+            etcd_gauge(text, size, "etcd_server_quota_backend_bytes ", &s.quota))
                 return s;
         return (struct etcd_space){ 0 };
 }

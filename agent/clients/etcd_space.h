@@ -28,5 +28,7 @@ bool etcd_space_is_wasted(const struct etcd_space *s);
 /* {"name", "sizeBytes", "inUseBytes", "quotaBytes" (null: none), "warning"}. The warning is "", "file": near
  * the quota, and a defragmentation helps, or "data": near it, and none helps. A new reference. */
 json_t *etcd_space_json(const char *name, const struct etcd_space *s);
+/* Any one value out of etcd's metrics. `name` ends with a space. False: it is not there. */
+bool etcd_gauge(const char *text, size_t size, const char *name, uint64_t *ret);
 
 #endif

@@ -55,5 +55,7 @@ enum { RUNTIME_LACKS_SIZE = 512 };
 bool runtime_cni_lacks(const struct phase_ctx *ctx, char out[RUNTIME_LACKS_SIZE]);
 /* Will the phase configure and start containerd here, so that preflight need not ask for it? */
 bool runtime_will_do(const struct phase_ctx *ctx);
+/* Is the kubelet's cgroup driver systemd? The runtime's has to be the same. */
+bool runtime_systemd_cgroup(const struct config *c);
 
 #endif

@@ -38,6 +38,12 @@ static bool unit_is_there(struct error *e) {
                strcmp(state, "not-found") != 0;
 }
 
+bool runtime_systemd_cgroup(const struct config *c) {
+        char driver[32];
+
+        return !host_kubelet_value(c, "cgroupDriver", driver, sizeof driver) || !strcmp(driver, "systemd");
+}
+
 bool runtime_will_do(const struct phase_ctx *ctx) {
         return !*ctx->root && runtime_is_containerd(ctx->config) && !is_skipped(ctx->config) &&
                unit_is_there(NULL);
@@ -106,12 +112,10 @@ static int read_login(const struct phase_ctx *ctx, const struct registry *r, str
 static int find_wants(const struct phase_ctx *ctx, char *sandbox, size_t size, struct runtime_wants *w,
                       struct error *e) {
         const struct config *c = ctx->config;
-        char driver[32];
         int r = find_sandbox(ctx, sandbox, size, e);
 
         w->sandbox_image = sandbox;
-        w->systemd_cgroup =
-                !host_kubelet_value(c, "cgroupDriver", driver, sizeof driver) || !strcmp(driver, "systemd");
+        w->systemd_cgroup = runtime_systemd_cgroup(c);
         w->registries = c->registry_mirrors.n > 0 || c->registries.n > 0;
         for (size_t i = 0; i < c->registries.n && r == 0; i++) {
                 const struct registry *one = &c->registries.items[i];

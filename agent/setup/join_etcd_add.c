@@ -169,6 +169,10 @@ int join_etcd_resume(struct join *j, struct error *e) {
                                  "`triarch join --undo`, then join with a new token");
         if (!x.own)
                 return (r = drop_learner(j, e)) < 0 ? r : back_to_add(j, e);
+        /* An API server ends again and again beside a learner. */
+        if (x.own->learner && root_has(j->root, tmpl_path("kube-apiserver", NULL)) &&
+            (r = end_back_off(j, e)) < 0)
+                return r;
         if (!x.own->learner || learner_is_called())
                 return 0;
         last_words_of_pod(j->root, "etcd", 0, said);

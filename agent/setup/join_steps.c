@@ -1,4 +1,5 @@
 #include "agent/setup/join.h"
+#include "agent/setup/join_first.h"
 #include "agent/setup/preflight.h"
 
 static int step_host(struct join *j, struct error *e) {
@@ -58,12 +59,11 @@ static int step_mark(struct join *j, struct error *e) {
 }
 
 /* The member is added before etcd's pod exists, which needs the list of members, and promoted after the
- * kubelet has started it. The API server comes when that etcd votes, which is when it has all data: before,
- * it would give up after 20 s and be held back by the kubelet. It starts while etcd may still wait some
- * seconds before it serves (join_etcd_serves()), and so does the agent, with the list of the address's
- * members as the others have it, without a vote; then this machine adds itself, and the others have somebody
- * to ask from their first claim on. Controller-manager and scheduler start beside all that, and are waited
- * for last. */
+ * kubelet has started it. The API server comes when that etcd has all data, after its first start
+ * (join_first.h) or else with its vote: before, it would give up after 20 s and be held back by the kubelet.
+ * The agent starts beside it, with the list of the address's members as the others have it, without a vote;
+ * then this machine adds itself, and the others have somebody to ask from their first claim on.
+ * Controller-manager and scheduler start beside all that, and are waited for last. */
 static const struct join_step master_steps[] = {
         { "enrol", join_enrol },
         { "host", step_host },
@@ -75,6 +75,7 @@ static const struct join_step master_steps[] = {
         { "kubeconfig", step_kubeconfig },
         { "etcd-add", join_replace_and_add },
         { "etcd-pod", step_etcd_pod },
+        { "etcd-first", join_first_start },
         { "kubelet", step_kubelet },
         { "etcd-started", join_etcd_started },
         { "etcd-promote", join_etcd_promote },

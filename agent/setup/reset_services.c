@@ -1,6 +1,7 @@
 #include "agent/base/ports.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
+#include "agent/setup/join_first.h"
 #include "agent/setup/preflight.h"
 #include "agent/setup/reset.h"
 #include "vrrp/router/group.h"
@@ -130,7 +131,10 @@ static void warn_of_the_rest(struct reset *r, unsigned port) {
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
         bool runs = kubelet_runs(b);
         unsigned port = 0, pods = 0;
+        struct error why;
 
+        if (etcd && join_first_end(r->root, &why) < 0)
+                reset_warn(r, "the pod of etcd's first start is left: %s", why.message);
         for (unsigned tenths = 0; tenths < PODS_TIMEOUT_S * 10; tenths++) {
                 port = busy_port(r, etcd);
                 pods = etcd ? reset_count_pods(KUBELET_PODS, true) : 0;

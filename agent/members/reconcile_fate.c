@@ -84,6 +84,20 @@ static int check(const struct reconcile *x, const struct etcd_client *client, co
         return r < 0 ? r : check_removed(x, client, k, e);
 }
 
+/* The lost machines are off as a rule, and not worth the wait. But an agent that is ahead of the disk may
+ * have heard from one of them, which was recovered later than this one. */
+static void add_lost(const struct reconcile *x, struct vrrp_list *asked) {
+        struct error unused;
+        struct gone g;
+        uint64_t gen;
+
+        if (gone_load(x->root, &g, &unused) < 0 || g.n == 0 || reconcile_agent_gen(x, 0, &gen, &unused) < 0 ||
+            gen <= asked->gen)
+                return;
+        for (size_t i = 0; i < g.n && asked->n < ARRAY_SIZE(asked->v); i++)
+                asked->v[asked->n++] = g.v[i].member;
+}
+
 int reconcile_ask_others(struct reconcile *x, struct error *e) {
         char url[CONFIG_HOST_PORT_SIZE + 8] = "", host[CONFIG_HOST_PORT_SIZE];
         struct etcd_client other = etcd_client_with(&x->files, url, OTHER_TIMEOUT_MS);
@@ -94,6 +108,7 @@ int reconcile_ask_others(struct reconcile *x, struct error *e) {
         if (r < 0 || x->config->etcd_external.endpoints.n)
                 return r;
         load_known(x, &k);
+        add_lost(x, &k.list);
         for (size_t i = 0; i < k.list.n; i++) {
                 if (vrrp_ip_equal(&k.list.v[i].address, &x->self))
                         continue;

@@ -48,7 +48,7 @@ words=$(join_words host2)
 expect "join is refused" says_so join $words "${join_options[@]}"
 
 timed on host1 triarch reset --force
-expect "reset has nothing to warn of" [ "$status $(grep -c warning "$log")" = "0 0" ]
+expect "reset has nothing to warn of" [ "$status $(grep -c warning "$log" || true)" = "0 0" ]
 wait_clocks host1
 # shellcheck disable=SC2086 # words
 timed on host1 triarch join $words "${join_options[@]}"

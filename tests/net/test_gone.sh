@@ -75,10 +75,8 @@ end() { local pid; for pid; do kill -KILL $pid; wait_for 20 gone $pid; done; }
 
 make_key "$dir/vip.key"
 members=$(for i in $hosts; do printf '{"id": "%016d", "name": "n%d", "address": "10.77.0.%d", "witness": false},' $i $i $i; done)
-for i in $hosts; do
-	install_host $i
-	echo "{\"gen\": 3, \"members\": [${members%,}]}" >"$(own $i members.json)"
-done
+install_master() { install_host $1; echo "{\"gen\": 3, \"members\": [${members%,}]}" >"$(own $1 members.json)"; }
+for i in $hosts; do install_master $i; done
 for i in $hosts; do start_etcd $i new $hosts; start_agent $i; done
 must "three masters" says '^0$' call 1 once
 must "one owner" one_owner
@@ -135,7 +133,7 @@ must "the new n2 tells n3, which knows the old one" lists 3 "n1 n2"
 start_agent 1
 
 start_service 3
-must "n3 finds itself in the others' etcd" grep -q 'retired: the cluster was recovered without it' "$dir/a3/service"
+must "n3 finds itself in the others' etcd" grep -qs 'retired: the cluster was recovered without it' "$dir/a3/service"
 must "it does not confirm while its etcd runs" says 'still listens on port 2380' reconcile 3 --retire
 must "its manifests are set aside" says '^manifests/mine.yaml:mine.retired/etcd.yaml:etcd.retired/kube-apiserver.yaml:kube-apiserver$' \
 	env -C "$dir/a3/etc/kubernetes" sh -c 'grep . manifests/* retired/*'
@@ -159,6 +157,15 @@ must "n2 is marked" eval 'kv 1 put $mark 0 {} >/dev/null'
 must "and taken out of the list" says '1$' call 2 leave
 must "it does not return, nor retire while etcd counts it" eval 'reconcile 2 >/dev/null && lists 1 n1 && lists 2 n1 && ! retired 2'
 must "etcd removes it" says ENOENT kv 1 remove $id
-must "it learns that from n1" grep -q 'retired: it was removed' "$dir/a2/service"
+must "it learns that from n1" grep -qs 'retired: it was removed' "$dir/a2/service"
 must "n1 goes on" eval 'owner_is 1 && ! retired 1'
+
+# Two recoveries that know nothing of each other. n3's is the later one, as it is repeated.
+end ${agent[@]} ${service[1]} ${service[2]} ${etcd[1]} ${etcd[2]} 2>/dev/null
+for i in 2 3; do install_master $i; done
+for i in 2 3 3; do call $i recover >/dev/null; done
+for i in 2 3; do start_etcd $i new $i; start_agent $i; done
+must "of two recovered machines the later one has the address" eval 'lists 2 n3 && owner_is 3'
+must "and goes on" eval 'reconcile 3 >/dev/null 2>&1'
+must "the other retires" says 'is retired' reconcile 2
 exit $failed

@@ -42,7 +42,7 @@ static void note_bad(struct batch *b, uint64_t seed) {
 
 static bool violates(struct sim *w, uint64_t seed, int profile) {
         sim_schedule(w, seed, profile, NULL, 0);
-        return w->violations[SIM_S1] + w->violations[SIM_S2] + w->violations[SIM_L] > 0;
+        return w->stop; /* by any claim */
 }
 
 /* Whether it takes all parts together to violate a claim in this seed. */

@@ -4,6 +4,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/wait.h"
 #include "agent/clients/unit.h"
 #include "agent/members/gone.h"
 #include "agent/members/masters.h"
@@ -14,6 +15,7 @@
 #include <errno.h>
 
 enum { MANIFEST_MAX = 1 << 20, UNIT_TIMEOUT_S = 90, GRACE_S = 2, CALL_MS = 5000, PATIENCE_MS = 15000 };
+enum { LOOK_MS = 250, CLOSED_MS = 3000 };
 
 /* etcd first: with it ends the second quorum. */
 static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler" };
@@ -67,19 +69,63 @@ static int stop_containers(const struct config *c, struct error *e) {
         return r;
 }
 
-/* The kubelet first: it would register its Node again. The agent reads at its start that it has retired. */
-static int stop_services(const struct config *c, struct error *e) {
+static bool listens(const struct vrrp_ip *address, uint16_t port) {
+        CLEANUP(closep) int fd = socket(address->family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        struct sockaddr_storage at;
+        socklen_t size = vrrp_ip_sockaddr(address, port, 0, &at);
+
+        return fd < 0 || connect(fd, (struct sockaddr *)&at, size) == 0;
+}
+
+/* Of the first pod that still runs; 0: none does. */
+static unsigned open_port(const struct reconcile *x) {
+        const uint16_t ports[ARRAY_SIZE(pods)] = { PORT_ETCD_MEMBERS, x->config->bind_port,
+                                                   PORT_CONTROLLER_MANAGER, PORT_SCHEDULER };
+        const struct vrrp_ip loopback = { .family = AF_INET, .b = { 127, 0, 0, 1 } };
+
+        for (size_t i = first_pod(x->config); i < ARRAY_SIZE(ports); i++)
+                if (listens(&x->self, ports[i]) || listens(&loopback, ports[i]))
+                        return ports[i];
+        return 0;
+}
+
+/* The kubelet ends a pod whose manifest is gone. One that has just begun has no port yet: so they must stay
+ * closed. */
+static void leave_to_kubelet(const struct reconcile *x) {
+        struct waiting w = wait_begin(UNIT_TIMEOUT_S * UINT64_C(1000000), LOOK_MS);
+
+        for (unsigned closed_ms = 0; closed_ms < CLOSED_MS && wait_more(&w);)
+                closed_ms = open_port(x) ? 0 : closed_ms + LOOK_MS;
+}
+
+/* By the runtime where it answers: the kubelet may be slow, or dead. */
+static int stop_pods_and_kubelet(const struct reconcile *x, struct unit_bus *b, struct error *e) {
+        bool by_runtime = stop_containers(x->config, e) >= 0;
+        int r;
+
+        if (!by_runtime) {
+                clean_line(stdout, "[retire] the kubelet is to end the pods: %s", e->message);
+                leave_to_kubelet(x);
+        }
+        if ((r = unit_stop(b, UNIT_CERTS, UNIT_TIMEOUT_S, e)) < 0 || /* it may restart the kubelet */
+            (r = unit_stop(b, UNIT_KUBELET, UNIT_TIMEOUT_S, e)) < 0)
+                return r;
+        return by_runtime ? stop_containers(x->config, e) : 0; /* what it has started meanwhile */
+}
+
+/* The agent first: it reads at its start that it has retired. */
+static int stop_services(const struct reconcile *x, struct error *e) {
         static const char *const others[] = { UNIT_ENROLL_SOCKET, UNIT_ENROLL, UNIT_UPKEEP };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         bool changed;
         int r;
 
-        if ((r = unit_bus_open(&b, e)) < 0 ||
-            (r = unit_stop(b, UNIT_CERTS, UNIT_TIMEOUT_S, e)) < 0 || /* it may restart the kubelet */
-            (r = unit_stop(b, UNIT_KUBELET, UNIT_TIMEOUT_S, e)) < 0)
+        if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
-        if (stop_containers(c, e) < 0) /* the runtime may be off, too: the ports tell */
+        if (unit_restart(b, UNIT_AGENT, UNIT_TIMEOUT_S, e) < 0)
                 error_print(e);
+        if ((r = stop_pods_and_kubelet(x, b, e)) < 0)
+                return r;
         for (size_t i = 0; i < ARRAY_SIZE(others); i++)
                 if ((r = unit_stop(b, others[i], UNIT_TIMEOUT_S, e)) < 0)
                         return r;
@@ -87,20 +133,7 @@ static int stop_services(const struct config *c, struct error *e) {
             (r = unit_disable(b, UNIT_ENROLL_SOCKET, &changed, e)) < 0)
                 return r;
         puts("[retire] the kubelet is stopped and disabled");
-        return unit_restart(b, UNIT_AGENT, UNIT_TIMEOUT_S, e);
-}
-
-static int check_closed(const struct reconcile *x, uint16_t port, struct error *e) {
-        CLEANUP(closep) int fd = socket(x->self.family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        struct sockaddr_storage at;
-        socklen_t size = vrrp_ip_sockaddr(&x->self, port, 0, &at);
-
-        if (fd < 0)
-                return error_errno(e, -errno, NULL, "port %u cannot be tried", port);
-        if (connect(fd, (struct sockaddr *)&at, size) < 0)
-                return 0;
-        return error_set(e, EXIT_FAILED,
-                         "something still listens on port %u: end it through the container runtime", port);
+        return 0;
 }
 
 static bool has_address(const json_t *node, const struct vrrp_ip *own) {
@@ -137,11 +170,14 @@ static int delete_node(const struct reconcile *x, const struct etcd_members *mas
 static int confirm(const struct reconcile *x, struct retired *note, struct error *e) {
         struct etcd_client client = etcd_client_with(&x->files, note->told_by, x->client.timeout_ms);
         struct etcd_members masters;
+        unsigned port = open_port(x);
         int r;
 
-        if ((first_pod(x->config) == 0 && (r = check_closed(x, PORT_ETCD_MEMBERS, e)) < 0) ||
-            (r = check_closed(x, x->config->bind_port, e)) < 0 ||
-            (r = masters_list(x->config, &client, &masters, e)) < 0)
+        if (port)
+                return error_set(e, EXIT_FAILED,
+                                 "something still listens on port %u: end it through the container runtime",
+                                 port);
+        if ((r = masters_list(x->config, &client, &masters, e)) < 0)
                 return r;
         if (!*x->root && (r = delete_node(x, &masters, e)) < 0 && r != -ENOENT)
                 clean_line(stdout,
@@ -166,7 +202,7 @@ int retire_run(struct reconcile *x, struct error *e) {
         clean_line(stdout, "[retire] %s", e->message);
         for (size_t i = first_pod(x->config); i < ARRAY_SIZE(pods) && r == 0; i++)
                 r = set_aside(x->root, pods[i], e);
-        if (r < 0 || (!*x->root && (r = stop_services(x->config, e)) < 0) ||
+        if (r < 0 || (!*x->root && (r = stop_services(x, e)) < 0) ||
             (r = retired_load(x->root, &note, e)) < 0)
                 return r;
         return note.confirmed ? 0 : confirm(x, &note, e);

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A master that was removed while it was off is switched on again: it retires, under systemd and in the units' sandboxes.
-source "$(dirname "$0")/cluster.sh"
+# So do masters that are removed while they run.
+source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
 removed() { # ID
@@ -8,11 +9,11 @@ removed() { # ID
 }
 
 has_retired() {
-        on host1 systemctl -q is-active triarch-retire.service
+        on "${1:-host1}" systemctl -q is-active triarch-retire.service
 }
 
 nothing_runs() {
-        on host1 sh -c '! systemctl -q is-active kubelet && ! systemctl -q is-enabled kubelet && ! ss -Hltn | grep -E ":(2380|6443|7644|1025[79]) "'
+        on "${1:-host1}" sh -c '! systemctl -q is-active kubelet && ! systemctl -q is-enabled kubelet && ! ss -Hltn | grep -E ":(2380|6443|7644|1025[79]) "'
 }
 
 no_node() {
@@ -55,4 +56,15 @@ timed on host1 triarch join $words "${join_options[@]}"
 [ "$status" = 0 ] || fail "join after reset: $(cat "$log")"
 cluster_settle
 expect "it is a master again, and could retire again" [ "$(on host1 systemctl is-active triarch-retire.{path,service} | xargs)" = "active inactive" ]
+
+# host1's runtime does not answer, so its kubelet must end the pods. On host3 it is the other way round.
+runtime_start host3
+on host3 systemctl stop kubelet
+for name in host1 host3; do
+        timed on host2 triarch master remove $name
+        [ "$status" = 0 ] || { fail "remove $name: $(cat "$log")"; finish; }
+        expect "$name retires while it runs" wait_until 180 has_retired $name
+        expect "and nothing runs" nothing_runs $name
+done
+masters=
 finish

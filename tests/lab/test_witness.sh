@@ -1,8 +1,10 @@
 #!/bin/bash
 # Two masters and a witness survive the loss of each one. The witness never has the address, and gets none of the connections
-# that its owner spreads. With TEST_LONG=1 also: maintenance, a master that joins through the witness, reset.
+# that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace, reset.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+
+manifest=/etc/kubernetes/manifests/etcd.yaml
 
 # says STATUS PATTERN MACHINE WORD...
 says() {
@@ -124,14 +126,22 @@ expect "the witness never announced the address, or answered from it" \
 
 says 0 ' -> .*answer' host3 drill
 expect "the drill makes two moves" [ "$(grep -c ' -> .*answer' "$log")" = 2 ]
-for name in host3 host1; do
-        says 0 '^it ran' $name maintenance run -- echo it ran
-done
+says 0 '^it ran' host1 maintenance run -- echo it ran
+on host3 sed -i 's/^kubernetesVersion:.*/kubernetesVersion: v1.34.3/' /etc/triarch/config.yaml # the masters have gone on since
+says 0 'the cluster runs Kubernetes' host3 maintenance run -- sh -c "mv $manifest /root/ && triarch init phase etcd local"
+expect "its etcd is the masters' then" [ "$(on host3 grep image: $manifest)" = "$(on host1 grep image: $manifest)" ]
 says 0 'etcd member host2 removed' host2 reset --force
 read -ra words <<<"$(join_words host3) ${join_options[*]}"
 says 0 'is a master now' host2 join "${machine_address[host3]}" "${words[@]:1}"
 cluster_settle
 expect "who joins through the witness has an API server" livez "${machine_address[host2]}"
+machine_wipe host3
+machine_boot host3
+wait_clocks host3
+says 0 'triarch join .*--witness' host1 master replace host3 --old-machine-destroyed
+read -ra words <<<"$(grep -o 'triarch join .*--token.*' "$log") ${join_options[*]}"
+says 0 'is a witness now' host3 "${words[@]:1}"
+cluster_settle
 says 0 'etcd member host3 removed' host3 reset --force
 cluster_settle 120 host1 host2
 finish

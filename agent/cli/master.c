@@ -8,6 +8,7 @@
 #include "agent/cli/token.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/enroll/token_command.h"
+#include "agent/members/retired.h"
 #include <errno.h>
 
 static const char usage[] =
@@ -177,7 +178,7 @@ static int run(struct master *m, struct error *e) {
                 return r;
         if (access(TRIARCH_CONFIG_FILE, F_OK) < 0 && errno == ENOENT)
                 return error_set(e, EXIT_FAILED, "this machine is no master; run the command on one");
-        if ((r = upkeep_config(&c, e)) < 0)
+        if ((r = upkeep_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
                 return r;
         if ((r = removal_look(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,

@@ -29,6 +29,8 @@ static int confirm(const struct reset *r, struct error *e) {
                 printf("This deletes the control plane on this machine%s%s: its keys, etcd data in %s, and "
                        "its membership.\n",
                        *r->root ? " under " : "", r->root, r->etcd_dir);
+        if (r->last_master)
+                puts("Only witnesses stay: the cluster has no API server until a master joins.");
         fputs("Go on? [y/N] ", stdout);
         fflush(stdout);
         if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))

@@ -203,7 +203,7 @@ static int make_config(struct join *j, const struct enroll_bundle *b, struct err
         if ((r = config_parse(both, (size_t)n, "the configuration from the master", &flags, &c, e)) < 0)
                 return r;
         if ((r = join_witness_useful(c, e)) < 0) {
-                join_journal_remove(j->root, true); /* with the CA's keys in it */
+                join_journal_remove(j->root, false); /* with the CA's keys in it */
                 return r;
         }
         for (size_t i = 0; i < c->vips.n; i++)

@@ -1,3 +1,4 @@
+#include "agent/base/paths.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/members/masters.h"
 #include "agent/setup/phase.h"
@@ -53,15 +54,26 @@ static const struct {
         { "scheduler", "kube-scheduler" },
 };
 
+/* Beside an external etcd a witness has no static pod, and the kubelet complains of a missing directory. */
+static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
+        char dir[PATH_MAX];
+        int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
+                : phase_is_dry(ctx)                       ? 0
+                                                          : pki_mkdir_p(dir, 0700);
+
+        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "make the directory") : 0;
+}
+
 int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
         int r;
 
+        if (ctx->config->witness)
+                return no_control_plane(ctx, e);
         if ((r = phase_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
-                if ((!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub)) &&
-                    phase_wanted(v, pods[i].template))
+                if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
                         if ((r = phase_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
                                 return r;
         return 0;

@@ -3,6 +3,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/host/parts.h"
+#include "agent/members/list.h"
 #include "agent/setup/join_journal.h"
 #include <openssl/crypto.h>
 #include <stdarg.h>
@@ -55,6 +56,24 @@ static void load_journal(struct reset *r) {
                            why.message);
 }
 
+static bool leaves_only_witnesses(const struct reset *r) {
+        struct vrrp_list list;
+        char path[PATH_MAX];
+        bool any = false;
+
+        if (!r->config || root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 ||
+            members_load(path, &list, NULL) < 0)
+                return false;
+        for (const struct vrrp_list_member *m = list.v; m < list.v + list.n; m++) {
+                if (!strncmp(m->name, r->config->node_name, sizeof m->name - 1))
+                        continue;
+                if (!m->witness)
+                        return false;
+                any = true;
+        }
+        return any;
+}
+
 /* A configuration that cannot be read must not keep anybody from resetting: then defaults serve. */
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e) {
         const struct config_flags none = { 0 };
@@ -68,6 +87,7 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
                 reset_warn(ret, "%s cannot be read (%s); the usual places are reset", TRIARCH_CONFIG_FILE,
                            why.message);
         load_journal(ret);
+        ret->last_master = leaves_only_witnesses(ret);
         snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s",
                  cert_dir                               ? cert_dir
                  : ret->config && ret->config->cert_dir ? ret->config->cert_dir

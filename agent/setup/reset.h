@@ -12,8 +12,9 @@ struct reset {
         const char *root;      /* "" or DIR: only files then */
         struct config *config; /* /etc/triarch/config.yaml, or a worker's in its journal; NULL: none */
         char cert_dir[PATH_MAX], etcd_dir[PATH_MAX];
-        bool worker; /* by the journal of its join */
-        bool left;   /* etcd's other members do not count it any more */
+        bool worker;      /* by the journal of its join */
+        bool last_master; /* all others are witnesses */
+        bool left;        /* etcd's other members do not count it any more */
         char node_name[254];
         char *found; /* owned; what stays, as JOIN_FOUND has it. NULL: all goes */
         unsigned removed, warnings;

@@ -42,7 +42,7 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
 /* Snapshots have every key of the cluster in them: they go where the cluster lives on without this machine,
  * whose other masters have theirs. Those of the last master may be all that is left of it. */
 static bool stays(const struct reset *r, const char *path) {
-        return reset_keeps(r, path) || (!r->left && !strcmp(path, TRIARCH_SNAPSHOT_DIR));
+        return reset_keeps(r, path) || ((!r->left || r->last_master) && !strcmp(path, TRIARCH_SNAPSHOT_DIR));
 }
 
 /* What is in the directory, depth first; links are removed, not followed. FTW_MOUNT would

@@ -42,7 +42,7 @@ void reset_node(struct reset *r) {
         const char *name = *r->node_name ? r->node_name : r->config ? r->config->node_name : NULL;
         struct error e = { 0 };
 
-        if (!r->left || !name)
+        if (!r->left || r->last_master || !name)
                 return;
         if (reset_node_delete(r, name, &e) < 0)
                 reset_warn(r, "%s; the cluster still lists the node: on a master, kubectl delete node %s",

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Two masters and a witness survive the loss of each one. The witness never has the address, and gets none of the connections
-# that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace, reset.
+# that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace,
+# recover with the witness alone, reset.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 
@@ -142,6 +143,18 @@ says 0 'triarch join .*--witness' host1 master replace host3 --old-machine-destr
 read -ra words <<<"$(grep -o 'triarch join .*--token.*' "$log") ${join_options[*]}"
 says 0 'is a witness now' host3 "${words[@]:1}"
 cluster_settle
-says 0 'etcd member host3 removed' host3 reset --force
-cluster_settle 120 host1 host2
+
+machine_wipe host1
+machine_wipe host2
+says 0 'a witness: there is no API' host3 recover --lost host1,host2
+machine_boot host4
+wait_clocks host4
+read -ra words <<<"$(join_words host3) ${join_options[*]}"
+says 0 'is a master now' host4 join "${words[@]}"
+cluster_settle 120 host3 host4
+expect "the new master has the address" machine_has_vip host4
+expect "and the data" eval 'etcd host4 get /lab/without-host1 | grep -x yes'
+on host4 systemctl start triarch-snapshot
+says 0 'snapshots stay' host4 reset --force # the witness has none
+says 0 'as it was before' host3 reset --force
 finish

@@ -65,6 +65,7 @@ static void test_it_has_no_file_of_the_control_plane(void **state) {
         assert_int_equal(phase_kubelet_start(ctx, NULL, &e), 0);
         for (size_t i = 0; i < ARRAY_SIZE(absent); i++)
                 assert_false(root_has_below(f->root, KUBE_DIR, absent[i]));
+        assert_true(root_has(f->root, KUBE_MANIFESTS_DIR));
         assert_true(root_has(f->root, KUBE_PKI_DIR "/etcd/peer.key"));
         assert_false(file_has(f, KUBE_KUBELET_CONF, "//" JOINER_ADDRESS ":"));
         assert_true(file_has(f, "/var/lib/kubelet/kubeadm-flags.env", CONFIG_WITNESS_ROLE ":NoSchedule"));

@@ -102,11 +102,13 @@ says 3 'as a witness, not as a master' host3 join "${words[@]}"
 says 3 'cannot begin a cluster' host3 init --config /etc/triarch/config.yaml
 says 0 'host3 .*witness' host1 status
 says 1 'is a witness' host1 vip move host3 --force
-says 0 '^renewed.*etcd-peer' host3 certs renew
 says 3 'no certificate "apiserver"' host3 certs renew apiserver
 says 0 'etcd-server' host3 certs check-expiration
 expect "it misses no certificate" no_control_plane
 says 0 'is not on a witness' host3 snapshot save /root/witness.snapshot
+# Last: it restarts the kubelet, and triarch-certs.service then has the lock for a moment.
+says 0 '^renewed.*etcd-peer' host3 certs renew
+cluster_settle
 
 on host3 systemctl stop triarch-reconcile
 expect "the witness is made etcd's leader" wait_until 60 witness_leads

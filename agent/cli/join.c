@@ -6,6 +6,7 @@
 #include "agent/config/fields.h"
 #include "agent/setup/join.h"
 #include "agent/setup/join_token.h"
+#include "agent/upkeep/forget.h"
 #include "agent/upkeep/replace.h"
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -183,6 +184,7 @@ int cmd_join(int argc, char **argv) {
         r = parse(argc, argv, &a, &j, &e);
         if (r > 0)
                 return EXIT_DONE;
+        j.forget = upkeep_forget;
         j.replace = replace_master;
         if (r == 0)
                 r = a.undo ? join_undo(&j, &e) : join_run(&j, &e);

@@ -20,6 +20,8 @@ struct join {
         /* For a token that replaces a master: before the new member is added, and when this machine has
          * joined. */
         int (*replace)(struct join *j, const struct leaver *old, bool joined, struct error *e);
+        /* For a join that is taken back: what upkeep has noted of this machine in etcd. May be NULL. */
+        int (*forget)(const struct etcd_client *c, const char *node, struct error *e);
 
         struct join_state state;
         bool resumed;          /* an earlier run left a journal */

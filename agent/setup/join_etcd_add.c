@@ -109,10 +109,7 @@ static int drop_learner(struct join *j, struct error *e) {
                 return k;
         if (b)
                 reset_wait_for_pods(&r, b, true);
-        if ((k = reset_etcd_data(&r, e)) < 0)
-                return k;
-        *j->state.initial_cluster = '\0';
-        return end_back_off(j, e);
+        return (k = reset_etcd_data(&r, e)) < 0 ? k : end_back_off(j, e);
 }
 
 static int back_to_add(struct join *j, struct error *e) {

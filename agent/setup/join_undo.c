@@ -30,20 +30,35 @@ static bool answers(struct join_etcd *x) {
                etcd_get(&x->client, MASTERS_KEY, &v, &x->why) == 0;
 }
 
+/* Two masters may each have let a machine of that name in. */
+static bool has_namesake(const struct join_etcd *x, const char *name) {
+        for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
+                if (m != x->own && !strcmp(m->name, name))
+                        return true;
+        return false;
+}
+
+static bool forgotten(struct join_etcd *x) {
+        const struct join *j = x->join;
+
+        return !j->forget || !root_has(j->root, TRIARCH_CONFIG_FILE) || has_namesake(x, j->state.node_name) ||
+               j->forget(&x->client, j->state.node_name, &x->why) >= 0;
+}
+
 static bool try_leave(struct join_etcd *x) {
         size_t left;
 
         if (!answers(x))
                 return false;
         if (join_etcd_is_external(x->join))
-                return masters_delist(x->join->config, &x->client, &left, &x->why) >= 0;
+                return masters_delist(x->join->config, &x->client, &left, &x->why) >= 0 && forgotten(x);
         if (x->own) {
                 if (etcd_member_remove(&x->client, x->own->id, &x->why) < 0)
                         return false;
                 clean_line(stdout, "[reset] etcd member %s removed, %zu are left", x->peer_url,
                            x->members.n - 1);
         }
-        return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0;
+        return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0 && forgotten(x);
 }
 
 int join_leave_etcd(struct join *j, struct error *e) {
@@ -54,14 +69,6 @@ int join_leave_etcd(struct join *j, struct error *e) {
                 if ((r = join_etcd_pause(&x, e)) < 0)
                         *e = x.why;
         return r;
-}
-
-/* Two masters may each have let a machine of that name in. */
-static bool has_namesake(const struct join_etcd *x, const char *name) {
-        for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
-                if (m != x->own && !strcmp(m->name, name))
-                        return true;
-        return false;
 }
 
 /* When the kubelet has ended, which might register it just then. */

@@ -62,6 +62,8 @@ traces() {
 }
 
 note_traces() {
+        etcd host1 del "/triarch/upkeep/node/$1" >/dev/null # of its time as a master, in a test before
+        etcd host1 del "/triarch/upkeep/leaves/$1" >/dev/null
         traces "$1" >"$lab_out/traces"
 }
 

@@ -14,7 +14,10 @@ ends 0 'etcd member .* removed' host3 triarch reset --force
 nothing_left host3 "reset removes a learner that has no manifest yet"
 
 new_line
+killed_at noted:etcd-started host3
+etcd host1 member remove "$(etcd host1 member list | grep host3 | cut -d, -f1)" >/dev/null
 killed_at "done:$(steps | tail -n 1)" host3
+expect "a learner that was removed begins anew" grep 'it begins anew' "$log"
 kills=0
 while timed on host3 "$joinkill" change join --undo && [ "$status" = 137 ] && [ $((++kills)) -lt 300 ]; do
         [ $kills != 1 ] || ends 1 'half taken back' host3 triarch join

@@ -46,6 +46,7 @@ killed_at noted:etcd-started host2
 hasty_line host3 4m
 ends 0 'removed the learner .*155' host3 triarch join "${line[@]}"
 say "  ok: $(grep 'removed the learner' "$log")"
+line=() # it needs no token
 killed_at added host2
 ends 0 'is a master now' host2 triarch join
 cluster_settle

@@ -27,6 +27,12 @@ for word in $(steps worker); do
 done
 
 new_line
+line+=(--witness)
+killed_at "done:$(steps | tail -n 1)" host2
+undo host2
+nothing_left host2 "a witness, at the last step"
+
+new_line
 killed_at added host2
 on host2 ip route add prohibit "${machine_address[host1]}"
 before=$(disk_list host2)

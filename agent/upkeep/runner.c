@@ -125,6 +125,9 @@ static enum turn_result put(const struct runner *r, const struct turn_action *a,
 static enum turn_result standby(const struct runner *r, bool on, struct error *e) {
         int k = on ? aside_step(r->config, r->facts.full, e) : aside_return(r->config, e);
 
+        if (on && k == 0 && r->facts.full)
+                error_set(e, EXIT_FAILED,
+                          "no other master takes the virtual address; room is made all the same");
         return k < 0 || (on && k == 0) ? TURN_FAILS : TURN_WENT;
 }
 

@@ -26,6 +26,7 @@ struct space_try space_last(void) {
         CLEANUP(jread_decref) json_t *o = upkeep_json_load("", TRY_FILE);
         struct space_try t = { .turn = strtoull(json_text(o, "turn"), NULL, 16),
                                .at_s = count_of(o, "at", INT64_MAX),
+                               .room = json_is_true(json_object_get(o, "room")),
                                .took_s = count_of(o, "took", DAY_S),
                                .revision = (uint64_t)count_of(o, "revision", INT64_MAX) };
 
@@ -36,9 +37,9 @@ struct space_try space_last(void) {
 static int store(const struct space_try *t) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:o, s:I, s:I, s:I, s:s}", "turn", json_sprintf("%016" PRIx64, t->turn), "at",
+        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->turn), "at",
                       (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision", (json_int_t)t->revision,
-                      "problem", t->problem);
+                      "room", t->room, "problem", t->problem);
         return upkeep_json_store("", TRY_FILE, o);
 }
 
@@ -58,7 +59,8 @@ bool space_is_due(const struct etcd_space *s, const struct space_try *last, int6
 bool space_in_vain(const struct space_try *last, uint64_t revision, int64_t now_s) {
         bool same = revision == last->revision && !*last->problem;
 
-        return last->turn == 0 && within(last, now_s, same ? HOUR_S : REST_S + REST_TIMES * last->took_s);
+        return last->turn == 0 && !last->room &&
+               within(last, now_s, same ? HOUR_S : REST_S + REST_TIMES * last->took_s);
 }
 
 struct turn_due space_step(int64_t now_s) {
@@ -136,6 +138,7 @@ enum turn_result space_defragment(const struct upkeep_etcd *x, const struct look
                                   uint64_t until_us, struct error *e) {
         struct space_try t = { .turn = turn, .at_s = time(NULL) };
         struct etcd_client patient = x->client;
+        struct etcd_space after;
         uint64_t began_us;
         int r;
 
@@ -150,6 +153,7 @@ enum turn_result space_defragment(const struct upkeep_etcd *x, const struct look
         t.took_s = (int64_t)((upkeep_now_us() - began_us) / 1000000);
         t.at_s = time(NULL);
         t.revision = x->at;
+        t.room = r == 0 && etcd_space_ask(&x->client, &after, e) == 0 && etcd_space_has_room(&after);
         (void)store(&t);
         return r < 0 ? TURN_UNSURE : TURN_WENT;
 }

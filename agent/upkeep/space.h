@@ -3,7 +3,8 @@
  *
  * The last try is in UPKEEP_DIR/defragment.json:
  *
- *      {"turn": ID as text, "at": SECONDS since 1970, "took": SECONDS, "revision": N, "problem": ""} */
+ *      {"turn": ID as text, "at": SECONDS since 1970, "took": SECONDS, "revision": N, "room": true,
+ *       "problem": ""} */
 #ifndef AGENT_UPKEEP_SPACE_H
 #define AGENT_UPKEEP_SPACE_H
 
@@ -13,7 +14,8 @@ struct space_try {
         uint64_t turn;        /* id; 0: under the alarm */
         int64_t at_s, took_s; /* at_s: when it ended, 0: there was none */
         uint64_t revision;    /* of the store then */
-        char problem[256];    /* "": etcd has done it, or nobody has heard its answer */
+        bool room;            /* the member had some afterwards */
+        char problem[256];    /* "": etcd has done it, or the process was killed */
 };
 struct space_try space_last(void);
 

@@ -112,6 +112,7 @@ bool turn_rescue(struct turn *t, const struct turn_facts *f, struct turn_action 
                 return j->rescue && (j->phase < TURN_BEGUN || j->phase > TURN_HELD);
         }
         t->phase_us = f->now_us; /* nothing can be proven meanwhile, so no patience is used up */
+        t->steady_us = 0;
         why = against(t, f, &whom);
         if (f->full && why == TURN_WHY_NOTHING && first_without_room(f))
                 make_room(t, f, a);

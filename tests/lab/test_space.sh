@@ -1,6 +1,7 @@
 #!/bin/bash
 # etcd with a quota of 16 MiB is filled until it raises NOSPACE. While live data fills it, triarch says what to do. Once keys are deleted
-# it heals with nobody's help, one member at a time. With TEST_LONG=1 also in the ordinary turn, with a dead master, and beside CORRUPT.
+# it heals with nobody's help, one member at a time. With TEST_LONG=1 also in the ordinary turn, with a dead master,
+# by a higher quota, and beside CORRUPT.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
@@ -126,6 +127,15 @@ for name in host1 host2; do
         on "$name" timeout 240 triarch upkeep defragment --force 2>&1 | sed 's/^/    /' || fail "--force on $name"
 done
 expect "so it heals" wait_until 30 healed
+
+machine_boot host3
+expect "host3 comes back, and takes writes" wait_until 240 eval 'etcd host3 put /kept 1 && healed'
+expect "live data fills etcd again" wait_until 400 eval 'fill 200 600; says host1 "^alarm .*live data"'
+for name in "${machines[@]}"; do
+        on "$name" sed -i "s/=$quota/=$((2 * quota))/" /etc/kubernetes/manifests/etcd.yaml
+        expect "$name gets a higher quota" wait_until 120 says "$name" "$name .* quota of 32.0 MiB"
+done
+expect "which ends the alarm" wait_until 120 healed
 
 printf '{"action": "ACTIVATE", "memberID": "7", "alarm": "%s"}\n' CORRUPT NOSPACE | post maintenance/alarm
 expect "beside CORRUPT it does nothing, and says so" wait_until 120 says host2 '^alarm .*CORRUPT, too'

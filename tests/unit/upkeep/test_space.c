@@ -29,6 +29,9 @@ static void test_under_the_alarm_again_after_a_deletion(void **state) {
         assert_true(space_in_vain(&last, 7, THEN + 3599));
         assert_true(space_in_vain(&last, 8, THEN + 200));
         assert_false(space_in_vain(&last, 8, THEN + 215));
+        last.room = true; /* so this is a new alarm */
+        assert_false(space_in_vain(&last, 8, THEN));
+        last.room = false;
         last.turn = 1; /* that one did not compact */
         assert_false(space_in_vain(&last, 7, THEN));
 }

@@ -93,6 +93,10 @@ int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct 
         return 0;
 }
 
+int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
+        return unit_enable(b, unit, ret_changed, e);
+}
+
 int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
         (void)b;
         (void)e;
@@ -114,6 +118,15 @@ int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct 
 
 int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e) {
         return unit_start(b, unit, timeout_s, e);
+}
+
+int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
+                   struct error *e) {
+        int r = 0;
+
+        for (size_t i = 0; i < n && r == 0; i++)
+                r = unit_start(b, v[i].unit, timeout_s, e);
+        return r;
 }
 
 int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e) {

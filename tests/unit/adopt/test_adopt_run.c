@@ -347,7 +347,7 @@ static void expect_as_before(void *state) {
 /* ---- stories ---- */
 
 #define HAND_OVER                                                                                            \
-        "0 enable " AGENT "\n0 start " AGENT "\n0 enable " ENROLL "\n0 start " ENROLL "\n"                   \
+        "0 enable " AGENT "\n0 enable " ENROLL "\n0 start " AGENT "\n0 start " ENROLL "\n"                   \
         "1 mask " KEEPALIVED "\n1 freeze " KEEPALIVED "\n1 kill " KEEPALIVED "\n1 stop " KEEPALIVED "\n"
 
 #define BACK                                                                                                 \
@@ -410,7 +410,7 @@ static void a_failed_agent_is_taken_back_before_keepalived_is_touched(void **sta
 /* ---- keepalived as a static pod ---- */
 
 #define POD_HAND_OVER                                                                                        \
-        "0 enable " AGENT "\n0 start " AGENT "\n0 enable " ENROLL "\n0 start " ENROLL "\n1 freeze " POD "\n"
+        "0 enable " AGENT "\n0 enable " ENROLL "\n0 start " AGENT "\n0 start " ENROLL "\n1 freeze " POD "\n"
 
 #define POD_BACK                                                                                             \
         "2 stop " AGENT "\n2 disable " AGENT "\n2 stop " ENROLL "\n2 disable " ENROLL "\n2 thaw " POD "\n"

@@ -73,7 +73,7 @@ static void test_status(void **state) {
 }
 
 static void test_what_is_none(void **state) {
-        static const char unknown[] = "{\"key\": \"L2E=\", \"limit\": 1}", text[] = "{\"key\": \"*\"}";
+        static const char unknown[] = "{\"key\": \"L2E=\", \"revision\": 1}", text[] = "{\"key\": \"*\"}";
         CLEANUP(jread_decref) json_t *a = json_loads(unknown, 0, NULL), *b = json_loads(text, 0, NULL);
         CLEANUP(pb_out_donep) struct pb_out out = { 0 };
         json_t *o = NULL;

@@ -118,6 +118,10 @@ static void set_grpc(struct call *c) {
         curl_easy_setopt(c->easy, CURLOPT_HTTP_VERSION,
                          (long)(tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE));
         curl_easy_setopt(c->easy, CURLOPT_POST, 1L);
+        /* The request then ends with its last byte. Else etcd may answer before the end and reset the stream,
+         * and libcurl 7.88 drops that answer. */
+        if (!c->more)
+                curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE, (long)c->frame_size);
         curl_easy_setopt(c->easy, CURLOPT_READFUNCTION, on_send);
         curl_easy_setopt(c->easy, CURLOPT_READDATA, c);
         curl_easy_setopt(c->easy, CURLOPT_HEADERFUNCTION, on_header);

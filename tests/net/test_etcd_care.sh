@@ -38,6 +38,9 @@ ctl get --prefix --keys-only /triarch/upkeep/
 out=$(xargs <<<"${out//\/triarch\/upkeep\//}")
 expect "and only its records are gone" '^leaves/ab node/ab turn$'
 
+out=$(for _ in {1..100}; do care 2 holder; echo "$out"; done | sort -u | xargs)
+expect "by gRPC no answer is lost, however early it comes" '^nobody$'
+
 for n in 1 2; do
 	until_ok 60 is_refused
 	raise NOSPACE # of a member that is none any more

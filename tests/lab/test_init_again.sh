@@ -5,8 +5,8 @@ lab_enter "$@"
 
 # Keys that cannot be made again: what they signed would be worth nothing. Refused, with nothing changed.
 lost_for_good='/pki/(ca|sa)\.key$'
-# The service that reads etcd makes it, and has the address's keys sealed to it.
-of_reconcile=/etc/triarch/vip.box.key
+# The service that reads etcd makes them: a key to which the address's keys are sealed, and the id of this member.
+box_key=/etc/triarch/vip.box.key master_id=/etc/triarch/master.id
 # A CA without its key may be an external one: a warning names it, all that it signed is left as it is.
 external='/(etcd/ca|front-proxy-ca)\.key$'
 
@@ -81,7 +81,7 @@ for path in "${paths[@]}"; do
                         [ "$status" = 0 -a -z "$changed" ]
                 grep -q "^triarch: warning: $path" "$log" || fail "no warning names $path"
                 on host1 tar -xPf "$keep"
-        elif [ "$path" != $of_reconcile ]; then
+        elif [[ $path != "$box_key" && $path != "$master_id" ]]; then
                 others+=("$path")
         fi
 done
@@ -111,9 +111,11 @@ sealed_to_all() {
 }
 expect "the address's keys are sealed to three masters" wait_until 60 sealed_to_all ""
 before=$(etcd host1 get --prefix --print-value-only /triarch/vip/box/ | sort)
-on host1 rm $of_reconcile
+id=$(on host1 cat $master_id)
+on host1 rm $box_key $master_id
 for name in host1 host2; do on "$name" systemctl restart triarch-reconcile; done # which look every 30 s
-expect "without $of_reconcile they are sealed to another one" wait_until 60 sealed_to_all "$before"
+expect "without $box_key they are sealed to another one" wait_until 60 sealed_to_all "$before"
+expect "$master_id is there again" wait_until 60 on host1 grep -qx "$id" $master_id
 
 # A master that has joined makes its own again in the same way.
 gone=(/etc/triarch/pki/healthcheck-client.crt /etc/kubernetes/pki/apiserver-etcd-client.crt)

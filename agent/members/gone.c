@@ -68,16 +68,9 @@ char *gone_render(const struct gone *g) {
 }
 
 int gone_find(const struct gone *g, const char *machine) {
-        struct vrrp_ip address;
-        bool is_address = vrrp_ip_parse(machine, &address) == 0;
-
-        for (size_t i = 0; i < g->n; i++) {
-                const struct vrrp_list_member *m = &g->v[i].member;
-
-                if ((is_address && vrrp_ip_equal(&m->address, &address)) ||
-                    !strncmp(m->name, machine, sizeof m->name - 1))
+        for (size_t i = 0; i < g->n; i++)
+                if (members_is(&g->v[i].member, machine))
                         return (int)i;
-        }
         return -1;
 }
 

@@ -99,6 +99,13 @@ json_t *members_to_json(const struct vrrp_list *list) {
 }
 
 /* Somebody may have edited it, in a hurry. */
+bool members_is(const struct vrrp_list_member *m, const char *word) {
+        struct vrrp_ip address;
+
+        return !strncasecmp(m->name, word, sizeof m->name - 1) ||
+               (vrrp_ip_parse(word, &address) == 0 && vrrp_ip_equal(&m->address, &address));
+}
+
 int members_parse(const char *text, size_t size, const char *path, struct vrrp_list *ret, struct error *e) {
         json_error_t where;
         CLEANUP(jread_decref) json_t *o = json_loadb(text, size, JSON_REJECT_DUPLICATES, &where);

@@ -13,6 +13,8 @@ enum { MEMBERS_FILE_MAX = 16 * 1024 };
 /* Pure. A list that vrrp_list_check() refuses is -EBADMSG. NULL: no memory. */
 int members_from_json(const json_t *o, struct vrrp_list *ret);
 json_t *members_to_json(const struct vrrp_list *list);
+/* Is it whom the operator means: its name in any case, or its address in any spelling? */
+bool members_is(const struct vrrp_list_member *m, const char *word);
 /* A file's text; `path` stands for it in messages. */
 int members_parse(const char *text, size_t size, const char *path, struct vrrp_list *ret, struct error *e);
 

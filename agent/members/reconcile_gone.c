@@ -62,8 +62,8 @@ int reconcile_gone_none(struct reconcile *x, struct error *e) {
                 return r;
         error_set(e, EXIT_FAILED,
                   "the key stays for now: the lost machine %s may come back, and it hears only this key. If "
-                  "it is wiped, run `triarch master remove %s`. The key changes by itself when no lost "
-                  "machine is left",
+                  "it is wiped, run `triarch master remove %s --old-machine-destroyed`. The key changes by "
+                  "itself when no lost machine is left",
                   g.v[0].member.name, g.v[0].member.name);
         return -EBUSY;
 }

@@ -5,6 +5,7 @@
 #include "agent/base/wait.h"
 #include "agent/clients/agent.h"
 #include "agent/members/gone.h"
+#include "agent/members/list.h"
 #include "agent/recover/priv.h"
 #include <poll.h>
 
@@ -32,8 +33,7 @@ bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m) 
 /* Position by name or address, or -1. */
 static int find(const struct vrrp_list *l, const char *word) {
         for (size_t i = 0; i < l->n; i++)
-                if (!strncmp(l->v[i].name, word, VRRP_LIST_NAME - 1) ||
-                    !strcmp(vrrp_ip_text(&l->v[i].address).v, word))
+                if (members_is(&l->v[i], word))
                         return (int)i;
         return -1;
 }
@@ -82,7 +82,7 @@ static int check_named(const struct recover *x, const struct vrrp_list *l, struc
                         others |= 1U << i;
                 }
         snprintf(words, sizeof words, "%s", x->lost ? x->lost : "");
-        for (const char *word; (word = strtok_r(rest, ",", &rest));) {
+        for (const char *word; (word = strtok_r(rest, ", \t\n", &rest));) {
                 int i = find(l, word);
 
                 if (i < 0 || !(others & 1U << i))

@@ -110,7 +110,7 @@ start_etcd 1 new 1
 must "n1's etcd runs" says n1 kv 1 list
 start_service 1
 must "and gets the lost machines" says knows kv 1 get /triarch/vip/gone
-must "the key stays for them" says 'EBUSY: .*master remove n2' call 1 rotate
+must "the key stays for them" says 'EBUSY: .*master remove n2 --old-machine-destroyed' call 1 rotate
 
 # n2 is wiped, and a new master joins at its address.
 stop_agent 2

@@ -85,6 +85,7 @@ refused 1 'cut short.*use another copy' --from "$dir/cut"
 refused 3 'sealed to .*--key' --from "$dir/sealed"
 refused 3 'host9 is no master' --lost host9
 refused 3 'host1 is this machine' --lost host1
+refused 3 ': Host1 is this machine' --lost ' Host1, host9'
 refused 3 'has no member/snap/db' --disk "$dir"
 refused 3 'not both' --disk "$dir/ahead" --from "$dir/plain"
 TMPDIR=$dir/none refused 1 'Name another directory in TMPDIR' --from "$dir/plain"

@@ -35,6 +35,7 @@ static void test_the_survivor_stays_who_it_is(void **state) {
         assert_int_equal(list.gen, 1003); /* with a clock at 1970 */
         assert_int_equal(g.since, list.gen);
         assert_int_equal(gone_find(&g, "host1"), 0);
+        assert_int_equal(gone_find(&g, "Host1"), 0);
         assert_int_equal(gone_find(&g, "fd00:0::3"), 1);
         assert_int_equal(gone_find(&g, "host2"), -1);
 }

@@ -94,7 +94,8 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
                                  "%s: this agent keeps an address for other services: there is no "
                                  "Kubernetes here",
                                  file);
-        if ((r = phase_lock(order->root, &lock, e)) == -EBUSY && order->due) {
+        r = order->due ? phase_lock_try(order->root, &lock, e) : phase_lock(order->root, &lock, e);
+        if (r == -EBUSY && order->due) {
                 puts("init, join or reset is at work here: certificates are looked at the next time");
                 return EXIT_DONE;
         }

@@ -108,7 +108,7 @@ static int run_time(const struct common *common, struct error *e) {
 
         if (root_path(file, common->root, TRIARCH_CONFIG_FILE) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        if ((r = config_load(file, NULL, &c, e)) < 0 || (r = phase_lock(common->root, &lock, e)) < 0)
+        if ((r = config_load(file, NULL, &c, e)) < 0 || (r = phase_lock_try(common->root, &lock, e)) < 0)
                 return r;
         return host_time_members(common->root, c, e);
 }

@@ -1,12 +1,15 @@
 #include "agent/config/context.h"
 #include "agent/base/clean.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/wait.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <stdarg.h>
 #include <strings.h>
 #include <sys/file.h>
+
+enum { LOCK_US = 20000000, LOCK_PAUSE_MS = 50 };
 
 bool phase_path(const struct phase_ctx *ctx, const char *path, char out[PATH_MAX]) {
         return root_path(out, ctx->root, path) == 0;
@@ -70,7 +73,7 @@ int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e) {
 }
 
 /* Under a root the tree itself is the lock, so that nothing is written for it. */
-int phase_lock(const char *root, int *ret_fd, struct error *e) {
+int phase_lock_try(const char *root, int *ret_fd, struct error *e) {
         const char *path = *root ? root : "/run/triarch.lock";
         int flags = *root ? O_RDONLY | O_DIRECTORY : O_RDONLY | O_CREAT | O_NOFOLLOW;
         int fd = open(path, flags | O_CLOEXEC, 0600), r;
@@ -93,4 +96,18 @@ int phase_lock(const char *root, int *ret_fd, struct error *e) {
         }
         *ret_fd = fd;
         return 0;
+}
+
+int phase_lock(const char *root, int *ret_fd, struct error *e) {
+        struct waiting w = wait_begin(LOCK_US, LOCK_PAUSE_MS);
+        struct error why = { 0 };
+        int r;
+
+        while ((r = phase_lock_try(root, ret_fd, &why)) == -EBUSY && wait_more(&w))
+                if (wait_seconds(&w) > 1 && wait_tells(&w))
+                        fprintf(stderr, "triarch: another triarch is at work here: waiting %u s at most\n",
+                                wait_left_s(&w));
+        if (r < 0)
+                *e = why;
+        return r;
 }

@@ -40,7 +40,10 @@ bool phase_ignored(const struct config *c, const char *name);
 /* The agent's group, by which it reads its keys; under a root the tree's own. (gid_t)-1: without privilege
  * nothing can be given to a group, or the tree has no such group. */
 int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e);
-/* One init, join or reset at a time: an flock, held until the descriptor is closed. On -EBUSY *e says so. */
+/* One init, join or reset at a time: an flock, held until the descriptor is closed. On -EBUSY *e says so.
+ * The services take it for moments, too, and come again when it is taken. */
+int phase_lock_try(const char *root, int *ret_fd, struct error *e);
+/* For a person's command: it waits as long as a service may need. */
 int phase_lock(const char *root, int *ret_fd, struct error *e);
 
 #endif

@@ -142,7 +142,7 @@ int reconcile_return(struct reconcile *x, struct error *e) {
 
         if (r <= 0)
                 return r;
-        if (phase_lock(x->root, &lock, e) < 0)
+        if (phase_lock_try(x->root, &lock, e) < 0)
                 return 0;
         /* Again: who had the lock may just have changed it. */
         if ((r = is_missing(x, e)) <= 0 || (r = reconcile_note_id(x, e)) < 0)

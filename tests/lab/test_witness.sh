@@ -106,7 +106,6 @@ says 3 'no certificate "apiserver"' host3 certs renew apiserver
 says 0 'etcd-server' host3 certs check-expiration
 expect "it misses no certificate" no_control_plane
 says 0 'is not on a witness' host3 snapshot save /root/witness.snapshot
-# Last: it restarts the kubelet, and triarch-certs.service then has the lock for a moment.
 says 0 '^renewed.*etcd-peer' host3 certs renew
 cluster_settle
 

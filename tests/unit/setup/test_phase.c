@@ -1,7 +1,9 @@
+#include "agent/base/wait.h"
 #include "agent/setup/phase.h"
 #include "pki/file.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
+#include <sys/wait.h>
 
 struct fixture {
         char dir[64];
@@ -148,11 +150,30 @@ static void test_only_one_at_a_time(void **state) {
         int first, second;
 
         assert_int_equal(phase_lock(f->dir, &first, &e), 0);
-        assert_int_equal(phase_lock(f->dir, &second, &e), -EBUSY);
+        assert_int_equal(phase_lock_try(f->dir, &second, &e), -EBUSY);
         assert_non_null(strstr(e.message, "another triarch init, join or reset"));
         close(first);
         assert_int_equal(phase_lock(f->dir, &second, &e), 0);
         close(second);
+}
+
+static void test_a_command_waits_for_a_service(void **state) {
+        struct fixture *f = *state;
+        struct error e = { 0 };
+        int lock;
+        pid_t service;
+
+        assert_int_equal(phase_lock_try(f->dir, &lock, &e), 0);
+        assert_true((service = fork()) >= 0);
+        if (service == 0) {
+                wait_pause(300);
+                _exit(0);
+        }
+        close(lock);
+        assert_int_equal(phase_lock(f->dir, &lock, &e), 0);
+        assert_string_equal(e.message, "");
+        assert_int_equal(waitpid(service, NULL, 0), service);
+        close(lock);
 }
 
 static void test_sweep_removes_temporary_files_alone(void **state) {
@@ -183,6 +204,7 @@ int main(void) {
                 cmocka_unit_test_setup_teardown(test_a_file_that_differs_is_never_overwritten, setup,
                                                 teardown),
                 cmocka_unit_test_setup_teardown(test_only_one_at_a_time, setup, teardown),
+                cmocka_unit_test_setup_teardown(test_a_command_waits_for_a_service, setup, teardown),
                 cmocka_unit_test_setup_teardown(test_sweep_removes_temporary_files_alone, setup, teardown),
         };
 

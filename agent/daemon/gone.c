@@ -62,7 +62,7 @@ static void take(struct load *l, int r) {
 
         if (r < 0)
                 agent_note(a, LOG_WARNING, "notice", l->e.message);
-        if (r < 0 || (!l->gone && !a->gone))
+        if (r < 0 || (l->gone ? l->gone->version : 0) == (a->gone ? a->gone->version : 0))
                 return;
         free(a->gone);
         a->gone = TAKE_PTR(l->gone);

@@ -6,6 +6,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/members/list.h"
 #include "agent/members/masters.h"
+#include "agent/members/vip_record.h"
 #include "agent/render/static_pod.h"
 #include "agent/setup/join.h"
 #include "agent/setup/reset.h"
@@ -128,10 +129,22 @@ static int find_files(const struct reset *r, const struct reset_etcd *m, struct 
 
 static const struct etcd_member *find_self(const struct etcd_members *list, const struct reset_etcd *m) {
         for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->v[i].peer_url, m->peer_url) ||
-                    (*list->v[i].name && !strcmp(list->v[i].name, m->name)))
+                if (!strcmp(list->v[i].peer_url, m->peer_url))
+                        return &list->v[i];
+        for (size_t i = 0; i < list->n; i++)
+                if (*list->v[i].name && !strcmp(list->v[i].name, m->name))
                         return &list->v[i];
         return NULL;
+}
+
+/* A master that was removed while it was off does not know that. Its name may have been given away. */
+static bool is_namesake(const struct etcd_member *listed, const struct reset_etcd *m) {
+        struct etcd_member own = { 0 };
+        struct vrrp_ip here, there;
+
+        snprintf(own.peer_url, sizeof own.peer_url, "%s", m->peer_url);
+        return vip_record_address(&own, &here) == 0 && vip_record_address(listed, &there) == 0 &&
+               !vrrp_ip_equal(&here, &there);
 }
 
 /* The first that answers for the cluster. One that is cut off does not, nor does one that has been removed;
@@ -187,6 +200,24 @@ static void explain(struct reset *r, const struct reset_etcd *m, const struct er
                    e->message, m->name, m->peer_url);
 }
 
+static void spare(struct reset *r, const struct etcd_member *namesake) {
+        clean_line(stdout, "[reset] the master %s at %s is another machine: it stays, and so does its Node",
+                   namesake->name, namesake->peer_url);
+        *r->node_name = '\0';
+        r->left = false;
+}
+
+static void spare_external(struct reset *r, const struct etcd_client *client) {
+        struct etcd_members rest;
+        struct error unused;
+
+        if (masters_list(r->config, client, &rest, &unused) < 0)
+                return;
+        for (size_t i = 0; i < rest.n; i++)
+                if (!strcmp(rest.v[i].name, r->config->node_name))
+                        spare(r, &rest.v[i]);
+}
+
 /* An administrator's etcd keeps its members and the cluster's objects; of this machine it has an entry in the
  * list of masters. */
 static void leave_external(struct reset *r) {
@@ -205,7 +236,9 @@ static void leave_external(struct reset *r) {
         r->left = left > 0;
         printf("[reset] the external etcd does not list this machine as a master any more, %zu are left\n",
                left);
-        if (!left)
+        if (left)
+                spare_external(r, &client);
+        else
                 printf("[reset] kept in the external etcd: the cluster's objects; if nobody needs them: "
                        "etcdctl "
                        "--endpoints %s del /registry/ --prefix\n",
@@ -240,8 +273,10 @@ void reset_etcd_member(struct reset *r) {
         char path[PATH_MAX];
         size_t size;
 
-        if (root_has(r->root, TRIARCH_RETIRED_FILE)) /* its name may be another master's by now */
+        if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
+                *r->node_name = '\0'; /* its Node is gone, and the name may be another master's by now */
                 return;
+        }
         if (r->config && !r->worker && r->config->etcd_external.endpoints.n) {
                 leave_external(r);
                 return;
@@ -261,6 +296,10 @@ void reset_etcd_member(struct reset *r) {
                 return;
         }
         self = find_self(list, &m);
+        if (self && is_namesake(self, &m)) {
+                spare(r, self);
+                return;
+        }
         if (self && list->n == 1) {
                 puts("[reset] this node is the only etcd member: there is nobody to leave");
                 return;

@@ -251,11 +251,11 @@ cluster_make() {
         done
 }
 
-# Sets seconds.
+# cluster_join MACHINE [MASTER]: sets seconds.
 cluster_join() {
         local words
 
-        words=$(join_words)
+        words=$(join_words "${2:-host1}")
         # shellcheck disable=SC2086 # words
         timed on "$1" triarch join $words "${join_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "join on $1 ended with $status"; }

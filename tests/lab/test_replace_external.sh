@@ -53,4 +53,10 @@ succeeds host2 triarch master remove host3
 expect "host3 is removed alive, and retires" wait_until 120 retired host3
 expect "neither has come back" wait_until 60 masters_are host2 host4
 expect "the address serves" livez
+
+# As if host3 had not heard of its removal, and another master had its name.
+wait_until 120 on host3 systemctl -q is-active triarch-retire
+on host3 sh -ec 'systemctl stop triarch-reconcile; cd /etc/triarch; rm retired.json members.json; sed -i s/host3/host2/ config.yaml'
+succeeds host3 triarch reset --force
+expect "reset leaves a successor of its name alone" grep -q 'host2 .* is another machine' "$log"
 finish

@@ -66,5 +66,15 @@ for name in host1 host3; do
         expect "$name retires while it runs" wait_until 180 has_retired $name
         expect "and nothing runs" nothing_runs $name
 done
+timed on host1 triarch reset --force
+expect "reset sends nobody to delete a Node of its name" [ "$status $(grep -c 'delete node' "$log" || true)" = "0 0" ]
+
+# As if host3 had not heard of its removal, and the master that is left had its name.
+on host3 sh -ec 'systemctl stop triarch-reconcile; rm /etc/triarch/retired.json /etc/triarch/members.json
+        sed "s/--name=host3/--name=host2/" /etc/kubernetes/retired/etcd.yaml >/etc/kubernetes/manifests/etcd.yaml'
+wait_clocks host1
+cluster_join host1 host2
+timed on host3 triarch reset --force
+expect "reset leaves a successor of its name alone: $(grep 'another machine' "$log")" [ "$status $(voters host1)" = "0 host1 host2" ]
 masters=
 finish

@@ -34,19 +34,20 @@ static void test_the_deepest_cause_is_told(void **state) {
         f.answers = false;
         expect_cause(&f, "etcd is starting");
         f.listens = false;
-        strcpy(f.kubelet_said, "ErrImagePull");
+        snprintf(f.kubelet_said, sizeof f.kubelet_said, "ErrImagePull");
         expect_cause(&f, "it said: ErrImagePull");
-        strcpy(f.etcd_said, "bad flag");
+        snprintf(f.etcd_said, sizeof f.etcd_said, "bad flag");
         expect_cause(&f, "its last words: bad flag");
-        strcpy(f.etcd_said, "discovery failed: incompatible with current running cluster");
+        snprintf(f.etcd_said, sizeof f.etcd_said,
+                 "discovery failed: incompatible with current running cluster");
         expect_cause(&f, "the version");
-        strcpy(f.kubelet, "failed");
+        snprintf(f.kubelet, sizeof f.kubelet, "failed");
         expect_cause(&f, "the kubelet does not run (failed)");
-        strcpy(f.unreached, "https://a:2380");
+        snprintf(f.unreached, sizeof f.unreached, "https://a:2380");
         expect_cause(&f, "no connection goes out to the member https://a:2380");
-        strcpy(f.refused, "expired");
+        snprintf(f.refused, sizeof f.refused, "expired");
         expect_cause(&f, "certificate is not accepted");
-        strcpy(f.etcd_said, "write: no space left on device");
+        snprintf(f.etcd_said, sizeof f.etcd_said, "write: no space left on device");
         expect_cause(&f, "/data is full (1024 MiB free)");
 }
 

@@ -146,6 +146,7 @@ wait_until 60 moved || fail "nobody took over from host1"
 measure
 say "  power loss of host1, all adopted: longest time without an answer $gap_ms ms (VRRP version 2, advertisements each second)"
 for name in "${machines[@]}"; do
-        machine_wipe "$name" # the next test makes its own cluster
+        machine_wipe "$name"
 done
+masters= # the next test makes its own cluster
 finish

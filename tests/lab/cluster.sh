@@ -36,6 +36,7 @@ expect() {
 
 finish() {
         if [ "$failures" -gt 0 ]; then
+                moves $((SECONDS * 1000)) 2>/dev/null | tail -n 8 | sed 's/^/    moved: /' || true
                 say "$test_name: $failures failed"
                 exit 1
         fi
@@ -173,6 +174,23 @@ all_list() {
 
         for name; do
                 [ "$(listed "$name")" = "$*" ] || return 1
+        done
+}
+
+# moves MS: who has given up the address in that time, by the agents that answer: "host1 gave up 12 s ago, healthy: REASON".
+moves() {
+        local name
+
+        for name in "${machines[@]}"; do
+                on "$name" triarch status -o json | python3 -c '
+import json, sys
+from datetime import datetime
+r, health = json.load(sys.stdin), "healthy"
+at = lambda o: datetime.fromisoformat(o["time"][:-1]).timestamp()
+for h in r["history"]:
+    health = h["to"] if h["what"] == "class" else health
+    if h["what"] == "state" and h["from"] == "active" and at(r) - at(h) < int(sys.argv[2]) / 1000:
+        print(sys.argv[1], f"gave up {at(r) - at(h):.0f} s ago, {health}:", h["reason"])' "$name" "$1" || true
         done
 }
 

@@ -9,15 +9,22 @@ report() {
         on "$1" triarch status -o json | python3 -c "import json, sys; from datetime import datetime; r = json.load(sys.stdin); print($2)"
 }
 
-# all_steady SINCE_NS: since then no clock's check has another class, and the address, or the lack of it, is the same.
+# A machine that stands still, or whose servers do, loses the address rightly. So it is the reason that counts: nobody has given
+# it up since then for a clock, nor to a better member while it was healthy itself.
+no_needless_move() { # SINCE_NS
+        moves $((($(now_ns) - $1) / 1000000)) >"$lab_out/$test_name.moves"
+        ! grep -Eq '^[^:]*: clock|healthy: a better member' "$lab_out/$test_name.moves"
+}
+
+# all_steady SINCE_NS: since then no clock's check has another class, and none has moved the address.
 all_steady() {
         local name ms
 
         for name in "${machines[@]}"; do
                 ms=$((($(now_ns) - $1) / 1000000))
-                [ "$(report "$name" "all(c['classMs'] >= $ms for c in r['checks'] if c['name'] == 'clock') and
-                        r['vip']['stateMs'] >= $ms")" = True ] || return 1
+                [ "$(report "$name" "all(c['classMs'] >= $ms for c in r['checks'] if c['name'] == 'clock')")" = True ] || return 1
         done
+        no_needless_move "$1"
 }
 
 elsewhere() {
@@ -45,6 +52,7 @@ wait_until 120 clock_beyond "$bent" 120 || fail "chronyd of $bent does not follo
 from=$(date +%s%3N)
 wait_until 120 elsewhere || { fail "the address stays at $bent"; finish; }
 now_at=$(vip_holders)
+expect "its history has that move, with the reason" grep -q "^$bent .*: clock" <(moves 120000)
 # By its agent's own account: how long it takes to ask for that does not count, nor how long it looks for a better owner.
 judged=$(report "$bent" '[int(datetime.fromisoformat(r["time"][:-1] + "+00:00").timestamp() * 1000) - c["classMs"]
         for c in r["checks"] if c["name"] == "clock" and c["class"] == "degraded"][0]')
@@ -83,5 +91,6 @@ bend "${machines[*]}"
 wait_clocks
 expect "nor on the way back" all_steady "$began"
 cluster_settle
-expect "the address did not return to $bent with its health" holder_is "$now_at"
+expect "the address did not return to $bent with its health" no_needless_move "$began"
+sed 's/^/    /' "$lab_out/$test_name.moves"
 finish

@@ -40,11 +40,25 @@ static int read_file(struct renewal *r, struct pki_error *e) {
 
 /* ---- what the new one says ---- */
 
+/* Out of a certificate's SANs. What is no name at all is in none. */
+static int drop_names(GENERAL_NAMES *sans, const char *const *dropped) {
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *gone = GENERAL_NAMES_new();
+
+        if (!gone)
+                return -ENOMEM;
+        for (; dropped && *dropped; dropped++)
+                (void)pki_san_add(gone, *dropped);
+        for (int i = sk_GENERAL_NAME_num(sans); i-- > 0;)
+                if (pki_san_has(gone, sk_GENERAL_NAME_value(sans, i)))
+                        GENERAL_NAME_free(sk_GENERAL_NAME_delete(sans, i));
+        return 0;
+}
+
 int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e) {
         CLEANUP(GENERAL_NAMES_freep)
         GENERAL_NAMES *sans = X509_get_ext_d2i(r->pair.crt, NID_subject_alt_name, NULL, NULL);
 
-        if (pki_san_merge(r->want.sans, sans) < 0)
+        if (drop_names(sans, r->dropped) < 0 || pki_san_merge(r->want.sans, sans) < 0)
                 return pki_fail_crypto(e, r->path, "listing SANs");
         *ret = r->want.spec;
         ret->as_old_as_ca = true;
@@ -63,7 +77,8 @@ static int sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *
                 return k;
         if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->x.p->now, &crt) < 0)
                 return pki_fail_crypto(e, r->path, "issuing a certificate");
-        if (!r->unfit && ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) <= 0)
+        if (!r->unfit && !r->dropped &&
+            ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) <= 0)
                 return PKI_RENEW_KEPT;
         *ret = TAKE_PTR(crt);
         return PKI_RENEW_DONE;
@@ -244,16 +259,50 @@ static int load(struct renewal *r, const char *name, struct pki_error *e) {
         return pki_ca_load(&r->x, r->row->signer, &r->ca, e);
 }
 
+static int check_signer(const struct renewal *r, struct pki_error *e) {
+        if (pki_signed_by(r->pair.crt, r->ca.pair.crt) || pki_signed_by_kubelet(r->pair.crt))
+                return 0;
+        return pki_fail(e, -EREMOTE, r->path, "renew it where it was made", "was not signed by %s",
+                        r->ca.pair.crt_path);
+}
+
+static bool has_all(const GENERAL_NAMES *names, const GENERAL_NAMES *of) {
+        for (int i = 0; i < sk_GENERAL_NAME_num(of); i++)
+                if (!names || !pki_san_has(names, sk_GENERAL_NAME_value(of, i)))
+                        return false;
+        return true;
+}
+
+int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
+               struct pki_error *e) {
+        struct pki_params of_running = *p;
+        CLEANUP(renewal_done)
+        struct renewal r = { .x = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
+        struct pki_spec spec;
+        int k;
+
+        of_running.runs = true;
+        if ((k = load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
+                return k;
+        has = X509_get_ext_d2i(r.pair.crt, NID_subject_alt_name, NULL, NULL);
+        if (has_all(has, r.want.sans) && (!r.ca.pair.key || has_all(r.want.sans, has)))
+                return PKI_RENEW_KEPT;
+        if ((k = check_signer(&r, e)) < 0)
+                return k;
+        if (!r.ca.pair.key)
+                return pki_fail(e, -EREMOTE, r.path, "put a certificate with the new names there first",
+                                "cannot get other names here: the key of its CA is elsewhere");
+        return dry ? PKI_RENEW_DONE : renew_pair(&r, e);
+}
+
 static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                  struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
         int k = load(&r, name, e);
 
-        if (k < 0)
+        if (k < 0 || (k = check_signer(&r, e)) < 0)
                 return k;
-        if (!pki_signed_by(r.pair.crt, r.ca.pair.crt) && !pki_signed_by_kubelet(r.pair.crt))
-                return pki_fail(e, -EREMOTE, r.path, "renew it where it was made", "was not signed by %s",
-                                r.ca.pair.crt_path);
         if (!r.ca.pair.key)
                 return renewal_request(&r, e);
         return r.row->dir == PKI_KUBE_DIR ? renew_conf(&r, e) : renew_pair(&r, e);

@@ -34,6 +34,12 @@ struct pki_renew_watch {
 int pki_renew_watched(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                       struct pki_error *e);
 
+/* A pair's certificate with exactly the SANs that it should have: those that p asks for, and those that it
+ * has but for `dropped` (NULL-ended). It is signed where that is something else, however long it lasts. dry:
+ * nothing is written. PKI_RENEW_KEPT, PKI_RENEW_DONE; -EREMOTE also where the CA's key is elsewhere. */
+int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
+               struct pki_error *e);
+
 /* Where the request for it lies, without the root. -ENOENT, -ENAMETOOLONG. */
 int pki_renew_request(const struct pki_params *p, const char *name, char out[PATH_MAX]);
 

@@ -17,8 +17,9 @@ struct renewal {
         struct stat st;      /* what it was when it was read */
         char *text;          /* and what was in it: a secret */
         size_t size;
-        struct pki_pair pair; /* what is there */
-        bool unfit;           /* the key is not that of the certificate */
+        struct pki_pair pair;       /* what is there */
+        const char *const *dropped; /* of pki_rename(); NULL: a renewal */
+        bool unfit;                 /* the key is not that of the certificate */
 };
 
 /* By kubeadm's name; NULL: there is none that is signed. */

@@ -11,6 +11,7 @@
 #define TRIARCH_ENROLL_KEY   TRIARCH_PKI_DIR "/enroll.key"
 #define TRIARCH_HEALTH_CRT   TRIARCH_PKI_DIR "/healthcheck-client.crt"
 #define TRIARCH_HEALTH_KEY   TRIARCH_PKI_DIR "/healthcheck-client.key"
+#define TRIARCH_PATCHES_DIR  "/etc/triarch/generations" /* their patches: agent/declared/generation.h */
 #define TRIARCH_STATE_DIR    "/var/lib/triarch"
 #define TRIARCH_TOKEN_DIR    TRIARCH_STATE_DIR "/tokens"
 #define TRIARCH_SNAPSHOT_DIR TRIARCH_STATE_DIR "/snapshots"

@@ -4,7 +4,7 @@
 
 #include "agent/clients/etcd.h"
 
-enum { ETCD_VALUE_MAX = 64 * 1024 };
+enum { ETCD_VALUE_MAX = 512 * 1024 };
 struct etcd_value {
         char *data; /* malloc'ed, NUL-terminated beyond size; NULL: there is no such key. Wiped when freed */
         size_t size;

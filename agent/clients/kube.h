@@ -62,6 +62,10 @@ int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* All objects of a kind, read page by page, as one array. */
 int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
+/* The pods of one node, likewise. */
+int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e);
+/* A pod goes, if its disruption budgets allow it; else -EAGAIN, once the patience is used up. */
+int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
 
 enum kube_patch { KUBE_PATCH_STRATEGIC, KUBE_PATCH_MERGE, KUBE_PATCH_JSON };
 int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how, const json_t *patch,

@@ -87,7 +87,8 @@ int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct er
 }
 
 /* The page after *page (NULL: the first), into its place. 1: another follows. */
-static int next_page(struct kube *k, const struct kube_ref *ref, json_t **page, struct error *e) {
+static int next_page(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **page,
+                     struct error *e) {
         char *from = curl_easy_escape(k->easy, json_text(json_object_get(*page, "metadata"), "continue"), 0);
         struct target to = { .method = "GET" };
         char query[KUBE_PATH_SIZE / 2];
@@ -95,7 +96,7 @@ static int next_page(struct kube *k, const struct kube_ref *ref, json_t **page, 
 
         if (!from)
                 return no_memory(ref->kind, e);
-        snprintf(query, sizeof query, "?limit=500%s%s", *from ? "&continue=" : "", from);
+        snprintf(query, sizeof query, "?limit=500%s%s%s", filter, *from ? "&continue=" : "", from);
         curl_free(from);
         json_decref(*page);
         *page = NULL;
@@ -104,13 +105,14 @@ static int next_page(struct kube *k, const struct kube_ref *ref, json_t **page, 
         return *json_text(json_object_get(*page, "metadata"), "continue") != '\0';
 }
 
-int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e) {
+static int list(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **ret,
+                struct error *e) {
         CLEANUP(jread_decref) json_t *all = json_array(), *page = NULL;
 
         for (int more = 1; more;) {
                 json_t *items;
 
-                if ((more = next_page(k, ref, &page, e)) < 0)
+                if ((more = next_page(k, ref, filter, &page, e)) < 0)
                         return more;
                 items = json_object_get(page, "items");
                 if (json_is_array(items) && json_array_extend(all, items) < 0)
@@ -118,6 +120,27 @@ int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct e
         }
         *ret = TAKE_PTR(all);
         return 0;
+}
+
+int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e) {
+        return list(k, ref, "", ret, e);
+}
+
+int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e) {
+        char filter[320];
+
+        snprintf(filter, sizeof filter, "&fieldSelector=spec.nodeName%%3D%s", node);
+        return list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Pod" }, filter, ret, e);
+}
+
+int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *body = json_pack("{s:s, s:s, s:{s:s, s:s}}", "apiVersion", "policy/v1", "kind", "Eviction",
+                                 "metadata", "namespace", pod->namespace, "name", pod->name);
+        struct target to = { .method = "POST" };
+        int r = body ? address(pod, false, "/eviction", &to, e) : no_memory(pod->kind, e);
+
+        return r < 0 ? r : send_to(k, &to, "application/json", body, NULL, e);
 }
 
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e) {

@@ -99,6 +99,8 @@ static int refused(const char *server, const char *subject, const json_t *status
                 add(&why, "%s", json_text(status, "message"));
         else
                 add_causes(&why, causes);
+        if (!strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget")) /* which one */
+                add(&why, " %s", json_text(json_array_get(causes, 0), "message"));
         error_set(e, EXIT_FAILED, "%s: the API server at %s answers %s (HTTP %ld)%s%s%s", subject, server,
                   *reason ? reason : "an error", code, why.n ? ": " : "", why.v, v ? v->remedy : "");
         if (v)

@@ -13,6 +13,7 @@
 #define UNIT_ENROLL        "triarch-enroll.service"
 #define UNIT_ENROLL_SOCKET "triarch-enroll.socket"
 #define UNIT_UPKEEP        "triarch-upkeep.service"
+#define UNIT_WATCH         "triarch-watch.service"
 #define UNIT_CERTS         "triarch-certs.service"
 #define UNIT_KUBELET       "kubelet.service"
 

@@ -68,6 +68,8 @@ bool host_sysctl_line(const char *line, char key[128], char value[128]);
 /* TRIARCH_MEMBERS_FILE has changed: the masters' clocks follow one another (triarch-time.service). Nothing
  * where the phase did not configure chrony. */
 int host_time_members(const char *root, const struct config *c, struct error *e);
+/* timeSync.servers has become empty: chrony goes by the host's own files again. */
+int host_time_end(struct phase_ctx *ctx, struct error *e);
 /* Everything that the phases host and runtime did on this machine, taken back; *ret counts. b NULL: under a
  * root. */
 int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *userdata, const char *text),

@@ -241,6 +241,14 @@ int host_time(struct phase_ctx *ctx, struct error *e) {
         return restart_chrony(ctx, changed, e);
 }
 
+int host_time_end(struct phase_ctx *ctx, struct error *e) {
+        int r = managed_drop(ctx, "host", HOST_CHRONY_FILE, e);
+
+        if (r <= 0 || *ctx->root || ctx->config->dry_run)
+                return r < 0 ? r : 0;
+        return restart_chrony(ctx, true, e);
+}
+
 int host_time_members(const char *root, const struct config *c, struct error *e) {
         struct phase_ctx ctx = { .config = c, .root = root };
         int r;

@@ -11,6 +11,8 @@
 #include "agent/config/settings.h"
 
 int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e);
+/* Before it: the files of registries that `before` has, and ctx->config has not, go. */
+int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e);
 
 #define RUNTIME_CONFIG "/etc/containerd/config.toml"
 #define RUNTIME_CERTS  "/etc/containerd/certs.d"

@@ -4,11 +4,12 @@
 #include <inttypes.h>
 
 enum { ASK_TIMEOUT_S = 20, AFTER_KILL_S = 30 };
-enum { STATE_RUNNING = 1 }; /* ContainerState */
+enum { STATE_RUNNING = 1, STATE_EXITED = 2 }; /* ContainerState */
 
 /* What ListContainers tells of the pod that is looked for. */
 struct search {
         char pod[512]; /* "kube-apiserver-host1": the name of its mirror in the API */
+        unsigned state;
         char id[128];
         uint64_t created; /* of `id`, nanoseconds */
 };
@@ -27,13 +28,15 @@ static int label_is_pod(const struct pb_value *v, const char *pod, bool *ret) {
 static int read_container(struct search *s, struct pb_in in) {
         uint64_t created = 0;
         char id[128] = "";
-        bool is_pod = false;
+        bool is_pod = false, ended = false;
         struct pb_value f;
         int r;
 
         while ((r = pb_next(&in, &f)) > 0) {
                 if (f.field == 1)
                         r = cri_copy(&f, id, sizeof id);
+                else if (f.field == 6)
+                        ended = f.number == STATE_EXITED;
                 else if (f.field == 7)
                         created = f.number;
                 else if (f.field == 8)
@@ -41,7 +44,7 @@ static int read_container(struct search *s, struct pb_in in) {
                 if (r < 0)
                         return r;
         }
-        if (r == 0 && is_pod && *id && created >= s->created) {
+        if (r == 0 && is_pod && ended == (s->state == STATE_EXITED) && *id && created >= s->created) {
                 memcpy(s->id, id, sizeof id);
                 s->created = created;
         }
@@ -60,10 +63,10 @@ static int read_list(void *target, struct pb_in *in) {
 
 /* The runtime compares labels for equality alone; the name of the pod, which has the node's in it, is looked
  * at here, so that a list with its neighbours says nothing wrong. */
-static void put_filter(struct pb_out *q, const char *name) {
+static void put_filter(struct pb_out *q, const char *name, unsigned which) {
         struct pb_out filter = { 0 }, state = { 0 };
 
-        pb_number(&state, 1, STATE_RUNNING);
+        pb_number(&state, 1, which);
         pb_sub(&filter, 2, &state);
         pb_entry(&filter, 4, "io.kubernetes.container.name", name);
         pb_entry(&filter, 4, "io.kubernetes.pod.namespace", "kube-system");
@@ -80,40 +83,59 @@ static int read_started(void *target, struct pb_in *in) {
         return r;
 }
 
-/* 1; 0: it has ended since it was listed. */
-static int ask_started(struct cri *c, struct cri_container *ret, struct error *e) {
-        struct pb_out q = { 0 };
+/* ContainerStatusResponse.status.exit_code */
+static int read_ended(void *target, struct pb_in *in) {
+        struct cri_ended *x = target;
+        struct pb_value status, f;
+        int r = pb_find(*in, 1, &status);
+
+        if (r > 0 && (r = pb_find(pb_within(&status), 7, &f)) > 0)
+                x->status = (int32_t)f.number;
+        return r;
+}
+
+/* 1; 0: there is none, or it has gone since it was listed. */
+static int find(struct cri *c, const char *name, const char *node, struct search *found,
+                const struct cri_answer *status, struct error *e) {
+        struct pb_out list = { 0 }, one = { 0 };
         struct grpc_status s;
-        uint64_t ns = 0;
         int r;
 
-        pb_text(&q, 1, ret->id);
-        r = cri_call(c, "/runtime.v1.RuntimeService/ContainerStatus", &q,
-                     &(struct cri_answer){ read_started, &ns }, ASK_TIMEOUT_S, &s);
+        snprintf(found->pod, sizeof found->pod, "%s-%s", name, node);
+        put_filter(&list, name, found->state);
+        r = cri_call(c, "/runtime.v1.RuntimeService/ListContainers", &list,
+                     &(struct cri_answer){ read_list, found }, ASK_TIMEOUT_S, &s);
+        if (r < 0)
+                return cri_failed(c, r, &s, e);
+        if (!*found->id)
+                return 0;
+        pb_text(&one, 1, found->id);
+        r = cri_call(c, "/runtime.v1.RuntimeService/ContainerStatus", &one, status, ASK_TIMEOUT_S, &s);
         if (r == -EREMOTEIO && s.code == GRPC_NOT_FOUND)
                 return 0;
-        ret->started_us = (int64_t)(ns / 1000);
         return r < 0 ? cri_failed(c, r, &s, e) : 1;
 }
 
 int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
                        struct error *e) {
-        struct search found = { 0 };
-        struct pb_out q = { 0 };
-        struct grpc_status s;
+        struct search found = { .state = STATE_RUNNING };
+        uint64_t ns = 0;
+        int r = find(c, name, node, &found, &(struct cri_answer){ read_started, &ns }, e);
+
+        *ret = (struct cri_container){ .started_us = (int64_t)(ns / 1000) };
+        memcpy(ret->id, found.id, sizeof ret->id);
+        return r;
+}
+
+int cri_container_ended(struct cri *c, const char *name, const char *node, struct cri_ended *ret,
+                        struct error *e) {
+        struct search found = { .state = STATE_EXITED };
         int r;
 
-        *ret = (struct cri_container){ 0 };
-        snprintf(found.pod, sizeof found.pod, "%s-%s", name, node);
-        put_filter(&q, name);
-        r = cri_call(c, "/runtime.v1.RuntimeService/ListContainers", &q,
-                     &(struct cri_answer){ read_list, &found }, ASK_TIMEOUT_S, &s);
-        if (r < 0)
-                return cri_failed(c, r, &s, e);
-        if (!*found.id)
-                return 0;
-        memcpy(ret->id, found.id, sizeof ret->id);
-        return ask_started(c, ret, e);
+        *ret = (struct cri_ended){ 0 };
+        r = find(c, name, node, &found, &(struct cri_answer){ read_ended, ret }, e);
+        ret->created_us = (int64_t)(found.created / 1000);
+        return r;
 }
 
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e) {

@@ -14,6 +14,15 @@ struct cri_container {
  * newest. 1: *ret has it; 0: none runs; negative errno with *e. */
 int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
                        struct error *e);
+
+struct cri_ended {
+        int64_t created_us; /* as started_us */
+        int32_t status;
+};
+/* The same of those that have ended. */
+int cri_container_ended(struct cri *c, const char *name, const char *node, struct cri_ended *ret,
+                        struct error *e);
+
 /* Have it stopped: SIGTERM (or what its image says), after grace_s seconds SIGKILL. Returns when it has
  * ended; one that is gone is no error. */
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e);

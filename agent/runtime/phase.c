@@ -304,6 +304,42 @@ static int apply(struct phase_ctx *ctx, const struct runtime_wants *w, struct er
         return r < 0 || *ctx->root || ctx->config->dry_run ? r : restart(ctx, w, &f, certs, e);
 }
 
+static bool has_hosts(const struct config *c, const char *dir) {
+        for (size_t i = 0;; i++) {
+                CLEANUP(freep) char *text = NULL;
+                char other[300];
+
+                if (runtime_hosts(c, i, other, &text) < 0)
+                        return false;
+                if (!strcmp(dir, other))
+                        return true;
+        }
+}
+
+int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e) {
+        CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+        char certs[PATH_MAX] = "", dir[300], path[PATH_MAX + 320], sandbox[512];
+        const struct runtime_wants w = { .sandbox_image = sandbox, .registries = true };
+        int r;
+
+        if (!runtime_is_containerd(before) || (!before->registry_mirrors.n && !before->registries.n))
+                return 0;
+        /* The edit stays in memory: it tells where those files are. */
+        if ((r = find_sandbox(ctx, sandbox, sizeof sandbox, e)) < 0 ||
+            (r = runtime_files_load(ctx, &f, e)) < 0 ||
+            (r = runtime_edit(&f, runtime_major(ctx), &w, certs, e)) < 0)
+                return r;
+        for (size_t i = 0; r >= 0; i++) {
+                CLEANUP(freep) char *text = NULL;
+
+                if (runtime_hosts(before, i, dir, &text) < 0)
+                        return 0;
+                snprintf(path, sizeof path, "%s/%s/hosts.toml", certs, dir);
+                r = has_hosts(ctx->config, dir) ? 0 : managed_drop(ctx, "runtime", path, e);
+        }
+        return r;
+}
+
 /* preflight has said it on the first master. */
 static void warn_lacks(const struct phase_ctx *ctx) {
         char text[RUNTIME_LACKS_SIZE];

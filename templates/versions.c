@@ -45,6 +45,23 @@ static const struct tmpl_version versions[] = {
 
 enum { N_VERSIONS = sizeof versions / sizeof *versions };
 
+/* From Kubernetes' schedule of releases, and the changelog of 1.37. */
+static const struct {
+        unsigned minor, patch;
+} newest[] = {
+        { 29, 14 }, { 30, 14 }, { 31, 14 }, { 32, 13 }, { 33, 13 },
+        { 34, 12 }, { 35, 9 },  { 36, 5 },  { 37, 3 },
+};
+
+/* From etcd's pages on upgrades. kubeadm makes neither stop. */
+static const struct {
+        unsigned minor;
+        const char *tag;
+} bridges[] = {
+        { 5, "3.5.32-0" },
+        { 6, "3.6.11-0" },
+};
+
 /* From kubeadm's documentation of its gates, the removed ones included, and the changelogs. */
 static const struct tmpl_gate_rule gates[] = {
         { "ControlPlaneKubeletLocalMode", 31, 35, 35, TMPL_LOCAL_KUBELET },
@@ -88,6 +105,20 @@ unsigned tmpl_minor_first(void) {
 
 unsigned tmpl_minor_last(void) {
         return versions[N_VERSIONS - 1].minor;
+}
+
+unsigned tmpl_patch_newest(unsigned minor) {
+        for (size_t i = 0; i < sizeof newest / sizeof *newest; i++)
+                if (newest[i].minor == minor)
+                        return newest[i].patch;
+        return 0;
+}
+
+const char *tmpl_etcd_bridge(unsigned minor) {
+        for (size_t i = 0; i < sizeof bridges / sizeof *bridges; i++)
+                if (bridges[i].minor == minor)
+                        return bridges[i].tag;
+        return NULL;
 }
 
 const struct tmpl_gate_rule *tmpl_gate_find(const char *name) {

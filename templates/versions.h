@@ -41,6 +41,13 @@ struct tmpl_version {
 const struct tmpl_version *tmpl_version_find(const char *version);
 /* 29 for v1.29: the first and the last minor version. */
 unsigned tmpl_minor_first(void), tmpl_minor_last(void);
+/* The highest patch level of that minor version that this program has heard of. */
+unsigned tmpl_patch_newest(unsigned minor);
+
+/* The tag of the etcd that each member runs before any goes from 3.`minor` to the next one. NULL: any will
+ * do.
+ */
+const char *tmpl_etcd_bridge(unsigned minor);
 
 /* One of kubeadm's feature gates. */
 struct tmpl_gate_rule {

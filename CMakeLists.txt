@@ -84,6 +84,7 @@ triarch_library(agent/clients OpenSSL::SSL PkgConfig::CURL PkgConfig::SYSTEMD Pk
 triarch_library(agent/render)
 triarch_library(agent/output)
 triarch_library(agent/members)
+triarch_library(agent/declared)
 triarch_library(agent/host PkgConfig::KMOD PkgConfig::MNL)
 triarch_library(agent/runtime Threads::Threads)
 triarch_library(agent/health)

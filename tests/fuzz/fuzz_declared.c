@@ -1,0 +1,59 @@
+/* The record of what is declared, a question, a kubelet's flags, and configurations that are merged. What is
+ * accepted as a record can be gone on with, and is read again as the same. */
+#include "agent/change/inspect.h"
+#include "agent/change/question.h"
+#include "agent/declared/merge.h"
+#include "agent/declared/progress.h"
+#include "tests/fuzz/exact.h"
+
+static void again(struct declared *d) {
+        CLEANUP(jread_decref) json_t *listed = json_pack("[s, s]", "a", "b");
+        CLEANUP(declared_done) struct declared same = { 0 };
+        CLEANUP(freep) char *first = declared_render(d), *second = NULL;
+
+        if (!first || declared_parse(first, strlen(first), &same) < 0 || !(second = declared_render(&same)) ||
+            strcmp(first, second) != 0)
+                abort();
+        progress_advance(d, listed);
+        if (progress_whose(d, listed))
+                progress_refute(d, listed, "a", "no");
+}
+
+static int count(void *userdata, const struct field_difference *d) {
+        const char *name;
+
+        *(size_t *)userdata += field_fixed(d->path) || field_fixed_argument(d, &name);
+        return 0;
+}
+
+/* Three texts, parted by form feeds. */
+static void merge(char *own) {
+        char *from = strchr(own, '\f'), *to = from ? strchr(from + 1, '\f') : NULL;
+        size_t fixed = 0;
+
+        if (!to)
+                return;
+        *from++ = *to++ = '\0';
+        (void)fields_differing(from, to, count, &fixed);
+        for (enum merge_mode mode = MERGE_KEEP; mode <= MERGE_COMMON; mode++) {
+                CLEANUP(freep) char *text = NULL;
+
+                (void)merge_texts(&(struct merge){ .mode = mode }, own, from, to, &text);
+        }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(data, size), *findings = json_array();
+        CLEANUP(freep) char *text = strndup((const char *)data, size);
+        CLEANUP(declared_done) struct declared d = { 0 };
+        struct question q;
+
+        if (!text)
+                return 0;
+        if (declared_parse((const char *)data, size, &d) == 0)
+                again(&d);
+        (void)question_read(o, &q);
+        inspect_flags("f", text, "v1.37.0", findings);
+        merge(text);
+        return 0;
+}

@@ -13,7 +13,8 @@ static const struct command {
 } commands[] = {
         { "agent", cmd_agent, "run the node agent: virtual IP and health" },
         { "certs", cmd_certs, "the certificates of this machine" },
-        { "config", cmd_config, "print, check a configuration" },
+        { "config", cmd_config, "print, check a configuration; change it on all masters" },
+        { "upgrade", cmd_upgrade, "take the masters to another version of Kubernetes" },
         { "init", cmd_init, "make this machine the first master" },
         { "join", cmd_join, "make this machine another master" },
         { "adopt", cmd_adopt, "take over a running master of kubeadm's and keepalived's" },

@@ -12,6 +12,10 @@ int cmd_config(int argc, char **argv);
 int cmd_config_validate(const char *file, bool json);
 /* NULL: standard input, standard output. */
 int cmd_config_migrate(const char *old_file, const char *new_file);
+/* config show, diff, apply, undo, adopt; argv[0] is that verb. */
+bool config_change_has(const char *verb);
+int cmd_config_change(int argc, char **argv);
+int cmd_upgrade(int argc, char **argv);
 int cmd_images(int argc, char **argv); /* config images */
 int cmd_init(int argc, char **argv);
 int cmd_join(int argc, char **argv);

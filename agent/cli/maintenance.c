@@ -69,7 +69,7 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
                                     .by_command = true,
                                     .again = m->again };
         name_change(c, r.wish.change);
-        if ((k = runner_init(&r, e)) < 0 || (k = wish_follow(&r, has_begun, e)) < 0)
+        if ((k = upkeep_runner(&r, e)) < 0 || (k = wish_follow(&r, has_begun, e)) < 0)
                 return k;
         if (upkeep_start_service(&later) < 0 && c->argv == NULL)
                 clean_line(stderr, "triarch: %s", later.message);
@@ -129,7 +129,7 @@ static int end_own(const struct config *config, struct error *e) {
         struct upkeep_note note;
         int k;
 
-        if ((k = runner_init(&r, e)) < 0)
+        if ((k = upkeep_runner(&r, e)) < 0)
                 return k;
         while ((k = runner_lock(&r, e)) == -EBUSY && wait_more(&w))
                 ;

@@ -1,5 +1,6 @@
 #include "agent/base/opt.h"
 #include "agent/base/paths.h"
+#include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_certs.h"
@@ -67,6 +68,17 @@ static json_t *etcd_members(const char *config_file, const json_t *listed) {
                          json_array_size(listed) ? status_voters_json(&members, listed) : NULL);
 }
 
+/* The agent has read its file once, and an upgrade does not restart it. */
+static void follow_version(json_t *report, const char *config_file) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error e;
+
+        if (json_is_object(json_object_get(report, "configuration")) &&
+            config_load(config_file, NULL, &c, &e) == 0)
+                json_object_set_new(json_object_get(report, "cluster"), "kubernetesVersion",
+                                    json_string(c->kubernetes_version));
+}
+
 static int print(json_t *report, const char *config_file, bool json) {
         bool cluster = json_is_object(json_object_get(report, "cluster"));
         json_t *members =
@@ -77,6 +89,11 @@ static int print(json_t *report, const char *config_file, bool json) {
         status_space_add(report, config_file);
         json_object_set_new(report, "certificates", cluster ? certificates(config_file) : json_null());
         json_object_set_new(report, "snapshot", cluster ? snapshot(config_file) : json_null());
+        /* Not where etcd has failed once: that would take its time again. */
+        json_object_set_new(report, "configuration",
+                            json_object_get(members, "members") ? change_status_of(config_file)
+                                                                : json_null());
+        follow_version(report, config_file);
         if (!json) {
                 status_text(stdout, report, members);
                 return EXIT_DONE;

@@ -1,6 +1,7 @@
 #include "agent/cli/status_text.h"
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
+#include "agent/cli/change_follow.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
@@ -325,6 +326,7 @@ static void write_all(FILE *f, const json_t *report, const json_t *members) {
         status_space_text(f, report);
         status_certs_text(f, json_object_get(report, "certificates"));
         status_snapshot_text(f, json_object_get(report, "snapshot"));
+        change_status_text(f, "config   ", json_object_get(report, "configuration"));
         print_balance(f, json_object_get(report, "loadBalancing"));
         print_history(f, json_object_get(report, "history"));
 }

@@ -5,7 +5,8 @@
 #include <errno.h>
 #include <systemd/sd-journal.h>
 
-static const char *const units[] = { UNIT_AGENT,   UNIT_RECONCILE,       UNIT_RETIRE,     UNIT_ENROLL,
+static const char *const units[] = { UNIT_AGENT,   UNIT_RECONCILE,       UNIT_RETIRE,
+                                     UNIT_ENROLL,  UNIT_UPKEEP,          UNIT_CERTS,
                                      UNIT_KUBELET, "containerd.service", "chrony.service" };
 enum { US_PER_S = 1000000 };
 

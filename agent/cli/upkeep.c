@@ -1,6 +1,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
 #include "agent/base/wait.h"
+#include "agent/change/watch.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
@@ -14,7 +15,7 @@
 static const char usage[] =
         "Usage: triarch upkeep status [-o text|json]\n"
         "       triarch upkeep defragment [--force]\n"
-        "       triarch upkeep pause | resume | run\n\n"
+        "       triarch upkeep pause | resume | run | watch\n\n"
         "Restarts that have to be come by themselves, one master after the other: controller-manager and\n"
         "scheduler when their kubeconfig was renewed, the API server each year, and a server that does not\n"
         "take up its new certificate. So does the defragmentation of etcd.\n\n"
@@ -24,7 +25,8 @@ static const char usage[] =
         "           shrinks the file of this machine's member of etcd now, in its turn\n"
         "  pause    none of these steps begins, on any master. Certificates are still renewed\n"
         "  resume   ends the pause\n"
-        "  run      what triarch-upkeep.service does: whatever is open or due on this machine";
+        "  run      what triarch-upkeep.service does: whatever is open or due on this machine\n"
+        "  watch    what triarch-watch.service does: waits for a change that concerns this machine";
 
 enum { BUSY_MS = 2000, FAILED_MS = 5000 };
 
@@ -59,7 +61,7 @@ static bool may_leave(const struct runner *r, const struct turn_action *a) {
 
         if (j->phase == TURN_STRANGE)
                 return true;
-        if (r->facts.full || j->rescue)
+        if (r->facts.full || j->rescue || r->guest->active)
                 return false;
         return (j->phase == TURN_IDLE || j->phase == TURN_LATER) &&
                (a->why == TURN_WHY_NOTHING || turn_why_person(a->why));
@@ -98,9 +100,9 @@ static int follow(struct runner *r, struct error *e) {
                         runner_rest(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
                 } else if (a.what == TURN_WAIT) {
                         upkeep_why_text(r, &a, text, sizeof text);
-                        if (!upkeep_same_why(&said, &a))
+                        if (!upkeep_same_why(&said, &a) || *r->guest->why)
                                 tell(last, text);
-                        runner_tell(r, a.why == TURN_WHY_NOTHING ? "" : text);
+                        runner_tell(r, a.why == TURN_WHY_NOTHING && !*r->guest->why ? "" : text);
                         runner_unlock(r); /* a person's command goes before */
                         carry_news(r);
                         if (may_leave(r, &a))
@@ -119,7 +121,7 @@ static int follow(struct runner *r, struct error *e) {
 
 static int run(const struct config *c, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c };
-        int k = runner_init(&r, e);
+        int k = upkeep_runner(&r, e);
 
         signal(SIGTERM, on_signal);
         return k < 0 ? k : follow(&r, e);
@@ -165,6 +167,8 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_defragment(c, force, e);
         if (r == 0 && force)
                 return error_set(e, EXIT_INPUT, "upkeep: only defragment has --force");
+        if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "watch"))
+                return watch_run(e);
         if (r == 0 && status)
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
@@ -176,7 +180,7 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
                 }
         return r < 0 ? r
                      : error_set(e, EXIT_INPUT,
-                                 "upkeep: want status [-o json], defragment, pause, resume or run");
+                                 "upkeep: want status [-o json], defragment, pause, resume, run or watch");
 }
 
 int cmd_upkeep(int argc, char **argv) {

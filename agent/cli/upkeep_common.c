@@ -1,5 +1,6 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/base/paths.h"
+#include "agent/change/guest.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/clients/etcd_care.h"
 #include "agent/clients/unit.h"
@@ -22,6 +23,12 @@ int upkeep_config(struct config **ret, struct error *e) {
         }
         *ret = TAKE_PTR(c);
         return 0;
+}
+
+int upkeep_runner(struct runner *r, struct error *e) {
+        int k = runner_init(r, e);
+
+        return k < 0 || (r->guest = guest_new(r->config)) ? k : error_memory(e);
 }
 
 int upkeep_start_service(struct error *e) {
@@ -95,12 +102,29 @@ static bool space_text(const struct runner *r, const struct turn_action *a, char
         return true;
 }
 
+/* The same of a change, which knows best what it waits for. */
+static bool change_text(const struct runner *r, const struct turn_action *a, char *out, size_t size) {
+        bool proving = a->why == TURN_WHY_PROOF && turn_step_is_new(r->turn.journal.due.step);
+        const char *why = r->guest ? r->guest->why : "";
+
+        if (*why && (proving || a->why == TURN_WHY_NOTHING))
+                snprintf(out, size, "%s", why);
+        else if (proving && r->look.well)
+                snprintf(out, size, "all is well, and has to stay so for a while");
+        else if (proving) /* without what varies from look to look */
+                snprintf(out, size, "not well yet (%.*s)", (int)strcspn(r->look.unwell, ":/"),
+                         r->look.unwell);
+        else
+                return false;
+        return true;
+}
+
 void upkeep_why_text(const struct runner *r, const struct turn_action *a, char *out, size_t size) {
         const char *detail = detail_of(&r->look, a);
         struct error disk;
         size_t n;
 
-        if (space_text(r, a, out, size))
+        if (change_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
         if (a->why == TURN_WHY_DISK && space_no_disk(r->config, &r->look, &disk))
                 detail = disk.message;

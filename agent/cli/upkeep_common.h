@@ -6,6 +6,8 @@
 
 /* The configuration of a master, for root on the machine itself. */
 int upkeep_config(struct config **ret, struct error *e);
+/* runner_init(), and the runner knows the steps of a change. */
+int upkeep_runner(struct runner *r, struct error *e);
 /* Why it waits, with what was seen of the machine that is waited for. */
 void upkeep_why_text(const struct runner *r, const struct turn_action *a, char *out, size_t size);
 /* What an action that went has done for etcd's space; asks for the new size. False: nothing. */

@@ -50,7 +50,7 @@ int upkeep_defragment(const struct config *c, bool force, struct error *e) {
         r.wish = space_step(time(NULL));
         r.wish.by_command = r.wish.again = true;
         r.force = force;
-        if ((k = runner_init(&r, e)) < 0 || (k = wish_follow(&r, over, e)) < 0)
+        if ((k = upkeep_runner(&r, e)) < 0 || (k = wish_follow(&r, over, e)) < 0)
                 return k;
         if (!was_full)
                 puts("the next master follows when this one has been well for two minutes");

@@ -198,7 +198,7 @@ const struct field fields_cluster3[] = {
               { "etcdAPICall", &op_duration, AT(timeouts.etcd_call_us), .def = "2m", TIMEOUT },              \
               { "tlsBootstrap", &op_duration, AT(timeouts.tls_bootstrap_us), .def = "5m", TIMEOUT },         \
               { "discovery", &op_duration, AT(timeouts.discovery_us), .def = "5m", TIMEOUT },                \
-              ONLY("upgradeManifests", "5m", "triarch replaces no manifests in an upgrade"))
+              ONLY("upgradeManifests", "5m", "an upgrade goes by --settle"))
 #define BOOTSTRAP_TOKENS                                                                                     \
         { "bootstrapTokens", FROM(bootstrap_tokens), LIST(bootstrap_token, token_fields), .once = true }
 

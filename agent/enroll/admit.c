@@ -8,7 +8,7 @@
 #include <syslog.h>
 #include <time.h>
 
-enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10 };
+enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10, CHANGE_RETRY_S = 10 };
 
 static int refuse(struct session *x, enum enroll_code code, unsigned retry_s, const struct error *e) {
         x->refusal.code = code;
@@ -190,6 +190,15 @@ static int check_name(struct session *x) {
         return strcmp(x->token.replaces.name, x->q.node_name) ? check_node(x) : 0;
 }
 
+/* It would get a configuration that is about to go, and the change would not know of it. */
+static int check_change(struct session *x) {
+        struct error e;
+
+        if (!x->s->ops.changes || !x->s->ops.changes(x->s->ops.userdata, &e))
+                return 0;
+        return refuse(x, ENROLL_BUSY, CHANGE_RETRY_S, &e);
+}
+
 static int check_clock(struct session *x) {
         double off = enroll_clock_distance(x->q.clock_ns, x->sent_ns, x->received_ns);
         char theirs[TIME_TEXT_SIZE], ours[TIME_TEXT_SIZE];
@@ -211,8 +220,10 @@ static int check_clock(struct session *x) {
         return refuse(x, ENROLL_CLOCK, 0, &e);
 }
 
-static int (*const checks[])(struct session *x) = { check_proof,     check_address, check_role, check_token,
-                                                    check_successor, check_name,    check_clock };
+static int (*const checks[])(struct session *x) = {
+        check_proof,     check_address, check_role,   check_token,
+        check_successor, check_name,    check_change, check_clock
+};
 
 /* The bundle. */
 

@@ -5,6 +5,7 @@
 #include "agent/clients/chrony.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/kube.h"
+#include "agent/declared/record.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/server.h"
 #include "agent/members/masters.h"
@@ -38,6 +39,20 @@ static int host_members(void *userdata, struct etcd_members *ret, struct error *
         struct etcd_client client = host_etcd(userdata, true);
 
         return masters_list(h->config, &client, ret, e);
+}
+
+static bool host_changes(void *userdata, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        struct etcd_client client = host_etcd(userdata, false);
+        int r = declared_load(&client, &d, e);
+
+        if (r < 0 || !declared_wanted(&d))
+                return r == -EPROTO;
+        error_set(e, EXIT_FAILED,
+                  "the cluster is on its way to generation %lld of its configuration, and no machine joins "
+                  "meanwhile; `triarch status` on a master tells how far it is",
+                  (long long)generation_number(declared_wanted(&d)));
+        return true;
 }
 
 static bool is_ready(const json_t *node) {
@@ -117,7 +132,8 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
                                     .audit = host_audit,
                                     .userdata = h,
                                     .config = host_config,
-                                    .etcd = host_etcd };
+                                    .etcd = host_etcd,
+                                    .changes = host_changes };
         return 0;
 }
 

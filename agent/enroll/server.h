@@ -30,6 +30,8 @@ struct enroll_ops {
         /* The etcd that has tokens and positions; pick: one of its endpoints that answers, which may take
          * seconds. NULL: there are only this master's files. */
         struct etcd_client (*etcd)(void *userdata, bool pick);
+        /* Is the cluster on its way to another configuration? Then *e says so. May be NULL. */
+        bool (*changes)(void *userdata, struct error *e);
 };
 
 enum { ENROLL_TOLD_MAX = 20 }; /* refusals in the journal, each minute */

@@ -148,7 +148,7 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
 static int forget(const struct etcd_client *client, struct error *e) {
         static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, MASTERS_KEY };
         static const char *const prefixes[] = { "/triarch/upkeep/", GONE_REMOVED_PREFIX, "/triarch/enroll/",
-                                                "/triarch/leaving/" };
+                                                "/triarch/leaving/", "/triarch/declared/" };
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(prefixes) && r == 0; i++)

@@ -31,7 +31,9 @@ static int step_kubeconfig(struct join *j, struct error *e) {
 }
 
 static int step_etcd_pod(struct join *j, struct error *e) {
-        return phase_etcd(&j->ctx, "local", e);
+        int r = join_patches(j, e);
+
+        return r < 0 ? r : phase_etcd(&j->ctx, "local", e);
 }
 
 static int step_control_plane(struct join *j, struct error *e) {

@@ -169,8 +169,8 @@ static const char *const own_files[] = {
         TRIARCH_MASTER_ID,     TRIARCH_RETIRED_FILE, TRIARCH_CONFIG_FILE,
 };
 static const char *const own_dirs[] = {
-        (PKI_KUBELET_DIR), PKI_KUBELET_HOME, KUBE_MANIFESTS_DIR, KUBE_RETIRED_DIR,
-        KUBE_DIR,          TRIARCH_PKI_DIR,  TRIARCH_AGENT_DIR,  TRIARCH_ENROLL_DROPIN_DIR,
+        (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
+        TRIARCH_PKI_DIR,   TRIARCH_AGENT_DIR, TRIARCH_ENROLL_DROPIN_DIR, TRIARCH_PATCHES_DIR,
 };
 
 int reset_files(struct reset *r, struct error *e) {
@@ -180,7 +180,7 @@ int reset_files(struct reset *r, struct error *e) {
                 return k;
         if ((k = reset_etcd_data(r, e)) < 0 || (k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 ||
             (k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0 ||
-            (k = empty_dir(r, KUBE_RETIRED_DIR, e)) < 0)
+            (k = empty_dir(r, KUBE_RETIRED_DIR, e)) < 0 || (k = empty_dir(r, TRIARCH_PATCHES_DIR, e)) < 0)
                 return k;
         if (!r->worker)
                 remove_dir_if_empty(r, r->etcd_dir);

@@ -142,6 +142,8 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct tu
                 ret->effect = effect_of_command(j, &note, ret->boot);
         else if (j->due.step == TURN_STEP_DEFRAGMENT)
                 ret->effect = space_effect(j, look);
+        else if (turn_step_is_new(j->due.step))
+                ret->effect = TURN_RUNNING; /* unless the runner's guest knows better */
         else
                 ret->effect = restart_effect(c, j->due.step);
         ret->proof = look->well ? TURN_IS_PROVEN : TURN_NO_PROOF;

@@ -13,6 +13,7 @@
 
 enum { REST_MS = 1000 }; /* between two looks at *stop */
 enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
+#define GUEST_US UINT64_C(1000000)   /* a person watches, and a master may be on standby */
 #define GAUGE_US UINT64_C(900000000) /* what is not over by then is no gap, but an outage */
 
 int runner_init(struct runner *r, struct error *e) {
@@ -23,6 +24,8 @@ int runner_init(struct runner *r, struct error *e) {
 }
 
 void runner_done(struct runner *r) {
+        if (r->guest)
+                r->guest->free(r->guest);
         gauge_free(r->gauge);
         runner_unlock(r);
         curl_global_cleanup();
@@ -75,7 +78,8 @@ static void gauge_begin(struct runner *r) {
 
         /* A command may reboot the machine, and nobody here would see the end of the gap. */
         if (r->gauge || r->facts.full || step == TURN_STEP_COMMAND || step == TURN_STEP_MAINTENANCE ||
-            !c->vips.n || snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+            step == TURN_STEP_NEW_AGENT /* which may take this very address away */ || !c->vips.n ||
+            snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
                 return;
         snprintf(r->url, sizeof r->url, "https://%s/livez",
                  config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
@@ -131,9 +135,18 @@ static enum turn_result standby(const struct runner *r, bool on, struct error *e
         return k < 0 || (on && k == 0) ? TURN_FAILS : TURN_WENT;
 }
 
+static enum turn_result by_guest(const struct runner *r, bool take_back, uint64_t until_us, struct error *e) {
+        if (r->guest && turn_step_is_new(r->turn.journal.due.step))
+                return r->guest->act(r->guest, &r->turn.journal, take_back, until_us, e);
+        error_set(e, EXIT_FAILED, "this step cannot be %s here", take_back ? "taken back" : "done");
+        return TURN_FAILS;
+}
+
 static enum turn_result act(const struct runner *r, uint64_t until_us, struct error *e) {
         enum turn_step step = r->turn.journal.due.step;
 
+        if (turn_step_is_new(step))
+                return by_guest(r, false, until_us, e);
         if (step == TURN_STEP_DEFRAGMENT)
                 return space_defragment(&r->etcd, &r->look, r->turn.journal.id, until_us, e);
         if (step != TURN_STEP_COMMAND && step != TURN_STEP_MAINTENANCE)
@@ -181,8 +194,7 @@ static enum turn_result perform(struct runner *r, const struct turn_action *a, s
         case TURN_TAKE_BACK:
                 break;
         }
-        error_set(e, EXIT_FAILED, "this step cannot be taken back");
-        return TURN_FAILS;
+        return by_guest(r, true, a->until_us, e);
 }
 
 /* What will be due is for people. */
@@ -196,13 +208,21 @@ static void note_due(struct node_state *s, const struct restart list[RESTARTS]) 
                 }
 }
 
-static void plan(struct runner *r, struct turn_due *ret) {
+/* A person's wish goes first, then a new generation: it may well restart what is due. */
+static void plan(struct runner *r, struct turn_facts *f) {
+        const struct turn_journal *j = &r->turn.journal;
         struct restart list[RESTARTS];
+        struct turn_due *ret = &f->due;
         struct error e;
 
         *ret = r->wish;
         *r->blind = '\0';
-        if (ret->step != TURN_STEP_NONE)
+        if (r->guest) {
+                r->guest->look(r->guest, &r->etcd, j, ret->step == TURN_STEP_NONE, f);
+                f->now_us = upkeep_now_us();
+        }
+        if (ret->step != TURN_STEP_NONE ||
+            (turn_step_is_new(j->due.step) && j->phase != TURN_IDLE && j->phase != TURN_LATER))
                 return;
         if (restart_list(r->config, list, &e) < 0) {
                 snprintf(r->blind, sizeof r->blind, "no restart is planned: %.200s", e.message);
@@ -230,9 +250,12 @@ enum turn_result runner_round(struct runner *r, struct turn_action *ret, struct 
 
         *e = (struct error){ .status = EXIT_FAILED };
         facts_gather(r->config, &r->etcd, &r->turn.journal, &r->look, &r->facts);
-        plan(r, &r->facts.due);
+        plan(r, &r->facts);
         plan_space(r, &r->facts);
         turn_next(&r->turn, &r->facts, ret);
+        if (ret->what == TURN_WAIT && r->guest && r->guest->active &&
+            ret->until_us > r->facts.now_us + GUEST_US)
+                ret->until_us = r->facts.now_us + GUEST_US;
         result = perform(r, ret, e);
         if (ret->what == TURN_KEEP && result == TURN_WENT && ret->journal.phase != r->turn.journal.phase) {
                 gauge_look(r);

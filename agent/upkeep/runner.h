@@ -9,7 +9,22 @@
 #include "agent/upkeep/node_state.h"
 #include <signal.h>
 
+/* Who knows the steps of a new generation (agent/change/guest.h). */
+struct runner_guest {
+        /* After each look: corrects what the facts say of its own step. may_plan: it does what needs no turn,
+         * which may take long, and says what is due. */
+        void (*look)(struct runner_guest *g, const struct upkeep_etcd *x, const struct turn_journal *j,
+                     bool may_plan, struct turn_facts *f);
+        /* TURN_ACT, or TURN_TAKE_BACK. */
+        enum turn_result (*act)(struct runner_guest *g, const struct turn_journal *j, bool take_back,
+                                uint64_t until_us, struct error *e);
+        void (*free)(struct runner_guest *g);
+        bool active;   /* it has more to do here, and wants to look again soon */
+        char why[512]; /* what it waits for, "" */
+};
+
 struct runner {
+        struct runner_guest *guest; /* owned; may be NULL */
         const struct config *config;
         struct turn_due
                 wish; /* what a person asks for here and now; step TURN_STEP_NONE: what is due by itself */

@@ -85,7 +85,8 @@ struct turn_facts {
 
         enum turn_effect effect;
         enum turn_proof proof;
-        bool foreign; /* rule 9: somebody else changed the step's files since, or took them away */
+        uint64_t settle_us; /* how long proof must hold, where a person has said so; 0: as rule 3 has it */
+        bool foreign;       /* rule 9: somebody else changed the step's files since, or took them away */
         bool ended; /* since this step began a person has looked, and says that it is over: `maintenance end`
                      */
 };

@@ -13,6 +13,14 @@ static const struct {
         [TURN_STEP_COMMAND] = { "command", TURN_STOPS_MACHINE },
         [TURN_STEP_MAINTENANCE] = { "maintenance", TURN_STOPS_MACHINE },
         [TURN_STEP_DEFRAGMENT] = { "defragment", TURN_STOPS_ETCD },
+        [TURN_STEP_NEW_HOST] = { "new-host", TURN_STOPS_CONTROLLERS },
+        [TURN_STEP_NEW_CREDENTIALS] = { "new-credentials", TURN_STOPS_NOTHING },
+        [TURN_STEP_NEW_ETCD] = { "new-etcd", TURN_STOPS_ETCD },
+        [TURN_STEP_NEW_APISERVER] = { "new-apiserver", TURN_STOPS_APISERVER },
+        [TURN_STEP_NEW_CONTROLLER_MANAGER] = { "new-controller-manager", TURN_STOPS_CONTROLLERS },
+        [TURN_STEP_NEW_SCHEDULER] = { "new-scheduler", TURN_STOPS_CONTROLLERS },
+        [TURN_STEP_NEW_KUBELET] = { "new-kubelet", TURN_STOPS_MACHINE },
+        [TURN_STEP_NEW_AGENT] = { "new-agent", TURN_STOPS_MACHINE },
 };
 
 const char *turn_step_word(enum turn_step s) {

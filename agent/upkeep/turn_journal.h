@@ -20,8 +20,20 @@ enum turn_step {
         TURN_STEP_COMMAND,            /* "command": `maintenance run`; may stop the machine */
         TURN_STEP_MAINTENANCE,        /* "maintenance": from `maintenance begin` to `maintenance end` */
         TURN_STEP_DEFRAGMENT,         /* "defragment": blocks this member of etcd */
+        /* Of a new generation (agent/change): each can be taken back. */
+        TURN_STEP_NEW_HOST,               /* "new-host": chronyd or the container runtime restarts */
+        TURN_STEP_NEW_CREDENTIALS,        /* "new-credentials": names in certificates, kubeconfigs */
+        TURN_STEP_NEW_ETCD,               /* "new-etcd": another manifest */
+        TURN_STEP_NEW_APISERVER,          /* "new-apiserver" */
+        TURN_STEP_NEW_CONTROLLER_MANAGER, /* "new-controller-manager" */
+        TURN_STEP_NEW_SCHEDULER,          /* "new-scheduler" */
+        TURN_STEP_NEW_KUBELET,            /* "new-kubelet": that of another minor may restart all pods */
+        TURN_STEP_NEW_AGENT,              /* "new-agent": this master has no vote meanwhile */
         TURN_STEPS,
 };
+static inline bool turn_step_is_new(enum turn_step s) {
+        return s >= TURN_STEP_NEW_HOST && s <= TURN_STEP_NEW_AGENT;
+}
 const char *turn_step_word(enum turn_step s);
 enum turn_stops turn_step_stops(enum turn_step s);
 

@@ -18,7 +18,9 @@ void turn_steady(struct turn *t, const struct turn_facts *f) {
 }
 
 bool turn_is_steady(const struct turn *t, const struct turn_facts *f) {
-        return t->steady_us != 0 && (f->looked_us >= t->steady_us + TURN_STEADY_US || !TURN_RULE(STEADY));
+        uint64_t long_enough_us = f->settle_us ? f->settle_us : TURN_STEADY_US;
+
+        return t->steady_us != 0 && (f->looked_us >= t->steady_us + long_enough_us || !TURN_RULE(STEADY));
 }
 
 bool turn_patient(const struct turn *t, const struct turn_facts *f) {

@@ -36,6 +36,7 @@
  *  3. Proof is *proven*, *refuted* (it ends, or answers wrongly) or *unknown*. It counts when each look of
  *     two minutes had it: a process can answer, and die a minute later. What is not proven within 15
  *     minutes is unknown. That is taken back and tried later, three times in all; it condemns nothing.
+ *     A change of the configuration may name another time than two minutes.
  *
  *  4. The turn is one key in etcd, changed by compare-and-set: node, boot id, step, what it may stop. It
  *     has no lease: a machine that reboots still has its turn. The node clears it after proof; for a
@@ -71,6 +72,8 @@
  *     files; nothing else is stopped anywhere until a person has looked. So it is with what was refuted and
  *     cannot be taken back. What is down already needs neither turn nor budget to be taken back: it stops
  *     nothing, and an etcd that the step broke could give no turn.
+ *
+ *  8. Generations of the configuration, and which master is next: agent/declared/progress.h.
  *
  *  9. What somebody else changed meanwhile is neither overwritten nor put back: it is named.
  *

@@ -1,0 +1,72 @@
+#include "agent/change/kubelet.h"
+#include "agent/base/program.h"
+#include "agent/base/rootpath.h"
+#include "agent/change/side.h"
+#include "agent/render/in_force.h"
+
+#define DPKG_STATUS "/var/lib/dpkg/status"
+
+enum { SAYS_MS = 10000 };
+
+const char *kubelet_installed(char out[KUBELET_VERSION]) {
+        static const char *const argv[] = { "kubelet", "--version", NULL };
+        char said[256] = "";
+
+        if (program_output(argv, SAYS_MS, said, sizeof said) < 0 ||
+            sscanf(said, " Kubernetes %63s", out) != 1)
+                *out = '\0';
+        return out;
+}
+
+/* Going back, only the skew counts. Of a new minor, package sources have the newest patch release alone. */
+bool kubelet_will_do(const char *installed, const char *other, const char *goal) {
+        if (!*installed)
+                return false;
+        if (in_force_compare(goal, other) < 0)
+                return side_minor(installed) <= side_minor(goal);
+        return side_minor(installed) == side_minor(goal) &&
+               (side_minor(goal) != side_minor(other) || in_force_compare(installed, goal) >= 0);
+}
+
+/* A line that begins so and has the word; `after`: directly behind that line. */
+static bool has_line(const char *root, const char *file, const char *after, const char *begin,
+                     const char *word) {
+        char path[PATH_MAX];
+        CLEANUP(fclosep) FILE *f = root_path(path, root, file) == 0 ? fopen(path, "re") : NULL;
+        CLEANUP(freep) char *line = NULL;
+        bool follows = !after;
+        size_t size = 0;
+
+        while (f && getline(&line, &size, f) > 0) {
+                if (follows && !strncmp(line, begin, strlen(begin)) && strstr(line, word))
+                        return true;
+                follows = !after || !strcmp(line, after);
+        }
+        return false;
+}
+
+bool kubelet_is_held(const char *root) {
+        return has_line(root, DPKG_STATUS, "Package: kubelet\n", "Status: ", " hold ") ||
+               has_line(root, "/etc/yum.repos.d/kubernetes.repo", NULL, "exclude", "kube") ||
+               has_line(root, "/etc/dnf/plugins/versionlock.list", NULL, "kubelet-", "");
+}
+
+const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]) {
+        bool held = kubelet_is_held(root);
+
+        version += *version == 'v';
+        if (root_has(root, DPKG_STATUS))
+                snprintf(out, KUBELET_TEXT, "apt-get install%s%s 'kubelet=%.32s-*'%s",
+                         down ? " --allow-downgrades" : "", held ? " --allow-change-held-packages" : "",
+                         version, held ? " && apt-mark hold kubelet" : "");
+        else if (has_line(root, "/etc/dnf/plugins/versionlock.list", NULL, "kubelet-", ""))
+                snprintf(out, KUBELET_TEXT,
+                         "dnf versionlock delete kubelet && dnf install 'kubelet-%.32s-*' && dnf versionlock "
+                         "add "
+                         "kubelet",
+                         version);
+        else
+                snprintf(out, KUBELET_TEXT, "dnf install 'kubelet-%.32s-*'%s", version,
+                         held ? " --disableexcludes=all" : "");
+        return out;
+}

@@ -1,0 +1,43 @@
+/* One part of the plan as a step of the turn (agent/upkeep/turn.h): doing it, taking it back, and what became
+ * of it. All that is needed is on this disk, for the step may have broken etcd. */
+#ifndef AGENT_CHANGE_STEP_H
+#define AGENT_CHANGE_STEP_H
+
+#include "agent/change/plan.h"
+#include "agent/upkeep/turn.h"
+
+static inline enum turn_step step_of(enum plan_part p) {
+        return (enum turn_step)(TURN_STEP_NEW_HOST + p);
+}
+
+/* Written before the step acts, as UPKEEP_DIR/new-step.json. */
+struct step {
+        uint64_t turn;     /* id in the journal; 0: there is none */
+        int64_t id, round; /* of the change, and of its way, as agent/declared/record.h has them */
+        int64_t settle_us;
+        enum plan_way way;
+        int64_t began_us;       /* wall clock */
+        bool done, taken_back;  /* of what is no pod */
+        int64_t unit_us;        /* since when its unit runs, by the last restart */
+        char why[DECLARED_WHY]; /* it was refuted; "" */
+};
+void step_load(struct step *ret);
+
+/* *s has id, round, settle_us and way. */
+enum turn_result step_act(json_t *plan, struct step *s, const struct turn_journal *j, uint64_t until_us,
+                          struct error *e);
+enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint64_t until_us,
+                                struct error *e);
+/* A part that restarts nothing and needs no proof, without the turn. */
+int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e);
+
+/* Between two looks. */
+struct step_watch {
+        char container[128];
+        struct error lacks; /* what proof still waits for; its message may be "" */
+};
+/* Sets effect, proof, foreign and settle_us. */
+void step_judge(const struct config *c, const json_t *plan, const struct turn_journal *j,
+                struct step_watch *w, struct turn_facts *f);
+
+#endif

@@ -1,0 +1,253 @@
+#include "agent/cli/change.h"
+#include "agent/base/duration.h"
+#include "agent/change/stage.h"
+#include "agent/cli/change_follow.h"
+#include "agent/cli/change_preview.h"
+#include "agent/cli/print_json.h"
+#include "agent/cli/upkeep_common.h"
+#include "agent/clients/curl.h"
+#include "agent/clients/etcd_kv.h"
+#include <errno.h>
+#include <sys/random.h>
+
+enum { TRIES = 5 };
+#define SETTLE_MIN_US UINT64_C(1000000)
+#define SETTLE_MAX_US UINT64_C(600000000) /* well within the patience of rule 3 */
+
+void proposal_done(struct proposal *p) {
+        json_decref(p->route);
+        json_decref(p->findings);
+}
+
+int change_open(struct session *s, struct error *e) {
+        int r = upkeep_config(&s->own, e);
+
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        return r < 0 ? r : session_open(s, e);
+}
+
+static const char *noun(const struct declared *d) {
+        return d->kind >= DECLARED_UPGRADE ? "upgrade" : "config";
+}
+
+int change_check_idle(const struct session *s, struct error *e) {
+        const struct declared *d = &s->declared;
+
+        if (declared_wanted(d))
+                error_set(e, EXIT_FAILED,
+                          "generation %lld is wanted, and no second one may be: `triarch status` tells how "
+                          "far it "
+                          "is, `triarch %s undo` takes it back",
+                          (long long)generation_number(declared_wanted(d)), noun(d));
+        else if (s->joining)
+                error_set(e, EXIT_FAILED,
+                          "a master is joining; wait until `triarch master list` has it as a voter");
+        else
+                return 0;
+        return -EBUSY;
+}
+
+/* What is not given stays as it is. */
+static int read_options(const struct change_flags *f, struct declared_options *ret, struct error *e) {
+        uint64_t us = (uint64_t)ret->settle_us;
+
+        if (f->settle && (duration_parse(f->settle, &us) < 0 || us < SETTLE_MIN_US || us > SETTLE_MAX_US))
+                return error_set(e, EXIT_INPUT, "--settle: \"%s\" is no time from 1s to 10m, such as 30s",
+                                 f->settle);
+        if (f->archive && !realpath(f->archive, ret->archive))
+                return error_at(e, f->archive, 0, 0,
+                                "cannot be read: %s; `triarch config images save` makes one",
+                                strerror(errno));
+        ret->settle_us = (int64_t)us;
+        ret->overwrite |= f->overwrite;
+        ret->no_eviction |= f->no_eviction;
+        ret->hold = f->hold;
+        return 0;
+}
+
+/* ---- before it begins ---- */
+
+static int preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
+                   const struct declared_options *options, json_t **ret, struct error *e) {
+        const struct question q = { p->kind,          f->overwrite,       f->pull,
+                                    options->archive, s->declared.proven, p->route };
+        size_t errors;
+        int r = preview_make(s, &q, p->findings, ret, e);
+
+        if (r < 0 || (f->json && (r = print_json(json_incref(*ret), e)) < 0))
+                return r;
+        if (!f->json)
+                preview_print(*ret, stdout);
+        fflush(stdout);
+        if (!(errors = preview_errors(*ret)))
+                return 0;
+        error_set(e, EXIT_PREFLIGHT, "%zu %s against it; nothing was changed", errors,
+                  errors == 1 ? "thing stands" : "things stand");
+        return -EPERM;
+}
+
+int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
+                struct error *e) {
+        CLEANUP(jread_decref) json_t *shown = NULL;
+        struct declared_options options = { 0 };
+        int r = read_options(f, &options, e);
+
+        return r < 0 ? r : preview(s, p, f, &options, &shown, e);
+}
+
+static int confirm(const struct change_flags *f, struct error *e) {
+        char answer[16] = "";
+
+        if (f->yes)
+                return 0;
+        if (!isatty(STDIN_FILENO))
+                return error_set(e, EXIT_INPUT,
+                                 "nothing was changed: without a terminal to ask on, give --yes");
+        fputs("Go on? [y/N] ", stdout);
+        fflush(stdout);
+        if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))
+                return error_set(e, EXIT_FAILED, "nothing was changed");
+        return 0;
+}
+
+static json_t *names_with(const json_t *answers, const char *flag) {
+        json_t *names = json_array();
+        const json_t *a;
+        size_t i;
+
+        json_array_foreach(answers, i, a) {
+                if (json_is_true(json_object_get(a, flag)))
+                        json_array_append(names, json_object_get(a, "node"));
+        }
+        return names;
+}
+
+static void replace(json_t **list, json_t *new) {
+        json_decref(*list);
+        *list = new;
+}
+
+/* What the turn remembers of earlier generations holds nothing back, and would only confuse. */
+static void forget_refuted(struct session *s) {
+        char text[TURN_RECORD_MAX];
+        struct turn_record r;
+        struct error unused;
+        uint64_t revision;
+        size_t kept = 0;
+        int n;
+
+        if (facts_record(&s->etcd, &r, &revision) != TURN_READ || *r.node)
+                return;
+        for (size_t i = 0; i < r.n_refuted; i++)
+                if (strncmp(r.refuted[i].change, STAGE_CHANGE, strlen(STAGE_CHANGE)) != 0)
+                        r.refuted[kept++] = r.refuted[i];
+        if (kept == r.n_refuted)
+                return;
+        r.n_refuted = kept;
+        if ((n = turn_record_render(&r, text, sizeof text)) > 0)
+                (void)etcd_put_if(&s->etcd.client, TURN_KEY, revision, text, (size_t)n, &unused);
+}
+
+static int declare(struct session *s, const struct proposal *p, const struct declared_options *options,
+                   const json_t *shown, struct error *e) {
+        const json_t *masters = json_object_get(shown, "masters");
+        struct declared *d = &s->declared;
+        int64_t id;
+
+        if (getrandom(&id, sizeof id, 0) != sizeof id)
+                return error_errno(e, -errno, NULL, "there is no randomness");
+        d->kind = p->kind;
+        d->options = *options;
+        replace(&d->route, json_copy(p->route));
+        replace(&d->order, json_array());
+        for (size_t i = 0; i < json_array_size(masters); i++)
+                json_array_append(d->order, json_object_get(json_array_get(masters, i), "node"));
+        replace(&d->witnesses, names_with(masters, "witness"));
+        replace(&d->late, names_with(masters, "late"));
+        progress_begin(d, (id & INT64_MAX) | 1);
+        forget_refuted(s);
+        return session_store(s, e);
+}
+
+static int go_on(struct session *s, const struct change_flags *f, struct error *e) {
+        if (!f->no_wait)
+                return change_follow(s, e);
+        puts("the masters go on by themselves; `triarch status` tells how far they are");
+        return 0;
+}
+
+int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
+        CLEANUP(jread_decref) json_t *shown = NULL;
+        struct declared_options options = { 0 };
+        int r;
+
+        if ((r = read_options(f, &options, e)) < 0 || (r = preview(s, p, f, &options, &shown, e)) < 0 ||
+            json_array_size(p->route) == 0 || (r = confirm(f, e)) < 0 ||
+            (r = declare(s, p, &options, shown, e)) < 0 || (r = go_on(s, f, e)) < 0)
+                return r;
+        if (!f->no_wait && s->declared.result == DECLARED_PROVEN)
+                preview_print_workers(shown, true, stdout);
+        return 0;
+}
+
+/* ---- while it is under way ---- */
+
+/* The masters write the record, too: so it is read anew, and the same is said again. */
+static int steer(struct session *s, const struct change_flags *f,
+                 int (*say)(struct session *s, const struct change_flags *f, struct error *e),
+                 struct error *e) {
+        const int64_t id = s->declared.id;
+        int r = -EAGAIN;
+
+        for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++) {
+                if ((r = session_refresh(s, e)) < 0)
+                        return r;
+                if (s->declared.id != id || !declared_wanted(&s->declared))
+                        return error_set(e, EXIT_FAILED, "that change has ended just now; look again");
+                if ((r = read_options(f, &s->declared.options, e)) == 0 && (r = say(s, f, e)) == 0)
+                        r = session_store(s, e);
+        }
+        return r < 0 ? r : go_on(s, f, e);
+}
+
+static int say_again(struct session *s, const struct change_flags *f, struct error *e) {
+        struct declared *d = &s->declared;
+
+        if (f->again)
+                progress_again(d);
+        else if (d->stage == DECLARED_HALTED || (d->back && *d->refuter))
+                return error_set(e, EXIT_FAILED, "%s has refuted this: %.700s. Mend that, and give --again",
+                                 d->refuter, d->why);
+        else if (d->back)
+                return error_set(e, EXIT_FAILED, "this is being undone; --again turns round once more");
+        return 0;
+}
+
+int change_rejoin(struct session *s, const struct change_flags *f, struct error *e) {
+        return steer(s, f, say_again, e);
+}
+
+static int say_undo(struct session *s, const struct change_flags *f, struct error *e) {
+        struct declared *d = &s->declared;
+
+        (void)f;
+        if (d->passed && json_array_size(d->route) == 1)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the last member of etcd has got its new minor version, and etcd does not go "
+                        "back. Go on by `triarch upgrade apply`, or `triarch recover` from the snapshot "
+                        "of before");
+        if (!d->passed) {
+                if (!d->back || d->alone || d->stage == DECLARED_HALTED)
+                        progress_undo(d, s->listed);
+                return 0;
+        }
+        while (json_array_size(d->route) > 1)
+                json_array_remove(d->route, 1);
+        progress_note(d, "etcd has its bridge, and keeps it; the rest of the upgrade was not begun");
+        return 0;
+}
+
+int change_undo(struct session *s, const struct change_flags *f, struct error *e) {
+        return steer(s, f, say_undo, e);
+}

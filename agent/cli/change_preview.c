@@ -1,0 +1,258 @@
+#include "agent/cli/change_preview.h"
+#include "agent/base/clean.h"
+#include "agent/change/side.h"
+#include "agent/change/survey.h"
+#include "agent/clients/unit.h"
+#include "agent/declared/fields.h"
+#include "templates/versions.h"
+
+enum { START_S = 10 };
+
+/* By its text: that of an upgrade may be no configuration, which the masters then tell. */
+json_t *preview_versions(const json_t *generation) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *text = generation_text(generation), *version, *etcd;
+        const struct ynode *cluster;
+        struct error unused;
+
+        (void)ydocs_parse(text, strlen(text), "", &docs, &unused);
+        cluster = fields_document(&docs, "ClusterConfiguration");
+        version = field_text(fields_value(cluster, "kubernetesVersion"));
+        etcd = field_text(fields_value(cluster, "etcd.local.imageTag"));
+        if (!*etcd && !fields_value(cluster, "etcd.external") && tmpl_version_find(version))
+                etcd = tmpl_version_find(version)->etcd;
+        return json_pack("{s:I, s:s, s:s}", "generation", (json_int_t)generation_number(generation),
+                         "kubernetesVersion", version, "etcd", etcd);
+}
+
+/* This master first, where the person is; then the witnesses, so that the last member of etcd comes late. */
+static json_t *in_order(const json_t *answers, const char *own) {
+        json_t *list = json_array(), *a;
+        size_t i;
+
+        for (unsigned rank = 0; rank < 3; rank++)
+                json_array_foreach(answers, i, a) {
+                        bool witness = json_is_true(json_object_get(a, "witness"));
+
+                        if (rank == (witness ? 1 : strcmp(json_text(a, "node"), own) ? 2 : 0))
+                                json_array_append(list, a);
+                }
+        return list;
+}
+
+static json_t *way_back(const json_t *preview, enum declared_kind kind) {
+        const json_t *route = json_object_get(preview, "route"),
+                     *masters = json_object_get(preview, "masters");
+        size_t n = json_array_size(route);
+        const json_t *last = json_array_get(route, n - 1),
+                     *before = n > 1 ? json_array_get(route, n - 2) : preview;
+        unsigned minor = side_minor(json_text(last, "etcd"));
+
+        if (kind == DECLARED_ADOPT)
+                return json_string("`triarch config undo`, unless a version is taken in");
+        if (kind == DECLARED_CONFIG)
+                return json_string("`triarch config undo`, also afterwards");
+        if (kind == DECLARED_DOWNGRADE)
+                return json_string(
+                        "`triarch upgrade undo` while it is under way; then `triarch upgrade apply`");
+        if (minor == side_minor(json_text(before, "etcd")))
+                return json_string("`triarch upgrade undo`, also afterwards: etcd keeps its minor version");
+        return json_sprintf(
+                "`triarch upgrade undo` until the last member of etcd gets 3.%u, on %s. That is the "
+                "point of no return; --hold stops before it.%s",
+                minor, json_text(json_array_get(masters, json_array_size(masters) - 1), "node"),
+                n > 1 ? " A bridge that all members have stays." : "");
+}
+
+static bool restarts(const json_t *masters, const char *name) {
+        for (size_t i = 0; i < json_array_size(masters); i++)
+                if (names_have(json_object_get(json_array_get(masters, i), "restarts"), name))
+                        return true;
+        return false;
+}
+
+/* Rule 5 lets a command do it; the person should know. */
+static void warn_of_few(const json_t *masters, json_t *findings) {
+        size_t n = json_array_size(masters);
+
+        if (n < 3 && (restarts(masters, "etcd") || restarts(masters, "triarch-agent") ||
+                      (n == 1 && restarts(masters, "kube-apiserver"))))
+                finding_add(
+                        findings, FINDING_WARNING,
+                        "with %zu master%s nobody takes over: the API is away for a moment at these restarts",
+                        n, n == 1 ? "" : "s");
+}
+
+static void start_watch(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, UNIT_WATCH, START_S, NULL);
+}
+
+int preview_make(const struct session *s, const struct question *q, json_t *findings, json_t **ret,
+                 struct error *e) {
+        CLEANUP(survey_done) struct survey survey = { .findings = findings };
+        CLEANUP(jread_decref) json_t *answers = NULL;
+        json_t *o, *route;
+        int r;
+
+        start_watch();
+        if ((r = question_ask(&s->etcd.client, q, s->listed, &answers, e)) < 0)
+                return r;
+        survey_make(s, q, &survey);
+        warn_of_few(answers, findings);
+        if (!(o = preview_versions(q->from)))
+                return error_memory(e);
+        route = json_array();
+        for (size_t i = 0; i < json_array_size(q->route); i++)
+                json_array_append_new(route, preview_versions(json_array_get(q->route, i)));
+        json_object_set_new(o, "kind", json_string(declared_kind_word(q->kind)));
+        json_object_set_new(o, "route", route);
+        json_object_set_new(o, "masters", in_order(answers, s->own->node_name));
+        json_object_set_new(o, "addons", finding_string(survey.addons ? survey.addons : ""));
+        json_object_set_new(o, "workers", survey.workers ? json_incref(survey.workers) : json_array());
+        json_object_set(o, "findings", findings);
+        json_object_set_new(o, "wayBack", json_array_size(q->route) ? way_back(o, q->kind) : json_string(""));
+        *ret = o;
+        return 0;
+}
+
+static size_t count_errors(const json_t *o) {
+        const json_t *finding;
+        size_t i, n = 0;
+
+        json_array_foreach(json_object_get(o, "findings"), i, finding) {
+                n += !strcmp(json_text(finding, "level"), "error");
+        }
+        return n;
+}
+
+size_t preview_errors(const json_t *preview) {
+        size_t i, n = count_errors(preview);
+        const json_t *master;
+
+        json_array_foreach(json_object_get(preview, "masters"), i, master) {
+                n += count_errors(master);
+        }
+        return n;
+}
+
+/* ---- text ---- */
+
+static void print_indented(const char *text, FILE *f) {
+        for (const char *s = text; *s; s += *s == '\n') {
+                size_t n = strcspn(s, "\n");
+
+                clean_line(f, "  %.*s", (int)n, s);
+                s += n;
+        }
+}
+
+static bool is_upgrade(const json_t *preview) {
+        return strstr(json_text(preview, "kind"), "grade") != NULL;
+}
+
+static void print_route(const json_t *preview, FILE *f) {
+        const json_t *route = json_object_get(preview, "route"), *before = preview, *leg;
+        size_t i;
+
+        if (json_array_size(route) == 0)
+                fprintf(f, "generation %lld is proven, and nothing is to change\n",
+                        (long long)json_integer_value(json_object_get(preview, "generation")));
+        json_array_foreach(route, i, leg) {
+                static const char *const keys[][2] = { { "kubernetesVersion", "Kubernetes" },
+                                                       { "etcd", "etcd" } };
+
+                fprintf(f, "generation %lld -> %lld",
+                        (long long)json_integer_value(json_object_get(before, "generation")),
+                        (long long)json_integer_value(json_object_get(leg, "generation")));
+                for (size_t k = 0; k < ARRAY_SIZE(keys); k++)
+                        if (strcmp(json_text(before, keys[k][0]), json_text(leg, keys[k][0])) != 0)
+                                fprintf(f, ", %s %s -> %s", keys[k][1], json_text(before, keys[k][0]),
+                                        json_text(leg, keys[k][0]));
+                if (i + 1 < json_array_size(route))
+                        fputs(is_upgrade(preview) ? ": etcd's bridge, member by member"
+                                                  : ": the new address is served, and in all certificates",
+                              f);
+                fputc('\n', f);
+                before = leg;
+        }
+}
+
+static void print_master(const json_t *master, bool versions, FILE *f) {
+        const json_t *list = json_object_get(master, "restarts"), *runs = json_object_get(master, "runs");
+
+        if (!runs)
+                return;
+        fputc('\n', f);
+        clean_print(f, json_text(master, "node"), false);
+        fputs(json_array_size(list) ? ": restarts " : ": nothing restarts", f);
+        for (size_t i = 0; i < json_array_size(list); i++) {
+                fputs(i ? ", " : "", f);
+                clean_print(f, json_string_value(json_array_get(list, i)), false);
+        }
+        fputc('\n', f);
+        if (versions)
+                clean_line(f, "  has API server %s, etcd %s, kubelet %s, %s",
+                           *json_text(runs, "apiServer") ? json_text(runs, "apiServer") : "none",
+                           *json_text(runs, "etcd") ? json_text(runs, "etcd") : "none",
+                           json_text(runs, "kubelet"), json_text(runs, "runtime"));
+        print_indented(json_text(master, "differences"), f);
+}
+
+void preview_print_workers(const json_t *preview, bool due, FILE *f) {
+        const json_t *w;
+        bool said = false;
+        size_t i;
+
+        json_array_foreach(json_object_get(preview, "workers"), i, w) {
+                if (due && !*json_text(w, "command"))
+                        continue;
+                if (!said)
+                        fputs("\nworkers are not touched. Due on each, once the masters are done:\n", f);
+                said = true;
+                clean_line(f, "  %s (%s): %s", json_text(w, "name"), json_text(w, "kubelet"),
+                           *json_text(w, "command") ? json_text(w, "command") : "nothing");
+        }
+}
+
+static void print_findings(const json_t *o, const char *level, FILE *f) {
+        const json_t *finding;
+        size_t i;
+
+        json_array_foreach(json_object_get(o, "findings"), i, finding) {
+                if (strcmp(json_text(finding, "level"), level) != 0)
+                        continue;
+                fprintf(f, "%s: ", level);
+                clean_print(f, json_text(o, "node"), false);
+                fputs(*json_text(o, "node") ? ": " : "", f);
+                clean_print(f, json_text(finding, "text"), true);
+                fputc('\n', f);
+        }
+}
+
+void preview_print(const json_t *preview, FILE *f) {
+        static const char *const levels[] = { "note", "warning", "error" }; /* the worst is read last */
+        const json_t *masters = json_object_get(preview, "masters"), *master;
+        size_t i;
+
+        print_route(preview, f);
+        json_array_foreach(masters, i, master) {
+                print_master(master, is_upgrade(preview), f);
+        }
+        if (*json_text(preview, "addons")) {
+                fputs("\nadd-ons, last of all:\n", f);
+                print_indented(json_text(preview, "addons"), f);
+        }
+        preview_print_workers(preview, !is_upgrade(preview), f);
+        fputc('\n', f);
+        for (size_t k = 0; k < ARRAY_SIZE(levels); k++) {
+                json_array_foreach(masters, i, master) {
+                        print_findings(master, levels[k], f);
+                }
+                print_findings(preview, levels[k], f);
+        }
+        if (*json_text(preview, "wayBack"))
+                clean_line(f, "way back: %s", json_text(preview, "wayBack"));
+}

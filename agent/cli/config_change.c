@@ -1,0 +1,228 @@
+/* `triarch config show | diff | apply | undo | adopt`. */
+#include "agent/base/opt.h"
+#include "agent/change/route.h"
+#include "agent/change/side.h"
+#include "agent/cli/change.h"
+#include "agent/cli/change_follow.h"
+#include "agent/cli/command.h"
+#include "agent/cli/print_json.h"
+#include "pki/file.h"
+
+static const char usage[] =
+        "Usage: triarch config show [-o json]\n"
+        "       triarch config diff [-f FILE] [--overwrite] [-o json]\n"
+        "       triarch config apply -f FILE [--yes] [--overwrite] [--settle TIME] [--no-wait] [--again]\n"
+        "       triarch config undo | adopt [--yes] [--overwrite] [--settle TIME] [--no-wait]\n\n"
+        "One configuration for all masters. They change one after the other, each proven before the next.\n\n"
+        "  show    prints the generation that is proven, to be edited\n"
+        "  diff    what FILE would change on each master, and what restarts; without it, what others "
+        "changed\n"
+        "  apply   shows the same, asks, and goes through the masters\n"
+        "  undo    goes back to the generation before, or takes back what is under way\n"
+        "  adopt   takes in what kubeadm, or a person on this master, has changed";
+
+struct input {
+        struct change_flags flags;
+        const char *file;
+};
+
+static int show(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(jread_decref) json_t *status = change_status_json(s);
+        const struct declared *d = &s->declared;
+        const json_t *patches = generation_patches(d->proven);
+        char dir[PATH_MAX];
+
+        if (in->flags.json)
+                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->proven, "wanted",
+                                            declared_wanted(d), "status", status),
+                                  e);
+        printf(WISH_GENERATION "%lld\n", (long long)generation_number(d->proven));
+        if (declared_wanted(d))
+                change_status_text(stdout, "# ", status);
+        if (generation_patches_dir(patches, dir))
+                printf("# Its patches are in %s. For others, give patches.directory in the "
+                       "InitConfiguration.\n",
+                       dir);
+        else if (!patches && s->own->patches_dir)
+                puts("# Each master has patches of its own. With patches.directory in the InitConfiguration "
+                     "all get those.");
+        fputs(generation_text(d->proven), stdout);
+        return 0;
+}
+
+static int read_file(const struct session *s, const json_t *base, const char *file, struct wish *ret,
+                     struct error *e) {
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        size_t size;
+        int r = config_read_file(file, &text, &size, e);
+
+        if (r == 0 && strlen(text) != size)
+                r = error_at(e, config_file_name(file), 0, 0, "has a NUL byte; save it as text in UTF-8");
+        return r < 0 ? r : wish_parse(text, config_file_name(file), base, s->own, ret, e);
+}
+
+static int wish_of(const struct session *s, const json_t *generation, struct wish *ret, struct error *e) {
+        ret->patches = json_incref(generation_patches(generation));
+        return generation_config(generation, s->own, &ret->config, e);
+}
+
+/* With --overwrite the same generation is worth another round: files may come back. */
+static int propose(const struct session *s, const struct input *in, struct wish *w, struct proposal *p,
+                   struct error *e) {
+        const struct declared *d = &s->declared;
+        json_t *again = NULL;
+        int r;
+
+        p->findings = json_array();
+        if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
+            json_array_size(p->route) > 0 || !in->flags.overwrite ||
+            (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
+                return r;
+        return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
+}
+
+static int diff(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(wish_done) struct wish w = { 0 };
+        const json_t *proven = s->declared.proven;
+        int r;
+
+        if ((r = change_check_idle(s, e)) < 0 ||
+            (r = in->file ? read_file(s, proven, in->file, &w, e) : wish_of(s, proven, &w, e)) < 0 ||
+            (r = propose(s, in, &w, &p, e)) < 0)
+                return r;
+        return change_show(s, &p, &in->flags, e);
+}
+
+/* A route of two may be past its first generation, and the file is from before. */
+static bool is_under_way(const struct session *s, const struct input *in) {
+        struct declared before = s->declared; /* borrows all */
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(wish_done) struct wish w = { 0 };
+        const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
+        struct error unused;
+
+        if (!goal || before.kind != DECLARED_CONFIG)
+                return false;
+        if (!before.first_leg && before.previous)
+                before.proven = before.previous;
+        if (read_file(s, before.proven, in->file, &w, &unused) < 0 ||
+            route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
+                return false;
+        last = json_array_get(route, json_array_size(route) - 1);
+        return generation_same(last ? last : before.proven, goal);
+}
+
+static int apply(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(wish_done) struct wish w = { 0 };
+        int r;
+
+        if (is_under_way(s, in))
+                return change_rejoin(s, &in->flags, e);
+        if ((r = change_check_idle(s, e)) < 0 ||
+            (r = read_file(s, s->declared.proven, in->file, &w, e)) < 0 ||
+            (r = propose(s, in, &w, &p, e)) < 0)
+                return r;
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static int check_undo(const struct session *s, const struct config *before, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        char old[SIDE_TAG], new[SIDE_TAG];
+        int r = generation_config(s->declared.proven, s->own, &now, e);
+
+        if (r < 0 || (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
+                      side_minor(side_etcd_tag(now, new)) == side_minor(side_etcd_tag(before, old))))
+                return r;
+        return error_set(e, EXIT_FAILED,
+                         "the last change was one of versions: that is for `triarch upgrade undo`");
+}
+
+static int undo(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(wish_done) struct wish w = { 0 };
+        const struct declared *d = &s->declared;
+        int r;
+
+        if (declared_wanted(d) && d->kind < DECLARED_UPGRADE)
+                return change_undo(s, &in->flags, e);
+        if ((r = change_check_idle(s, e)) < 0)
+                return r;
+        if (!d->previous)
+                return error_set(e, EXIT_FAILED, "there is no generation before %lld",
+                                 (long long)generation_number(d->proven));
+        if ((r = wish_of(s, d->previous, &w, e)) < 0 || (r = check_undo(s, w.config, e)) < 0 ||
+            (r = propose(s, in, &w, &p, e)) < 0)
+                return r;
+        printf("back to the configuration of generation %lld\n", (long long)generation_number(d->previous));
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static int adopt(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT };
+        CLEANUP(wish_done) struct wish w = { 0 };
+        int r;
+
+        if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
+                return change_rejoin(s, &in->flags, e);
+        if ((r = change_check_idle(s, e)) < 0 ||
+            (r = wish_of_what_runs(s->declared.proven, s->own, &w, e)) < 0 ||
+            (r = propose(s, in, &w, &p, e)) < 0)
+                return r;
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static const struct verb {
+        const char *name;
+        int (*run)(struct session *s, const struct input *in, struct error *e);
+        bool changes, takes_file;
+} verbs[] = {
+        { "show", show, false, false }, { "diff", diff, false, true },   { "apply", apply, true, true },
+        { "undo", undo, true, false },  { "adopt", adopt, true, false },
+};
+
+static const struct verb *find(const char *name) {
+        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+                if (!strcmp(verbs[i].name, name))
+                        return &verbs[i];
+        return NULL;
+}
+
+bool config_change_has(const char *verb) {
+        return find(verb) != NULL;
+}
+
+static int run(const struct verb *v, const struct common *common, struct input *in, struct error *e) {
+        const struct change_flags *f = &in->flags;
+        CLEANUP(session_done) struct session s = { 0 };
+        int r = opt_refuse(common, v->changes ? OPT_NO_JSON | OPT_NO_ROOT : OPT_NO_ROOT, "config", e);
+
+        if (r < 0)
+                return r;
+        if (common->n_args > 0 || (in->file && !v->takes_file) || (!in->file && v->run == apply))
+                return error_set(e, EXIT_INPUT, "config %s %s", v->name,
+                                 v->takes_file ? "takes its file by -f FILE" : "takes no file");
+        if (!v->changes &&
+            (f->yes || f->no_wait || f->again || f->settle || (f->overwrite && v->run == show)))
+                return error_set(e, EXIT_INPUT, "config %s changes nothing, and has no such option", v->name);
+        in->flags.json = common->json;
+        return (r = change_open(&s, e)) < 0 ? r : v->run(&s, in, e);
+}
+
+int cmd_config_change(int argc, char **argv) {
+        struct error e = { .status = EXIT_FAILED };
+        struct input in = { 0 };
+        struct change_flags *f = &in.flags;
+        struct common common;
+        const struct opt table[] = {
+                { "file", 'f', OPT_STRING, &in.file, "FILE", "the configuration; - is standard input" },
+                CHANGE_OPTIONS(f),
+                { 0 },
+        };
+        int r = opt_parse(argc, argv, usage, table, &common, &e);
+
+        if (r == 0)
+                r = run(find(argv[0]), &common, &in, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

@@ -1,0 +1,167 @@
+#include "agent/base/opt.h"
+#include "agent/change/route.h"
+#include "agent/change/side.h"
+#include "agent/cli/change.h"
+#include "agent/cli/change_preview.h"
+#include "agent/cli/command.h"
+#include "agent/render/in_force.h"
+
+static const char usage[] =
+        "Usage: triarch upgrade plan [VERSION] [--pull] [--images FILE] [-o json]\n"
+        "       triarch upgrade apply VERSION [--yes] [--images FILE] [--hold] [--settle TIME] ...\n"
+        "       triarch upgrade undo [--yes]\n\n"
+        "Kubernetes on all masters, by a patch release or one minor version. Workers are named, not "
+        "touched.\n\n"
+        "  plan    what comes next, what would change, and what stands against it\n"
+        "  apply   images, a snapshot, etcd's bridge; then master by master; add-ons last. It names the\n"
+        "          kubelet's package, and waits until you have installed it\n"
+        "  undo    goes back, until the last member of etcd has its new minor version";
+
+enum { SKEW = 3 };
+
+struct input {
+        struct change_flags flags;
+        const char *bridge, *version;
+};
+
+static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
+                   struct error *e) {
+        *p = (struct proposal){ .kind = DECLARED_UPGRADE, .findings = json_array() };
+        return route_to_version(&s->declared, s->own, version, in->bridge, &p->route, p->findings, e);
+}
+
+/* "": there is none. */
+static void newest_of(unsigned minor, const char *now, char out[ROUTE_VERSION]) {
+        snprintf(out, ROUTE_VERSION, "v1.%u.%u", minor, tmpl_patch_newest(minor));
+        if (!tmpl_version_find(out) || in_force_compare(out, now) <= 0)
+                *out = '\0';
+}
+
+static int plan(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(jread_decref) json_t *runs = preview_versions(s->declared.proven);
+        char patch[ROUTE_VERSION], minor[ROUTE_VERSION], goal[ROUTE_VERSION];
+        CLEANUP(proposal_done) struct proposal p = { 0 };
+        const char *now = json_text(runs, "kubernetesVersion");
+        int r = change_check_idle(s, e);
+
+        newest_of(side_minor(now), now, patch);
+        newest_of(side_minor(now) + 1, now, minor);
+        memcpy(goal, *minor ? minor : patch, sizeof goal);
+        if (r < 0 || (in->version && (r = route_version(in->version, goal, e)) < 0))
+                return r;
+        if (!*goal)
+                p = (struct proposal){ .route = json_array(), .findings = json_array() };
+        else if ((r = propose(s, in, goal, &p, e)) < 0)
+                return r;
+        finding_add(
+                p.findings, FINDING_NOTE,
+                "the cluster has %s. Next patch release: %s. Next minor: %s. These are the newest that this "
+                "triarch has heard of; a later patch release may be given, too",
+                now, *patch ? patch : "none", *minor ? minor : "none");
+        if (*goal)
+                finding_add(
+                        p.findings, FINDING_NOTE,
+                        "skew: API servers differ by one minor at most, and only meanwhile; with %s kubelets "
+                        "and kube-proxy may be 1.%u to 1.%u. To begin: triarch upgrade apply %s",
+                        goal, side_minor(goal) - SKEW, side_minor(goal), goal);
+        return change_show(s, &p, &in->flags, e);
+}
+
+static bool is_under_way(const struct declared *d, const char *version) {
+        CLEANUP(jread_decref)
+        json_t *goal = preview_versions(json_array_get(d->route, json_array_size(d->route) - 1));
+
+        return declared_wanted(d) && d->kind == DECLARED_UPGRADE &&
+               !strcmp(json_text(goal, "kubernetesVersion"), version);
+}
+
+static int apply(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { 0 };
+        char goal[ROUTE_VERSION];
+        int r = route_version(in->version, goal, e);
+
+        if (r == 0 && is_under_way(&s->declared, goal))
+                return change_rejoin(s, &in->flags, e);
+        if (r < 0 || (r = change_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0)
+                return r;
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static int check_undo(const struct declared *d, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *now = preview_versions(d->proven), *before = preview_versions(d->previous);
+
+        if (!d->previous || in_force_compare(json_text(before, "kubernetesVersion"),
+                                             json_text(now, "kubernetesVersion")) >= 0)
+                return error_set(e, EXIT_FAILED,
+                                 "the last change was no upgrade of Kubernetes; nothing is undone");
+        if (side_minor(json_text(now, "etcd")) == side_minor(json_text(before, "etcd")))
+                return 0;
+        return error_set(
+                e, EXIT_FAILED,
+                "all members of etcd have %s, and etcd does not go back to %s. What is left is `triarch "
+                "recover` from the snapshot of before",
+                json_text(now, "etcd"), json_text(before, "etcd"));
+}
+
+static int undo(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { DECLARED_DOWNGRADE, json_array(), json_array() };
+        CLEANUP(config_freep) struct config *c = NULL;
+        const struct declared *d = &s->declared;
+        json_t *g = NULL;
+        int r;
+
+        if (declared_wanted(d) && d->kind >= DECLARED_UPGRADE)
+                return change_undo(s, &in->flags, e);
+        if ((r = change_check_idle(s, e)) < 0 || (r = check_undo(d, e)) < 0 ||
+            (r = generation_config(d->previous, s->own, &c, e)) < 0 ||
+            (r = generation_new(d->last + 1, c, generation_patches(d->previous), &g, e)) < 0)
+                return r;
+        json_array_append_new(p.route, g);
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static int run(const struct common *common, struct input *in, struct error *e) {
+        const char *verb = common->n_args > 0 ? common->args[0] : "";
+        const struct change_flags *f = &in->flags;
+        bool plans = !strcmp(verb, "plan") && common->n_args <= 2;
+        bool applies = !strcmp(verb, "apply") && common->n_args == 2;
+        CLEANUP(session_done) struct session s = { 0 };
+        int r = opt_refuse(common, plans ? OPT_NO_ROOT : OPT_NO_JSON | OPT_NO_ROOT, "upgrade", e);
+
+        if (r < 0)
+                return r;
+        if (!plans && !applies && (strcmp(verb, "undo") != 0 || common->n_args != 1))
+                return error_set(e, EXIT_INPUT, "upgrade: want plan [VERSION], apply VERSION or undo");
+        if (plans && (f->yes || f->no_wait || f->again || f->settle || f->hold || f->no_eviction))
+                return error_set(e, EXIT_INPUT, "upgrade plan changes nothing, and has no such option");
+        in->version = common->n_args == 2 ? common->args[1] : NULL;
+        in->flags.json = common->json;
+        if ((r = change_open(&s, e)) < 0)
+                return r;
+        return plans ? plan(&s, in, e) : applies ? apply(&s, in, e) : undo(&s, in, e);
+}
+
+int cmd_upgrade(int argc, char **argv) {
+        struct error e = { .status = EXIT_FAILED };
+        struct input in = { 0 };
+        struct change_flags *f = &in.flags;
+        struct common common;
+        const struct opt table[] = {
+                { "images", 0, OPT_STRING, &f->archive, "FILE",
+                  "archive of images, at this place on each master" },
+                { "pull", 0, OPT_FLAG, &f->pull, NULL, "get the images now, to see whether they can be had" },
+                { "etcd-bridge", 0, OPT_STRING, &in.bridge, "TAG",
+                  "a later patch release of etcd as its bridge" },
+                { "hold", 0, OPT_FLAG, &f->hold, NULL, "stop before the point of no return" },
+                { "disable-eviction", 0, OPT_FLAG, &f->no_eviction, NULL,
+                  "delete pods, whatever their budgets say" },
+                CHANGE_OPTIONS(f),
+                { 0 },
+        };
+        int r = opt_parse(argc, argv, usage, table, &common, &e);
+
+        if (r == 0)
+                r = run(&common, &in, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

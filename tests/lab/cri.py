@@ -3,17 +3,22 @@
 
 usage: cri.py METHOD    with the request's message on standard input; the answer's is printed
 
-A container whose id is in /etc/triarch-lab/old was started 320 days earlier.
+A container whose id is in /etc/triarch-lab/old was started 320 days earlier. Images are the lines of /etc/triarch-lab/images;
+each can be pulled, unless there is /etc/triarch-lab/no-registry.
 """
+import datetime
+import glob
 import os
 import socket
 import subprocess
 import sys
 
 OLD = "/etc/triarch-lab/old"
+IMAGES, NO_REGISTRY = "/etc/triarch-lab/images", "/etc/triarch-lab/no-registry"
+ENDED = "/run/triarch-lab/ended"
 OLD_NS = 320 * 86400 * 10**9
 NOT_FOUND, UNIMPLEMENTED = 5, 12
-RUNNING = 1
+RUNNING, EXITED = 1, 2
 
 
 def varint(number):
@@ -52,27 +57,57 @@ def containers():
     for unit in shown.split("\n\n"):
         value = dict(line.split("=", 1) for line in unit.splitlines() if "=" in line)
         if value.get("ActiveState") == "active":
-            since = subprocess.run(["date", "-d", value["ActiveEnterTimestamp"], "+%s%N"], stdout=subprocess.PIPE, text=True, check=True)
-            found[value["InvocationID"]] = (value["Id"][4:-8], int(since.stdout) - (OLD_NS if value["InvocationID"] in old else 0))
+            at = datetime.datetime.strptime(value["ActiveEnterTimestamp"], "%a %Y-%m-%d %H:%M:%S.%f UTC")
+            since = (at - datetime.datetime(1970, 1, 1)) // datetime.timedelta(microseconds=1) * 1000
+            found[value["InvocationID"]] = (value["Id"][4:-8], since - (OLD_NS if value["InvocationID"] in old else 0))
     return found
+
+
+def ended():
+    """The same of each pod's container that has ended last, by itself."""
+    return {"ended-" + os.path.basename(path): (os.path.basename(path), int(open(path).read() or 0))
+            for path in glob.glob(ENDED + "/*")}
+
+
+def listed(found, state):
+    return b"".join(data(1, data(1, number_of) + number(6, state) + number(7, since) +
+                         entry(8, "io.kubernetes.container.name", name) +
+                         entry(8, "io.kubernetes.pod.name", f"{name}-{socket.gethostname()}") +
+                         entry(8, "io.kubernetes.pod.namespace", "kube-system"))
+                    for number_of, (name, since) in found.items())
+
+
+def of_container(method, name):
+    if name in ended():
+        return data(1, number(7, 1)) if method == "ContainerStatus" else b""
+    found = containers()
+    if method == "StopContainer":
+        if name in found:
+            subprocess.run(["systemctl", "stop", f"pod-{found[name][0]}.service"], check=True)
+        return b""
+    return data(1, number(5, found[name][1])) if name in found else sys.exit(NOT_FOUND)
+
+
+def of_image(method, image):
+    if method == "PullImage":
+        if os.path.exists(NO_REGISTRY):
+            sys.exit(NOT_FOUND)
+        with open(IMAGES, "a") as file:
+            print(image, file=file)
+        return data(1, image)
+    return data(1, data(1, "sha256:0")) if os.path.exists(IMAGES) and image in open(IMAGES).read().split() else b""
 
 
 def main():
     method, request = os.path.basename(sys.argv[1]), sys.stdin.buffer.read()
-    answer, found = b"", containers()
     if method == "ListContainers":  # all of them: who asks looks at the labels
-        for number_of, (name, since) in found.items():
-            answer += data(1, data(1, number_of) + number(6, RUNNING) + number(7, since) +
-                           entry(8, "io.kubernetes.container.name", name) +
-                           entry(8, "io.kubernetes.pod.name", f"{name}-{socket.gethostname()}") +
-                           entry(8, "io.kubernetes.pod.namespace", "kube-system"))
-    elif method == "ContainerStatus":
-        if text_of(request, 1) not in found:
-            sys.exit(NOT_FOUND)
-        answer = data(1, number(5, found[text_of(request, 1)][1]))
-    elif method == "StopContainer":
-        if text_of(request, 1) in found:
-            subprocess.run(["systemctl", "stop", f"pod-{found[text_of(request, 1)][0]}.service"], check=True)
+        answer = listed(containers(), RUNNING) + listed(ended(), EXITED)
+    elif method in ("ContainerStatus", "StopContainer"):
+        answer = of_container(method, text_of(request, 1))
+    elif method in ("ImageStatus", "PullImage"):
+        answer = of_image(method, text_of(request[2:], 1))
+    elif method == "Version" and os.path.exists(IMAGES):  # else preflight and reset find no runtime, as before it ran
+        answer = data(2, "podrunner") + data(3, "1.0") + data(4, "v1")
     else:
         sys.exit(UNIMPLEMENTED)
     sys.stdout.buffer.write(answer)

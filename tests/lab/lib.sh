@@ -11,6 +11,7 @@
 #   BUILD             build directory with the lab's programs (default build/release)
 #   TRIARCH_DEB       the package under test (default: the one in BUILD; "none": no triarch)
 #   KUBE_BIN_DIR      real Kubernetes programs to run instead of the stand-ins
+#   KUBE_NEXT_BIN_DIR those of the next minor version, for test_minor.sh and real.sh
 set -euo pipefail
 
 lab_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -288,6 +289,7 @@ machine_start() {
         [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -exec rmdir {} + 2>/dev/null || true
         mkdir -p "$cgroup"
         [ -z "${KUBE_BIN_DIR:-}" ] || binds+=("--bind-ro=$(realpath "$KUBE_BIN_DIR"):/opt/kube-bin")
+        [ -z "${KUBE_NEXT_BIN_DIR:-}" ] || binds+=("--bind-ro=$(realpath "$KUBE_NEXT_BIN_DIR"):/opt/kube-next-bin")
         (
                 echo "$BASHPID" >"$cgroup/cgroup.procs"
                 echo "$BASHPID" >"$dir/supervisor"

@@ -14,7 +14,8 @@ liveness probe fails as often as the manifest allows, is started again after a s
 manifest goes, is stopped. GET 127.0.0.1:10248/healthz answers 200. Its node is registered and kept Ready
 (podrunner_node.py).
 
-Programs are found in /opt/kube-bin (KUBE_BIN_DIR of the lab) first, then in the lab's stand-ins.
+Programs are found in /opt/kube-bin (KUBE_BIN_DIR of the lab) first, then in the lab's stand-ins. Versions, and programs
+for the next one: podrunner_versions.py.
 """
 import argparse
 import base64
@@ -34,11 +35,14 @@ import time
 import yaml
 
 sys.path.insert(0, "/usr/lib/triarch-lab")
+import podrunner_versions as versions  # noqa: E402
 from podrunner_node import Node  # noqa: E402
 
 KUBE_BIN = "/opt/kube-bin"
 LAB_BIN = "/usr/lib/triarch-lab/bin"
 LAB_ENV = "/etc/triarch-lab/environment"  # NAME=VALUE lines for every container, set by tests
+ENDED = "/run/triarch-lab/ended"  # for cri.py: of each pod when the container began that has ended last
+RUNTIME = "/run/containerd/containerd.sock"
 SEARCH = f"{KUBE_BIN}:{LAB_BIN}:/usr/sbin:/usr/bin"
 # What the lab times waits for no processor: three masters, and all that is tested beside them, share this machine's. The stand-in
 # needs little; a real API server would leave nothing to others.
@@ -60,7 +64,7 @@ def kubelet_arguments():
     """The kubelet's flags as triarch gives them: an unknown one is an error here as there."""
     parser = argparse.ArgumentParser(prog="kubelet", allow_abbrev=False)
     # Of the versions that start whatever the cgroups of the host that the machines run on.
-    parser.add_argument("--version", action="version", version="Kubernetes v1.34.9")
+    parser.add_argument("--version", action="version", version="Kubernetes " + (versions.kubelet() or "v1.34.9"))
     parser.add_argument("--config", required=True)
     for name in ("bootstrap-kubeconfig", "kubeconfig", "node-ip", "hostname-override", "node-labels",
                  "container-runtime-endpoint", "pod-infra-container-image", "register-with-taints", "v"):
@@ -96,6 +100,7 @@ class Container:
         if len(spec["containers"]) != 1:
             raise ValueError("pod with other than one container")
         self.spec = spec["containers"][0]
+        self.tag = versions.tag_of(self.spec)
         self.command = [str(a) for a in as_list(self.spec.get("command")) + as_list(self.spec.get("args"))]
         if not self.command:
             raise ValueError("container without a command")
@@ -123,7 +128,7 @@ class Container:
             line += ["--symlink", "usr/" + link, "/" + link]
         # The machine's own sources of trust and names do not come with /usr; mounts below decide.
         line += ["--tmpfs", "/usr/share/ca-certificates", "--tmpfs", "/usr/local/share"]
-        for path in ("/etc/hosts", "/etc/resolv.conf", "/etc/localtime", "/etc/passwd", KUBE_BIN):
+        for path in ("/etc/hosts", "/etc/resolv.conf", "/etc/localtime", "/etc/passwd", KUBE_BIN, versions.NEXT_BIN):
             if os.path.exists(path):
                 line += ["--ro-bind", path, path]
         mounts = as_list(self.spec.get("volumeMounts"))
@@ -131,7 +136,7 @@ class Container:
             volume = self.volumes[mount["name"]]
             self.prepare(volume)
             line += ["--ro-bind" if mount.get("readOnly") else "--bind", volume["path"], mount["mountPath"]]
-        line += ["--clearenv", "--setenv", "PATH", SEARCH]
+        line += ["--clearenv", "--setenv", "PATH", versions.search(self.tag, SEARCH), "--setenv", "LAB_IMAGE_TAG", self.tag]
         for name, value in {**lab_environment(), **self.environment}.items():
             line += ["--setenv", name, value]
         return line + ["--chdir", "/", "--"] + self.command
@@ -204,6 +209,7 @@ class Pod(threading.Thread):
         return "ActiveState=active" in shown, self.digest in shown
 
     def start_unit(self):
+        versions.check(self.container.name, self.container.tag)
         systemctl("reset-failed", self.unit)
         line = ["systemd-run", "--quiet", "--collect", f"--unit={self.unit}", f"--description={self.digest}",
                 "--property=Type=exec", "--property=TimeoutStopSec=10", "--property=OOMPolicy=continue",
@@ -267,7 +273,7 @@ class Pod(threading.Thread):
             systemctl("stop", self.unit)
             active = False
         while not self.ending.is_set():
-            began = time.monotonic()
+            began, began_ns = time.monotonic(), time.time_ns()
             try:
                 if not active:
                     self.start_unit()
@@ -282,8 +288,11 @@ class Pod(threading.Thread):
             self.restarts += 1
             if not self.ending.is_set():
                 log(f"{self.container.name}: ended; again in {pause} s")
-                if self.container.name == "etcd":  # nobody reads the others'
+                if self.container.name == "etcd" or os.path.exists(RUNTIME):  # else nobody reads it
                     self.keep_log()
+                os.makedirs(ENDED, exist_ok=True)
+                with open(f"{ENDED}/{self.container.name}", "w") as file:
+                    file.write(str(began_ns))
                 self.ending.wait(pause)
         systemctl("stop", self.unit)
         log(f"{self.container.name}: stopped")
@@ -369,10 +378,11 @@ def main():
     if flags.kubeconfig:
         check_kubeconfig(flags.kubeconfig)
     directory = config["staticPodPath"]
+    versions.check_kubelet(flags)
     serve_health()
     if flags.kubeconfig:
         Node(flags.kubeconfig, flags.hostname_override or socket.gethostname().lower(), own_address(), log,
-             flags.register_with_taints).start()
+             flags.register_with_taints, versions.kubelet()).start()
     pods, refused = {}, {}
     step(directory, pods, refused)
     leftovers({pod.unit for pod in pods.values()})

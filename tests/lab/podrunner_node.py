@@ -56,8 +56,9 @@ class Credentials:
 
 
 class Node(threading.Thread):
-    def __init__(self, kubeconfig, name, address, log, taints=""):
+    def __init__(self, kubeconfig, name, address, log, taints="", version=None):
         super().__init__(daemon=True)
+        self.version = version or "v1.36.2+podrunner"
         self.taints = [taint for taint in (taints or "").split(",") if taint]
         self.kubeconfig, self.name, self.address, self.log = kubeconfig, name, address, log
         self.said = None
@@ -78,12 +79,11 @@ class Node(threading.Thread):
             taints.append({"key": key, "effect": effect, **({"value": value} if equals else {})})
         return {**node, "spec": {"taints": taints}} if taints else node
 
-    @staticmethod
-    def info():
+    def info(self):
         machine = platform.machine()
         return {"architecture": {"x86_64": "amd64", "aarch64": "arm64"}.get(machine, machine), "bootID": "",
                 "containerRuntimeVersion": "none://", "kernelVersion": platform.release(), "kubeProxyVersion": "",
-                "kubeletVersion": "v1.36.2+podrunner", "machineID": "", "operatingSystem": "linux", "osImage": "lab",
+                "kubeletVersion": self.version, "machineID": "", "operatingSystem": "linux", "osImage": "lab",
                 "systemUUID": ""}
 
     def status(self):

@@ -171,6 +171,28 @@ static const char *value_fault(const struct flag *flag, const char *value) {
         return "of unknown kind";
 }
 
+/* What may be given beside the table, and does nothing here. `gone`: the first minor version that refuses it.
+ */
+static bool is_optional(const char *argument) {
+        static const struct {
+                const char *begin;
+                unsigned gone;
+        } optional[] = {
+                { "--v=", 0 },
+                { "--event-ttl=", 0 },
+                { "--audit-log-path=", 0 },
+                { "--cloud-provider=", 33 },
+                { "--feature-gates=ElasticIndexedJob=", 34 },
+        };
+        const char *tag = getenv("LAB_IMAGE_TAG");
+        unsigned long minor = tag && !strncmp(tag, "v1.", 3) ? strtoul(tag + 3, NULL, 10) : 99;
+
+        for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
+                if (!strncmp(argument, optional[i].begin, strlen(optional[i].begin)))
+                        return !optional[i].gone || minor < optional[i].gone;
+        return false;
+}
+
 static bool parse_one(struct standin *s, const char *argument) {
         const char *equals = strchr(argument, '=');
         size_t n = equals ? (size_t)(equals - argument) : 0;
@@ -184,6 +206,8 @@ static bool parse_one(struct standin *s, const char *argument) {
                 s->flags[i] = equals + 1;
                 return true;
         }
+        if (is_optional(argument))
+                return true;
         fprintf(stderr, "kube-apiserver: unknown flag %s\n", argument);
         return false;
 }

@@ -25,14 +25,14 @@ import controllers  # noqa: E402
 KUBECONFIG = {"authentication-kubeconfig", "authorization-kubeconfig", "kubeconfig"}
 COMMON = {"authentication-kubeconfig", "authorization-kubeconfig", "bind-address", "kubeconfig", "leader-elect"}
 PROGRAMS = {
-    "kube-scheduler": {"port": 10259, "required": COMMON, "optional": set(), "user": "system:kube-scheduler"},
+    "kube-scheduler": {"port": 10259, "required": COMMON, "optional": {"v"}, "user": "system:kube-scheduler"},
     "kube-controller-manager": {
         "port": 10257,
         "required": COMMON | {
             "client-ca-file", "cluster-name", "cluster-signing-cert-file", "cluster-signing-key-file", "controllers",
             "requestheader-client-ca-file", "root-ca-file", "service-account-private-key-file",
             "use-service-account-credentials"},
-        "optional": {"allocate-node-cidrs", "cluster-cidr", "service-cluster-ip-range"},
+        "optional": {"allocate-node-cidrs", "cluster-cidr", "service-cluster-ip-range", "v"},
         "user": "system:kube-controller-manager",
     },
 }

@@ -28,6 +28,7 @@ class Kind:
 
 NOT_READY = "node.kubernetes.io/not-ready"
 RBAC = "rbac.authorization.k8s.io"
+ADMISSION = "admissionregistration.k8s.io"  # stored; no webhook is called
 KINDS = [
     Kind("", "configmaps", "ConfigMap", True, ("cm",)),
     Kind("", "namespaces", "Namespace", False, ("ns",), has_status=True),
@@ -36,6 +37,8 @@ KINDS = [
     Kind("", "secrets", "Secret", True),
     Kind("", "serviceaccounts", "ServiceAccount", True, ("sa",)),
     Kind("", "services", "Service", True, ("svc",), key="services/specs", has_status=True),
+    Kind(ADMISSION, "mutatingwebhookconfigurations", "MutatingWebhookConfiguration", False),
+    Kind(ADMISSION, "validatingwebhookconfigurations", "ValidatingWebhookConfiguration", False),
     Kind("apps", "daemonsets", "DaemonSet", True, ("ds",), has_status=True, generation=True),
     Kind("apps", "deployments", "Deployment", True, ("deploy",), has_status=True, generation=True),
     Kind("certificates.k8s.io", "certificatesigningrequests", "CertificateSigningRequest", False),

@@ -86,7 +86,7 @@ def route(path):
         return None
     name = rest[1] if len(rest) > 1 else None
     subresource = rest[2] if len(rest) > 2 else ""
-    if subresource not in (("", "status") if kind.has_status else ("",)):
+    if subresource not in (("", "status") if kind.has_status else ("",)) and (kind.kind, subresource) != ("Pod", "eviction"):
         return None
     if name and kind.namespaced and not namespace:
         return None
@@ -149,7 +149,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if not found:
             return self.page(user, url.path)
         kind, namespace, name, subresource = found
-        verb = self.verb(name, query)
+        verb = self.verb(None if subresource == "eviction" else name, query)
         access.require(self.server.verbs.store, user,
                        access.Asked(verb, kind, namespace or "", name or "", subresource))
         content_type = self.headers.get("Content-Type") or "application/json"
@@ -162,7 +162,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             request.body = parse(body, content_type, query.get("fieldValidation") == "Strict")
         if verb == "create" and kind.namespaced and not namespace:
             raise status.Refused("BadRequest", "an empty namespace may not be set during creation")
-        method = {"update": "replace"}.get(verb, verb)
+        method = {"update": "replace"}.get(verb, verb) if subresource != "eviction" else "evict"
         result = getattr(self.server.verbs, method)(request)
         warnings += request.warnings
         return result

@@ -275,6 +275,20 @@ class Verbs:
                      "details": {**status.details(request.kind.resource, request.name),
                                  "uid": live["metadata"]["uid"]}}
 
+    def evict(self, request):
+        """A budget's status counts, whoever has written it: there is no controller here that would."""
+        pod = self.store.get(request.key)
+        if not pod:
+            raise status.not_found(request.kind.resource, request.name)
+        for budget in self.store.list(kinds.BY_KIND["PodDisruptionBudget"].prefix(request.namespace))[0]:
+            wanted = budget["spec"].get("selector", {}).get("matchLabels", {})
+            if wanted.items() <= pod["metadata"].get("labels", {}).items() and \
+                    not budget.get("status", {}).get("disruptionsAllowed"):
+                cause = f"The disruption budget {budget['metadata']['name']} needs {budget['spec'].get('minAvailable')} healthy pods"
+                raise status.Refused("TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.",
+                                     {"causes": [{"reason": "DisruptionBudget", "message": cause}]}, code=429)
+        return 201, self.delete(request)[1]
+
     def empty(self, namespace):
         """What a namespace held goes with it, at once: there is no controller here that would do it."""
         for kind in kinds.KINDS:

@@ -1,0 +1,118 @@
+# What the tests of `triarch config` and `triarch upgrade` share, sourced by them. See cluster.sh.
+source "$(dirname "${BASH_SOURCE[0]}")/upkeep.sh"
+
+quickly=(--yes --settle 1s)
+pods=(etcd kube-apiserver kube-controller-manager kube-scheduler)
+
+runtimes_start() { # MACHINE...
+        local name
+
+        for name; do
+                on "$name" systemctl -q is-active lab-cri || runtime_start "$name"
+                on "$name" touch /etc/triarch-lab/images
+        done
+}
+
+# edit MACHINE PYTHON: /root/F there is what `config show` prints, after that statement on agent, cluster, init and docs.
+edit() {
+        on "$1" triarch config show | on "$1" python3 -c '
+import sys, yaml
+text = sys.stdin.read()
+docs = list(yaml.safe_load_all(text))
+agent, cluster, init = docs[:3]
+def argument(part, name, value):
+    cluster.setdefault(part, {}).setdefault("extraArgs", []).append({"name": name, "value": value})
+exec(sys.argv[1])
+open("/root/F", "w").write(text.split("\n")[0] + "\n" + yaml.safe_dump_all(docs, sort_keys=False))' "$2"
+}
+
+# run MACHINE WORD...: triarch there; `status` and `log` as by timed, whose last lines are shown.
+run() {
+        timed on "$1" timeout 800 triarch "${@:2}"
+        say "  ${*:2} on $1: status $status after $seconds s"
+        tail -n "${shown:-2}" "$log" | cut -c1-300 | sed 's/^/    /'
+}
+
+# The person: installs the package that a master asks for, by the test's own `package MACHINE VERSION`.
+attend() {
+        local line name
+
+        while IFS= read -r line; do
+                echo "$line"
+                name=${line%%[: ]*}
+                [[ ! $line =~ "waits for the package kubelet "(v[0-9.]+), ]] || package "$name" "${BASH_REMATCH[1]}"
+        done
+}
+
+follow() { # MACHINE WORD...
+        on "$1" timeout 800 triarch "${@:2}" 2>&1 | attend
+}
+
+said() { # REGEX...: each is in the log
+        local one
+
+        for one; do
+                grep -Eq -- "$one" "$log" || return 1
+        done
+}
+
+# declared EXPRESSION: of Python, about c, which is "configuration" of `triarch status` on host3.
+declared() {
+        on "${asked:-host3}" triarch status -o json | python3 -c '
+import json, sys
+sys.exit(not eval(sys.argv[1], {"c": json.load(sys.stdin)["configuration"]}))' "$1"
+}
+
+# What a change may touch, by content; and which processes run.
+files_of() { # MACHINE...
+        local name
+
+        for name; do
+                on "$name" sh -c 'sha256sum /etc/kubernetes/manifests/* /etc/kubernetes/*.conf /etc/triarch/config.yaml \
+                        /var/lib/kubelet/*.yaml /var/lib/kubelet/kubeadm-flags.env'
+        done
+}
+
+processes_of() { # MACHINE...
+        local name
+
+        for name; do
+                on "$name" systemctl show -p InvocationID 'pod-*.service' kubelet triarch-agent
+        done
+}
+
+# has_flag POD FLAG [MACHINE...]: the process has it, on each.
+has_flag() {
+        local pod=$1 flag=$2 name
+
+        shift 2
+        [ $# -gt 0 ] || set -- "${machines[@]}"
+        for name; do
+                [[ $(on "$name" systemctl show -p ExecStart "pod-$pod.service") == *"$flag"* ]] || return 1
+        done
+}
+
+lacks_flag() {
+        local name
+
+        for name in "${machines[@]}"; do
+                ! has_flag "$1" "$2" "$name" || return 1
+        done
+}
+
+api() { # METHOD PATH [BODY]
+        on "${asked:-host3}" /usr/lib/triarch-lab/api.py "$@"
+}
+
+api_has() { # PATH REGEX
+        grep -Eq -- "$2" <<<"$(api GET "$1")"
+}
+
+# Since mark: the address was never away for longer than a planned move takes, unless this machine stood still.
+no_gap() {
+        measure
+        say "  longest gap $gap_ms ms, changes of owner $takeovers, two owners $overlap_ms ms"
+        expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
+        [ "$gap_ms" != none ] && { [ "${gap_ms%.*}" -lt "${1:-300}" ] || stalled $((mark_ns / 1000000)) >/dev/null; } ||
+                fail "a planned move takes less than ${1:-300} ms"
+}

@@ -1,0 +1,67 @@
+#!/bin/bash
+# `config apply` and `upgrade apply` with real kubelets, containerd and no registry: two masters, a witness and a worker. See real.sh.
+source "$(dirname "$0")/real.sh"
+lab_enter "$@"
+
+new=172.18.0.193
+
+real_cluster
+machine_boot host4
+wait_clocks host4
+kubelets_prepare "$images" host4
+real_join host4 --worker
+
+say "  what does not work"
+files=$(files_of "${machines[@]}")
+edit host1 'argument("apiServer", "no-such-flag", "1")'
+shown=8 run host1 config apply -f /root/F "${quickly[@]}"
+expect "a flag is refuted, in the API server's words" eval '[ $status = 1 ] && said "refuted on host1: .*unknown flag.* --no-such-flag"'
+edit host1 'next(d for d in docs if d["kind"] == "KubeletConfiguration")["featureGates"]["NoSuchGate"] = True'
+shown=8 run host1 config apply -f /root/F "${quickly[@]}"
+expect "so is a gate of the kubelet" eval '[ $status = 1 ] && said "refuted on host1: .*kubelet"'
+expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
+
+say "  a mirror, and a new address"
+edit host1 "agent['vip']['address'] = '$new/$prefix'; agent['registryMirrors'] = {'registry.k8s.io': ['http://127.0.0.1:5000']}"
+shown=6 run host1 config apply -f /root/F "${quickly[@]}"
+expect "containerd has the mirror" eval '[ $status = 0 ] && on host3 grep -q 127.0.0.1:5000 /etc/containerd/certs.d/registry.k8s.io/hosts.toml'
+expect "the worker's line works" on host4 sh -ec "$(sed -n 's/^ *host4 ([^)]*): //p' "$log" | tail -n 1)"
+edit host1 "agent['vip']['address'] = '$new/$prefix'; agent['registryMirrors'] = {}"
+shown=6 run host1 config apply -f /root/F "${quickly[@]}"
+expect "the mirror is gone" eval '[ $status = 0 ] && ! on host3 grep -rq 127.0.0.1:5000 /etc/containerd/certs.d'
+expect "so is the old address" eval '! livez && livez $new'
+renewed=$(k -n kube-node-lease get lease host4 -o jsonpath='{.spec.renewTime}')
+expect "the worker's kubelet goes on" wait_until 60 eval '[ "$(k -n kube-node-lease get lease host4 -o jsonpath={.spec.renewTime})" != "$renewed" ]'
+
+say "  $old to $next, from an archive"
+# It tolerates a cordon, too: its successor comes back to the node that is drained.
+k create deployment stubborn --image "$(grep /pause: <<<"$images")" --dry-run=client -o json | python3 -c '
+import json, sys
+d = json.load(sys.stdin)
+d["spec"]["template"]["spec"].update(hostNetwork=True, tolerations=[{"operator": "Exists"}], nodeSelector={"kubernetes.io/hostname": "host1"})
+print(json.dumps(d))' | k create -f - >/dev/null
+k rollout status deployment stubborn --timeout 60s >/dev/null
+pod=$(k get pods -o name)
+shown=14 run host1 upgrade plan "$next"
+bridge=$(sed -n 's/.*etcd .* -> \(.*\): etcd.s bridge.*/\1/p' "$log" | head -n 1)
+"$lab_dir/images.py" "$lab_state/bridge.tar" "registry.k8s.io/etcd:$bridge"
+for archive in next bridge; do
+        on host4 sh -c 'cat >/root/in.tar && ctr -n k8s.io images import /root/in.tar' <"$lab_state/$archive.tar" >/dev/null
+done
+# shellcheck disable=SC2046 # names
+on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$bridge"
+for name in "${machines[@]}"; do
+        cp "$lab_state/host4/root/root/next.tar" "$lab_state/$name/root/srv/"
+done
+timed follow host1 upgrade apply "$next" --images /srv/next.tar "${quickly[@]}"
+cut -c1-200 "$log" | grep -Ev '^ +[-+ @]' | sed 's/^/    /'
+expect "it ends well, after $seconds s" [ "$status" = 0 ]
+expect "masters and witness have the new kubelet" kubelets_are "$next" "${machines[@]}"
+expect "the worker is named, and not touched" eval 'said "host4 \($old" && kubelets_are $old host4'
+expect "all members have etcd $next_etcd, and the data" eval 'wait_until 60 etcd_is $next_etcd && k get configmap before >/dev/null'
+expect "the pod was evicted, and no node is cordoned" eval '! k get $pod 2>/dev/null && ! k get nodes | grep SchedulingDisabled'
+timed on host1 /opt/kube-next-bin/kubeadm upgrade plan "$next" --ignore-preflight-errors=CreateJob,SystemVerification,ControlPlaneNodesReady
+grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror' "$log" | sed 's/^/    kubeadm: /' || true
+expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
+masters=
+finish

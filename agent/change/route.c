@@ -190,6 +190,13 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                             now, version, usual);
         if (c->dns_image_tag)
                 finding_add(findings, FINDING_NOTE, "CoreDNS stays at dns.imageTag %s", c->dns_image_tag);
+        /* The health check of 3.4 writes requests of the API v2 into the log, and 3.6 ends when it replays
+         * one. */
+        if (*now && side_minor(now) < 5 && side_minor(usual) > 5)
+                finding_add(findings, FINDING_WARNING,
+                            "etcd 3.6 does not start on the recent log of 3.4, and is then taken back. "
+                            "Repeat the "
+                            "command when the bridge has had 10000 writes (its --snapshot-count)");
         if (*now && !tag && (r = add_bridges(d, c, usual, bridge, route, e)) < 0)
                 return r;
         if (wish_set(&c->etcd_image_tag, tag) < 0 || wish_set(&c->kubernetes_version, version) < 0)

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <systemd/sd-journal.h>
 
-enum { TAIL = 128 * 1024, JOURNAL_LINES = 2000 };
+enum { TAIL = 128 * 1024, JOURNAL_LINES = 2000, STACK_LINES = 60 };
 
 struct line {
         const char *text;
@@ -40,6 +40,8 @@ static void put(struct line l, char out[LAST_WORDS_SIZE]) {
         const char *message = json_text(o, "msg"), *error = json_text(o, "error");
         size_t n = l.size < LAST_WORDS_SIZE ? l.size : LAST_WORDS_SIZE - 1;
 
+        if (!*error)
+                error = json_text(o, "panic");
         memcpy(out, l.text, n);
         out[n] = '\0';
         if (*message)
@@ -56,8 +58,8 @@ void last_words_pick(const char *log, size_t size, char out[LAST_WORDS_SIZE]) {
                 size_t n = end ? (size_t)(end - log) - at : size - at;
                 struct line l = without_head((struct line){ log + at, n });
 
-                /* Go repeats a logged panic, without its error. */
-                if (l.size > 0 && (!fatal || (is_fatal(l) && *l.text != 'p'))) {
+                /* Go repeats a logged panic without its error, and indents one that it has caused. */
+                if (l.size > 0 && (!fatal || (is_fatal(l) && *l.text != 'p' && *l.text != '\t'))) {
                         last = l;
                         fatal = is_fatal(l);
                 }
@@ -102,10 +104,17 @@ void last_words_of_kubelet(const char *word, time_t since, char out[LAST_WORDS_S
         if (sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY) < 0 ||
             sd_journal_add_match(j, "_SYSTEMD_UNIT=" UNIT_KUBELET, 0) < 0 || sd_journal_seek_tail(j) < 0)
                 return;
-        for (unsigned i = 0; i < JOURNAL_LINES && !*out && sd_journal_previous(j) > 0; i++) {
+        for (unsigned i = 0; i < (*word ? JOURNAL_LINES : STACK_LINES) && sd_journal_previous(j) > 0; i++) {
+                struct line l;
+
                 if (sd_journal_get_realtime_usec(j, &us) < 0 || (time_t)(us / 1000000) < since)
                         return;
-                if (sd_journal_get_data(j, "MESSAGE", &data, &n) == 0 && memmem(data, n, word, strlen(word)))
-                        put((struct line){ (const char *)data + head, n - head }, out);
+                if (sd_journal_get_data(j, "MESSAGE", &data, &n) < 0 || !memmem(data, n, word, strlen(word)))
+                        continue;
+                l = (struct line){ (const char *)data + head, n - head };
+                if (!*out || is_fatal(l))
+                        put(l, out);
+                if (*word || is_fatal(l))
+                        return;
         }
 }

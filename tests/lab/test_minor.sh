@@ -1,7 +1,7 @@
 #!/bin/bash
 # Kubernetes 1.33 with etcd 3.4 goes to 1.34: what stands against it, no registry, etcd's bridge, a disruption budget, the kubelet's
 # package, `undo` before the point of no return, and on again while the program is killed at every step and a machine loses its power.
-# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6, unless KUBE_NEXT_BIN_DIR has an etcd.
+# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6. test_real_upgrade.sh has the real 3.6.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
@@ -53,7 +53,7 @@ machines_fresh
 for name in "${machines[@]}"; do
         on "$name" mkdir -p /etc/triarch-lab
         package "$name" $old
-        echo "${next%.*}. 3.6." >"$lab_state/$name/root/etc/triarch-lab/next"
+        echo "${next%.*}." >"$lab_state/$name/root/etc/triarch-lab/next"
         cp "$("$lab_dir/etcd-next")" "$lab_state/$name/root/usr/lib/triarch-lab/etcd-next"
 done
 on host1 tee /root/init.yaml >/dev/null <<YAML
@@ -84,6 +84,7 @@ on host2 sh -c 'echo "KUBELET_EXTRA_ARGS=--feature-gates=PodDisruptionConditions
         printf "\nPackage: kubelet\nStatus: hold ok installed\n" >>/var/lib/dpkg/status'
 shown=16 run host1 upgrade plan
 expect "next patch and minor, and the bridge" said 'Next patch release: v1.33.[0-9]+. Next minor: v1.34' 'etcd 3.4.23-0 -> 3.5.32-0: etcd.s bridge'
+expect "the log of 3.4" said 'warning: etcd 3.6 does not start on the recent log of 3.4'
 expect "a gate that is gone, on each master" [ "$status $(grep -c 'error: host.: kube-apiserver: .*ElasticIndexedJob is gone' "$log")" = "2 3" ]
 expect "one in /etc/default/kubelet, a held package" said 'error: host2: /etc/default/kubelet: .*PodDisruptionConditions' 'warning: host2: .*held.*--allow-change-held'
 expect "a worker that is too old, a webhook" said 'error: .*the kubelet v1.30.2 of w1' 'warning: the webhook pods.example.org'

@@ -18,7 +18,7 @@ shown=8 run host1 config apply -f /root/F "${quickly[@]}"
 expect "a flag is refuted, in the API server's words" eval '[ $status = 1 ] && said "refuted on host1: .*unknown flag.* --no-such-flag"'
 edit host1 'next(d for d in docs if d["kind"] == "KubeletConfiguration")["featureGates"]["NoSuchGate"] = True'
 shown=8 run host1 config apply -f /root/F "${quickly[@]}"
-expect "so is a gate of the kubelet" eval '[ $status = 1 ] && said "refuted on host1: .*kubelet"'
+expect "so is a gate of the kubelet" eval '[ $status = 1 ] && said "refuted on host1: .*kubelet.*NoSuchGate"'
 expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
 
 say "  a mirror, and a new address"

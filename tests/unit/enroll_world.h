@@ -105,7 +105,8 @@ static inline void world_pki(struct world *w) {
 }
 
 static inline void world_open(struct world *w, const char *root) {
-        const struct enroll_ops ops = { world_clock, world_members, world_node, world_audit, w, NULL, NULL };
+        const struct enroll_ops ops = { world_clock, world_members, world_node, world_audit,
+                                        w,           NULL,          NULL,       NULL };
         char path[PATH_MAX];
         struct error e = { 0 };
 

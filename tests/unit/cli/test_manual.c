@@ -105,8 +105,8 @@ static void read_page(char out[TEXT_MAX]) {
 
 /* The commands that `triarch --help` lists, and those below them that have options of their own. */
 static void commands(struct names *s) {
-        static const char *const below[] = { "certs check-expiration", "certs renew", "certs generate-csr",
-                                             "config images", "init phase" };
+        static const char *const below[] = { "certs check-expiration", "certs renew",  "certs generate-csr",
+                                             "config images",          "config apply", "init phase" };
         char help[TEXT_MAX], *rest = help, *line;
 
         help_of("", help);

@@ -55,6 +55,9 @@ static void test_the_deepest_cause_is_told(void **state) {
 
 static void test_last_words(void **state) {
         static const char *const cases[][2] = {
+                { "{\"level\":\"panic\",\"msg\":\"execute job failed\",\"panic\":\"disallowed v2 WAL\"}\n"
+                  "panic: disallowed v2 WAL [recovered]\n\tpanic: execute job failed\n",
+                  "execute job failed: disallowed v2 WAL" },
                 { "", "" },
                 { LINE("one") LINE("two") LINE(""), "two" },
                 { "cut off\033[2J", "cut off [2J" },

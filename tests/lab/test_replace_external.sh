@@ -1,6 +1,7 @@
 #!/bin/bash
 # Beside an administrator's etcd: a dead master is replaced and does not enlist again, and a living one is removed.
 source "$(dirname "$0")/cluster.sh"
+source "$lab_dir/external.sh"
 lab_enter "$@"
 
 masters_are() {
@@ -17,24 +18,7 @@ succeeds() { # MACHINE WORD...
 }
 
 machines_fresh host1 host2 host3 host4
-admin=$(mktemp -d -p "$lab_state") url=https://$server_address:2379
-pki=$admin/pki/etcd
-"$lab_programs/etcdclient" certs "$admin" etcd1 "$server_address"
-env etcd --data-dir "$admin/data" --listen-client-urls "$url" --advertise-client-urls "$url" --cert-file "$pki/server.crt" \
-        --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth >"$lab_out/$test_name.etcd" 2>&1 &
-trap "kill $!" EXIT
-wait_until 60 "$lab_programs/etcdclient" "$url" "$pki/ca.crt" "$pki"/healthcheck-client.{crt,key} list || die "etcd does not start"
-cp -r "$pki" "$lab_state/host1/root/etc/outside"
-cat >"$lab_state/host1/root/root/cluster.yaml" <<END
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-etcd:
-  external:
-    endpoints: ["$url"]
-    caFile: /etc/outside/ca.crt
-    certFile: /etc/outside/healthcheck-client.crt
-    keyFile: /etc/outside/healthcheck-client.key
-END
+external_etcd
 join_options=(--ignore-preflight-errors CRI,ExternalEtcdVersion)
 succeeds host1 triarch init --config /root/cluster.yaml --vip "$vip/$prefix" "${join_options[@]}"
 cluster_join host2

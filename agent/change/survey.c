@@ -134,7 +134,7 @@ static void check_webhooks(struct kube *k, json_t *findings) {
 /* ---- the rest ---- */
 
 static int note_path(void *userdata, const struct field_difference *d) {
-        snprintf(userdata, 2 * FIELD_PATH, "%s: %s", d->kind, d->path);
+        snprintf(userdata, 2UL * FIELD_PATH, "%s: %s", d->kind, d->path);
         return 1;
 }
 

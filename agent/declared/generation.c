@@ -135,5 +135,5 @@ const char *generation_patches_dir(const json_t *patches, char out[PATH_MAX]) {
 bool generation_owns_dir(const char *dir) {
         size_t n = strlen(TRIARCH_PATCHES_DIR "/");
 
-        return dir && !strncmp(dir, TRIARCH_PATCHES_DIR "/", n) && strlen(dir + n) == 2 * HASH_BYTES;
+        return dir && !strncmp(dir, TRIARCH_PATCHES_DIR "/", n) && strlen(dir + n) == 2UL * HASH_BYTES;
 }

@@ -6,6 +6,9 @@
 source "$(dirname "${BASH_SOURCE[0]}")/changes.sh"
 source "$lab_dir/kubelets.sh"
 
+# These machines are containers, and the cluster has neither a pod network nor CoreDNS.
+kubeadm_overlooks=--ignore-preflight-errors=SystemVerification,CreateJob,ControlPlaneNodesReady,CoreDNSUnsupportedPlugins,CoreDNSMigration
+
 version_in() { # DIR
         "$1/kubeadm" version -o short | grep -o '^v[0-9.]*'
 }

@@ -186,7 +186,7 @@ print(json.dumps(pod))' "$pod" "$name")" >/dev/null
         done
         api DELETE /api/v1/nodes/w1 >/dev/null
         timed on host1 /opt/kube-next-bin/kubeadm upgrade plan $next --ignore-preflight-errors=CreateJob,SystemVerification
-        grep -E 'Cluster version|^(kube-|etcd|CoreDNS|kubelet )|rror' "$log" | sed 's/^/    kubeadm: /' || true
+        grep -E 'Cluster version|^(kube-|etcd|CoreDNS|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
         expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
 fi
 masters=

@@ -4,7 +4,7 @@ source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
 kubeadm() { # MACHINE WORD...
-        timed on "$1" /opt/kube-next-bin/kubeadm upgrade "${@:2}" --ignore-preflight-errors=CreateJob,SystemVerification,ControlPlaneNodesReady
+        timed on "$1" /opt/kube-next-bin/kubeadm upgrade "${@:2}" "$kubeadm_overlooks"
         [ "$status" = 0 ] || { cat "$log"; die "kubeadm upgrade $2 ended with $status"; }
         say "  kubeadm upgrade $2 on $1: $seconds s"
 }

@@ -60,8 +60,8 @@ expect "masters and witness have the new kubelet" kubelets_are "$next" "${machin
 expect "the worker is named, and not touched" eval 'said "host4 \($old" && kubelets_are $old host4'
 expect "all members have etcd $next_etcd, and the data" eval 'wait_until 60 etcd_is $next_etcd && k get configmap before >/dev/null'
 expect "the pod was evicted, and no node is cordoned" eval '! k get $pod 2>/dev/null && ! k get nodes | grep SchedulingDisabled'
-timed on host1 /opt/kube-next-bin/kubeadm upgrade plan "$next" --ignore-preflight-errors=CreateJob,SystemVerification,ControlPlaneNodesReady
-grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror' "$log" | sed 's/^/    kubeadm: /' || true
+timed on host1 /opt/kube-next-bin/kubeadm upgrade plan "$next" "$kubeadm_overlooks"
+grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
 expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
 masters=
 finish

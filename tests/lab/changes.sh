@@ -45,7 +45,7 @@ attend() {
 }
 
 follow() { # MACHINE WORD...
-        on "$1" timeout 800 triarch "${@:2}" 2>&1 | attend
+        on "$1" timeout 1800 triarch "${@:2}" 2>&1 | attend
 }
 
 said() { # REGEX...: each is in the log

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Kubernetes 1.33 with etcd 3.4 goes to 1.34: what stands against it, no registry, etcd's bridge, a disruption budget, the kubelet's
 # package, `undo` before the point of no return, and on again while the program is killed at every step and a machine loses its power.
-# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6. test_real_upgrade.sh has the real 3.6.
+# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6. test_real_upgrade.sh has the real 3.6, and asks kubeadm.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
@@ -170,24 +170,5 @@ expect "the data is there, in etcd $(etcd_cluster)" [ "$(etcd host2 get --print-
 run host2 config diff
 expect "each file is the generation's" eval '[ $status = 0 ] && ! said "^(note|warning|error)"'
 cluster_settle
-
-if [ -x "${KUBE_NEXT_BIN_DIR:-/nowhere}/kubeadm" ]; then
-        # It reads the versions from the mirror pods, which a kubelet makes and the pod runner does not.
-        for name in "${machines[@]}"; do
-                for pod in "${pods[@]}"; do
-                        api POST /api/v1/namespaces/kube-system/pods "$(on "$name" python3 -c '
-import json, sys, yaml
-pod = yaml.safe_load(open(f"/etc/kubernetes/manifests/{sys.argv[1]}.yaml"))
-pod["metadata"]["name"] += "-" + sys.argv[2]
-pod["metadata"]["annotations"] = {"kubernetes.io/config.mirror": "lab"}
-pod["spec"]["nodeName"] = sys.argv[2]
-print(json.dumps(pod))' "$pod" "$name")" >/dev/null
-                done
-        done
-        api DELETE /api/v1/nodes/w1 >/dev/null
-        timed on host1 /opt/kube-next-bin/kubeadm upgrade plan $next --ignore-preflight-errors=CreateJob,SystemVerification
-        grep -E 'Cluster version|^(kube-|etcd|CoreDNS|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
-        expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
-fi
 masters=
 finish

@@ -3,14 +3,18 @@
 #include <stdio.h>
 #include <string.h>
 
-/* From the changelogs of Kubernetes; 1.29 had none of the older ones. `minor`: the first version without. */
+/* Up to 1.34 what the programs of one minor version take and those of the next refuse; later ones from the
+ * changelogs of Kubernetes. 1.29 had none of the older ones. `minor`: the first version without. */
 static const struct flag {
         const char *component, *name;
         unsigned minor;
-        const char *instead; /* NULL: it did nothing any more */
+        const char *instead; /* NULL: nothing to advise */
 } flags[] = {
         { "kube-apiserver", "cloud-config", 33, "the cloud's own controller manager has it" },
         { "kube-apiserver", "cloud-provider", 33, "kubelets and the cloud's controller manager have it" },
+        { "kube-apiserver", "cloud-provider-gce-l7lb-src-cidrs", 31, NULL },
+        { "kube-apiserver", "cloud-provider-gce-lb-src-cidrs", 31, NULL },
+        { "kube-controller-manager", "cloud-provider-gce-lb-src-cidrs", 31, NULL },
         { "kube-controller-manager", "concurrent-service-syncs", 37, NULL },
         { "kube-controller-manager", "horizontal-pod-autoscaler-downscale-delay", 31,
           "use --horizontal-pod-autoscaler-downscale-stabilization" },
@@ -18,7 +22,10 @@ static const struct flag {
         { "kube-controller-manager", "volume-host-allow-local-loopback", 31, NULL },
         { "kube-controller-manager", "volume-host-cidr-denylist", 31, NULL },
         { "kubelet", "application-metrics-count-limit", 37, NULL },
+        { "kubelet", "azure-container-registry-config", 30,
+          "use --image-credential-provider-config and --image-credential-provider-bin-dir" },
         { "kubelet", "boot-id-file", 37, NULL },
+        { "kubelet", "cloud-config", 34, "the cloud's own controller manager has it" },
         { "kubelet", "container-hints", 37, NULL },
         { "kubelet", "containerd", 37, NULL },
         { "kubelet", "containerd-namespace", 37, NULL },
@@ -32,6 +39,7 @@ static const struct flag {
         { "kubelet", "log-cadvisor-usage", 37, NULL },
         { "kubelet", "machine-id-file", 37, NULL },
         { "kubelet", "pod-infra-container-image", 35, "the container runtime's own setting counts" },
+        { "kubelet", "register-schedulable", 34, "--register-with-taints keeps pods off a new node" },
         { "kubelet", "storage-driver-buffer-duration", 37, NULL },
         { "kubelet", "storage-driver-db", 37, NULL },
         { "kubelet", "storage-driver-host", 37, NULL },
@@ -41,21 +49,27 @@ static const struct flag {
         { "kubelet", "storage-driver-user", 37, NULL },
 };
 
-/* Gates of --feature-gates, which all components share: of 1.31, 1.32 and 1.37 from the changelogs, between
- * them from the sources of each version. What they opened is always open since, or gone with them. */
+/* Gates of --feature-gates, which all components share: up to 1.34 from the programs, as the flags; later
+ * ones from the sources and changelogs. What they opened is always open since, or gone with them. */
 static const struct {
         unsigned minor;
         const char *names; /* each between two spaces */
 } gates[] = {
-        { 31, " APIPriorityAndFairness CSINodeExpandSecret ConsistentHTTPGetHandlers "
+        { 30, " APISelfSubjectReview CSIMigrationAzureFile ExpandedDNSConfig "
+              "ExperimentalHostUserNamespaceDefaulting IPTablesOwnershipCleanup KubeletPodResources "
+              "KubeletPodResourcesGetAllocatable LegacyServiceAccountTokenTracking MinimizeIPTablesRestore "
+              "ProxyTerminatingEndpoints RemoveSelfLink SecurityContextDeny " },
+        { 31, " APIPriorityAndFairness CSIMigrationRBD CSINodeExpandSecret ConsistentHTTPGetHandlers "
               "CustomResourceValidationExpressions DefaultHostNetworkHostPortsInPodTemplates "
               "InTreePluginAWSUnregister InTreePluginAzureDiskUnregister InTreePluginAzureFileUnregister "
-              "InTreePluginGCEUnregister InTreePluginOpenStackUnregister InTreePluginvSphereUnregister "
-              "JobReadyPods ReadWriteOncePod ServiceNodePortStaticSubrange SkipReadOnlyValidationGCE " },
+              "InTreePluginGCEUnregister InTreePluginOpenStackUnregister InTreePluginRBDUnregister "
+              "InTreePluginvSphereUnregister JobReadyPods ReadWriteOncePod ServiceNodePortStaticSubrange "
+              "SkipReadOnlyValidationGCE " },
         { 32, " CloudDualStackNodeIPs DRAControlPlaneController HPAContainerMetrics KMSv2 KMSv2KDF "
               "LegacyServiceAccountTokenCleanUp MinDomainsInPodTopologySpread "
-              "NewVolumeManagerReconstruction NodeOutOfServiceVolumeDetach ServerSideApply "
-              "ServerSideFieldValidation StableLoadBalancerNodeSet ValidatingAdmissionPolicy " },
+              "NewVolumeManagerReconstruction NodeOutOfServiceVolumeDetach PodHostIPs ServerSideApply "
+              "ServerSideFieldValidation StableLoadBalancerNodeSet ValidatingAdmissionPolicy "
+              "ZeroLimitedNominalConcurrencyShares " },
         { 33, " APIListChunking AdmissionWebhookMatchConditions AggregatedDiscoveryEndpoint AppArmor "
               "AppArmorFields CPUManager DisableCloudProviders DisableKubeletCloudCredentialProviders "
               "EfficientWatchResumption JobPodFailurePolicy KubeProxyDrainingTerminatingNodes "
@@ -63,9 +77,9 @@ static const struct {
               "VolumeCapacityPriority WatchBookmark " },
         { 34, " DevicePluginCDIDevices ElasticIndexedJob LegacySidecarContainers PodDisruptionConditions "
               "StatefulSetStartOrdinal " },
-        { 35, " AllowServiceLBStatusOnNonLB CronJobsScheduledAnnotation LoadBalancerIPMode PodIndexLabel "
-              "ProbeHostPodSecurityStandards SizeMemoryBackedVolumes StatefulSetAutoDeletePVC "
-              "StrictCostEnforcementForVAP StrictCostEnforcementForWebhooks "
+        { 35, " AllowServiceLBStatusOnNonLB ComponentSLIs CronJobsScheduledAnnotation LoadBalancerIPMode "
+              "PodIndexLabel ProbeHostPodSecurityStandards SizeMemoryBackedVolumes "
+              "StatefulSetAutoDeletePVC StrictCostEnforcementForVAP StrictCostEnforcementForWebhooks "
               "UserNamespacesPodSecurityStandards " },
         { 36, " CSIMigrationPortworx HonorPVReclaimPolicy InPlacePodVerticalScalingAllocatedStatus "
               "InTreePluginPortworxUnregister MemoryManager ServiceTrafficDistribution "

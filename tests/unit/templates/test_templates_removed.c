@@ -25,6 +25,22 @@ static void test_flags(void **state) {
                 { "kube-controller-manager", "v1.36.4", "concurrent-service-syncs", NULL },
                 { "kube-controller-manager", "v1.37.0", "concurrent-service-syncs",
                   "--concurrent-service-syncs is gone since Kubernetes 1.37; leave it out" },
+                { "kubelet", "v1.29.14", "azure-container-registry-config", NULL },
+                { "kubelet", "v1.30.0", "azure-container-registry-config",
+                  "--azure-container-registry-config is gone since Kubernetes 1.30; leave it out: use "
+                  "--image-credential-provider-config and --image-credential-provider-bin-dir" },
+                { "kube-apiserver", "v1.30.14", "cloud-provider-gce-lb-src-cidrs", NULL },
+                { "kube-apiserver", "v1.31.0", "cloud-provider-gce-lb-src-cidrs",
+                  "--cloud-provider-gce-lb-src-cidrs is gone since Kubernetes 1.31; leave it out" },
+                { "kubelet", "v1.33.4", "cloud-config", NULL },
+                { "kubelet", "v1.34.0", "cloud-config",
+                  "--cloud-config is gone since Kubernetes 1.34; leave it out: the cloud's own controller "
+                  "manager has it" },
+                { "kube-controller-manager", "v1.34.0", "cloud-config", NULL },
+                { "kubelet", "v1.33.4", "register-schedulable", NULL },
+                { "kubelet", "v1.34.0", "register-schedulable",
+                  "--register-schedulable is gone since Kubernetes 1.34; leave it out: "
+                  "--register-with-taints keeps pods off a new node" },
                 { "kubelet", "v1.99.0", "pod-infra-container-image", NULL },
         };
         char out[320];
@@ -69,6 +85,28 @@ static void test_feature_gates(void **state) {
         }
 }
 
+static void test_first_version_without_gate(void **state) {
+        static const struct {
+                const char *name, *last_with, *first_without;
+        } t[] = {
+                { "APISelfSubjectReview", "v1.29.14", "v1.30.0" },
+                { "KubeletPodResources", "v1.29.14", "v1.30.0" },
+                { "SecurityContextDeny", "v1.29.14", "v1.30.0" },
+                { "CSIMigrationRBD", "v1.30.14", "v1.31.0" },
+                { "PodHostIPs", "v1.31.14", "v1.32.0" },
+                { "ComponentSLIs", "v1.34.3", "v1.35.0" },
+        };
+        char out[320];
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(t); i++)
+                if (tmpl_removed_gate(t[i].last_with, t[i].name, out, sizeof out) ||
+                    !tmpl_removed_gate(t[i].first_without, t[i].name, out, sizeof out))
+                        fail_msg("%s in %s and %s", t[i].name, t[i].last_with, t[i].first_without);
+        /* Still there, though KubeletPodResources and KubeletPodResourcesGetAllocatable are gone. */
+        assert_false(tmpl_removed_gate("v1.34.3", "KubeletPodResourcesGet=true", out, sizeof out));
+}
+
 static void test_etcd(void **state) {
         static const struct {
                 const char *tag, *name, *instead;
@@ -101,6 +139,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_flags),
                 cmocka_unit_test(test_feature_gates),
+                cmocka_unit_test(test_first_version_without_gate),
                 cmocka_unit_test(test_etcd),
         };
 

@@ -1,12 +1,18 @@
 /* After something was stopped: proof, taking back, and the end (rules 3 and 7). */
 #include "agent/upkeep/turn_priv.h"
 
+/* A person has put files of their own in the place of the step's, and says that it is over. They stay. */
+static bool is_mended(const struct turn_facts *f) {
+        return f->foreign && f->ended;
+}
+
 /* Where the journal speaks of a step, its proof; else, and when a person says that it is over, all that a
  * master has. */
 static bool proof(const struct turn *t, const struct turn_facts *f) {
         enum turn_phase p = t->journal.phase;
 
-        return p == TURN_PROVING || p == TURN_TAKING_BACK ? f->proof == TURN_IS_PROVEN : f->well;
+        return (p == TURN_PROVING || p == TURN_TAKING_BACK) && !is_mended(f) ? f->proof == TURN_IS_PROVEN
+                                                                             : f->well;
 }
 
 void turn_steady(struct turn *t, const struct turn_facts *f) {
@@ -83,13 +89,15 @@ static void put_old_back(const struct turn *t, const struct turn_facts *f, struc
 
 void turn_taking_back(struct turn *t, const struct turn_facts *f, struct turn_action *a) {
         enum turn_outcome outcome = t->journal.outcome;
+        bool in_vain = t->tried_us >= t->phase_us && !turn_patient(t, f);
 
         if (turn_tell(t, f, a) || turn_hold(t, f, a, false) || !turn_stands_by(t, f, a))
                 return;
-        if (f->effect == TURN_NOT_DONE)
-                put_old_back(t, f, a);
-        else if (f->effect == TURN_DONE && (turn_is_steady(t, f) || !TURN_RULE(BACK_PROVEN)))
+        if ((f->effect == TURN_DONE && !TURN_RULE(BACK_PROVEN)) ||
+            ((f->effect == TURN_DONE || is_mended(f)) && turn_is_steady(t, f)))
                 turn_keep(t, f, a, TURN_ENDING, outcome);
+        else if (f->effect == TURN_NOT_DONE && !in_vain)
+                put_old_back(t, f, a);
         else if (f->effect == TURN_FAILED || f->proof == TURN_IS_REFUTED || !turn_patient(t, f))
                 turn_keep(t, f, a, TURN_RULE(HELD) ? TURN_HELD : TURN_ENDING, outcome);
         else

@@ -14,6 +14,7 @@
 struct host {
         struct turn turn;
         struct turn_facts facts;
+        bool back_fails;
         char story[4096];
         size_t n;
 };
@@ -78,6 +79,11 @@ static void perform(struct host *h, const struct turn_action *a) {
                 f->full = false;
                 return;
         case TURN_TAKE_BACK:
+                if (h->back_fails) { /* and nothing is worth the story but how it ends */
+                        f->now_us += S(60);
+                        h->n = 0;
+                        return;
+                }
                 tell(h, "TAKE BACK", "");
                 f->effect = TURN_DONE;
                 f->proof = TURN_IS_PROVEN;
@@ -164,6 +170,42 @@ static void test_what_is_refuted_is_taken_back_and_told(void **state) {
                                      "journal proving\njournal taking-back\nturn master-0\nTAKE BACK\n"
                                      "turn master-0\njournal ending\nturn free\njournal later\n");
         assert_string_equal(turn_record_refuted(&h.facts.record, "loopback 2027"), "master-0");
+}
+
+static void test_a_way_back_that_fails_waits_for_a_person(void **state) {
+        struct host h;
+
+        (void)state;
+        host_init(&h, TURN_STEP_NEW_HOST);
+        h.facts.due.can_take_back = h.back_fails = true;
+        h.facts.proof = TURN_IS_REFUTED;
+        run(&h, TURN_WHY_LOOKED_AT);
+        assert_int_equal(h.turn.journal.phase, TURN_HELD);
+        h.facts.ended = true;
+        run(&h, TURN_WHY_REFUTED);
+        assert_string_equal(h.facts.record.node, "");
+}
+
+static void test_files_that_a_person_has_mended_stay(void **state) {
+        (void)state;
+        for (int back = 0; back < 2; back++) {
+                struct host h;
+
+                host_init(&h, TURN_STEP_NEW_SCHEDULER);
+                h.facts.due.can_take_back = true;
+                run(&h, TURN_WHY_PROOF);
+                if (back) {
+                        h.turn.journal.phase = TURN_TAKING_BACK;
+                        h.turn.journal.outcome = TURN_REFUTED_HERE;
+                }
+                h.facts.effect = TURN_NOT_DONE;
+                h.facts.foreign = true;
+                run(&h, TURN_WHY_FOREIGN);
+                h.facts.ended = true;
+                run(&h, back ? TURN_WHY_REFUTED : TURN_WHY_NOTHING);
+                assert_string_equal(h.facts.record.node, "");
+                assert_null(strstr(h.story, "TAKE BACK"));
+        }
 }
 
 static void test_killed_after_the_stop_it_goes_on_with_the_proof(void **state) {
@@ -317,6 +359,8 @@ int main(void) {
                 cmocka_unit_test(test_a_full_etcd_heals_without_a_put),
                 cmocka_unit_test(test_two_voters_are_defragmented_by_command),
                 cmocka_unit_test(test_what_is_refuted_is_taken_back_and_told),
+                cmocka_unit_test(test_a_way_back_that_fails_waits_for_a_person),
+                cmocka_unit_test(test_files_that_a_person_has_mended_stay),
                 cmocka_unit_test(test_killed_after_the_stop_it_goes_on_with_the_proof),
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),

@@ -1,5 +1,5 @@
-/* What a version no longer takes: flags and feature gates with which a component would not start. Only what
- * the changelogs name is known; the rest passes. Pure. */
+/* What a version no longer takes: flags and feature gates with which a component would not start. What the
+ * tables do not know passes. Pure. */
 #ifndef TEMPLATES_REMOVED_H
 #define TEMPLATES_REMOVED_H
 

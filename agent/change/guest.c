@@ -51,7 +51,7 @@ static bool tell_refuted(struct stage *x, const struct turn_journal *j) {
             !is_of_this_way(&s, j, x->declared) ||
             !progress_concerns(x->declared, x->listed, x->config->node_name))
                 return false;
-        if (j->due.step == TURN_STEP_NEW_ETCD)
+        if (j->due.step == TURN_STEP_NEW_ETCD && !s.risen)
                 x->declared->passed = false;
         progress_refute(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
         return true;
@@ -75,6 +75,7 @@ static void follow(struct guest *g, const struct upkeep_etcd *etcd, const struct
         struct etcd_client client = etcd->client;
 
         client.timeout_ms = LOOK_MS;
+        x.etcd = &client;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
                 if (declared_load(&client, &d, &x.why) < 0)
@@ -105,16 +106,19 @@ static void look(struct runner_guest *base, const struct upkeep_etcd *etcd, cons
 
         *base->why = '\0';
         if (is_ours(j)) {
+                struct etcd_client client = etcd->client;
+
+                client.timeout_ms = LOOK_MS;
                 json_decref(g->plan);
                 g->plan = plan_load();
-                step_judge(g->config, g->plan, j, &g->watch, f);
+                step_judge(g->config, &client, g->plan, j, &g->watch, f);
                 snprintf(base->why, sizeof base->why, "%.500s", g->watch.lacks.message);
         }
         if (f->read == TURN_READ && f->n_masters > 0 && !f->full)
                 follow(g, etcd, j, may_plan, f);
         base->active |= is_ours(j);
         /* The list of masters is in the etcd that the step may have broken. This one is down, then. */
-        if (is_ours(j) && j->phase >= TURN_TAKING_BACK && f->read == TURN_UNREAD && f->n_masters == 0)
+        if (is_ours(j) && j->phase >= TURN_PROVING && f->read == TURN_UNREAD && f->n_masters == 0)
                 f->masters[f->n_masters++] = (struct turn_master){ .self = true };
 }
 

@@ -101,17 +101,18 @@ static void check_pod(const struct config *next, const char *name, const char *t
         }
 }
 
-static void check_gates(const char *kind, const char *text, const char *version, json_t *findings) {
+void inspect_gates(const char *where, const char *text, const char *version, const char *how,
+                   json_t *findings) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const struct ynode *gates = NULL;
         struct error unused;
         char why[WHY];
 
-        if (text && ydocs_parse(text, strlen(text), kind, &docs, &unused) == 0 && docs.n)
+        if (text && ydocs_parse(text, strlen(text), "", &docs, &unused) == 0 && docs.n)
                 gates = ynode_get(docs.items[0], "featureGates");
         for (size_t i = 0; gates && gates->kind == YNODE_MAP && i < gates->n; i++)
                 if (tmpl_removed_gate(version, gates->keys[i]->value, why, sizeof why))
-                        finding_add(findings, FINDING_ERROR, "%s.featureGates: %s" BY_APPLY, kind, why);
+                        finding_add(findings, FINDING_ERROR, "%sfeatureGates: %s%s", where, why, how);
 }
 
 /* Of the files as they would be: so arguments and patches count alike, and what triarch gives itself does
@@ -130,8 +131,8 @@ static void check_removed(const struct config *now, const struct config *next, j
                         check_pod(next, plan_part_name(p), text, findings);
         }
         (void)side_render(next, now, "kubelet-config", &kubelet, &unused);
-        check_gates("KubeletConfiguration", kubelet, version, findings);
-        check_gates("KubeProxyConfiguration", next->kube_proxy_config_text, version, findings);
+        inspect_gates("KubeletConfiguration.", kubelet, version, BY_APPLY, findings);
+        inspect_gates("KubeProxyConfiguration.", next->kube_proxy_config_text, version, BY_APPLY, findings);
         for (size_t i = 0; i < next->kubelet_extra_args.n; i++)
                 check_argument("kubeletExtraArgs", "kubelet", version, next->kubelet_extra_args.items[i].name,
                                next->kubelet_extra_args.items[i].value, BY_APPLY, findings);

@@ -15,5 +15,9 @@ void inspect_plan(const struct leg *l, const json_t *plan);
 
 /* Pure. Of a kubelet's flags as a shell has them ("A=--x=1 --y 2"), those that `version` refuses. */
 void inspect_flags(const char *file, const char *text, const char *version, json_t *findings);
+/* Pure. The same of the featureGates of a document, which may be NULL. `where` and `how` frame each finding.
+ */
+void inspect_gates(const char *where, const char *text, const char *version, const char *how,
+                   json_t *findings);
 
 #endif

@@ -70,3 +70,19 @@ const char *kubelet_command(const char *root, const char *version, bool down, ch
                          held ? " --disableexcludes=all" : "");
         return out;
 }
+
+bool kubelet_is_there(const json_t *plan, enum plan_way w, struct error *e) {
+        const json_t *versions = json_object_get(plan, "kubelet");
+        const char *goal = json_text(versions, plan_way_word(w));
+        const char *other = json_text(versions, plan_way_word(plan_other_way(w)));
+        char installed[KUBELET_VERSION], command[KUBELET_TEXT];
+
+        if (!versions || kubelet_will_do(kubelet_installed(installed), other, goal))
+                return true;
+        error_set(e, EXIT_FAILED,
+                  "waits for the package kubelet %s, and has %s. With the package source of 1.%u, run there: "
+                  "%s",
+                  goal, *installed ? installed : "none", side_minor(goal),
+                  kubelet_command("", goal, in_force_compare(goal, other) < 0, command));
+        return false;
+}

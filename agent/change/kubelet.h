@@ -3,7 +3,7 @@
 #ifndef AGENT_CHANGE_KUBELET_H
 #define AGENT_CHANGE_KUBELET_H
 
-#include <stdbool.h>
+#include "agent/change/plan.h"
 
 enum { KUBELET_VERSION = 64, KUBELET_TEXT = 256 };
 
@@ -16,5 +16,7 @@ bool kubelet_will_do(const char *installed, const char *other, const char *goal)
 bool kubelet_is_held(const char *root);
 /* The command that installs that version there, held or not. A hold stays. */
 const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]);
+/* Is a package installed that will do for that side of the plan? If not, *e has the command. */
+bool kubelet_is_there(const json_t *plan, enum plan_way w, struct error *e);
 
 #endif

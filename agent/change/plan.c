@@ -40,6 +40,24 @@ int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct erro
                          json_object_get(json_object_get(plan, "patches"), plan_way_word(w)), ret, e);
 }
 
+void plan_keep_begun(json_t *plan, const json_t *before) {
+        for (enum plan_part p = 0; p < PLAN_PARTS; p++)
+                if (plan_part_is_pod(p) ? plan_part(before, p) && plan_is_at(before, p, PLAN_NEW)
+                                        : !plan_is_at(before, p, PLAN_OLD))
+                        json_object_set(json_object_get(plan, "parts"), plan_part_name(p),
+                                        plan_part(before, p));
+}
+
+int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e) {
+        json_int_t minor = json_integer_value(json_object_get(plan, "etcdTo"));
+        struct etcd_version v;
+        int r;
+
+        if (!plan_flag(plan, "etcdMinor") || minor == 0)
+                return 0;
+        return (r = etcd_version(etcd, &v, e)) < 0 ? r : side_minor(v.cluster) >= minor;
+}
+
 json_t *plan_load(void) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         CLEANUP(pki_wipe_freep) char *text = NULL;

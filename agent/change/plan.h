@@ -2,8 +2,9 @@
  * made before anything changes, and has each file as it is and as it will be: the way back is by the same
  * bytes, and a later release can end what this one began. On disk as PLAN_FILE; a JSON object:
  *
- *      {"id": CHANGE, "generation": 4, "old": CONFIG, "new": CONFIG, "patches": {"old": [...], "new": [...]},
- *       "kubelet": {"old": "v1.33.4", "new": "v1.34.3"}, "drains": true, "etcdMinor": true,
+ *      {"id": CHANGE, "round": 0, "generation": 4, "old": CONFIG, "new": CONFIG,
+ *       "patches": {"old": [...], "new": [...]},
+ *       "kubelet": {"old": "v1.33.4", "new": "v1.34.3"}, "drains": true, "etcdMinor": true, "etcdTo": 6,
  *       "parts": {"kube-apiserver": {"files": [{"path", "mode", "old", "new"}]},
  *                 "credentials": {"certificates": [NAME], "kubeconfigs": [PATH], "at": "old"}, ...}}
  *
@@ -72,6 +73,13 @@ int plan_put_files(const json_t *plan, enum plan_part p, enum plan_way w, struct
 int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e);
 /* malloc'ed; NULL: there is no such file. */
 int plan_read_file(const char *path, char **ret, struct error *e);
+
+/* Into a plan that was made anew go the parts that `before` has begun or done: their way back stays the same.
+ */
+void plan_keep_begun(json_t *plan, const json_t *before);
+/* 1: the plan gives etcd another minor, and all members have it. That is the point of no return, however it
+ * came: by the last member, or by its removal. Errors as in agent/clients/etcd.h. */
+int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e);
 
 int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct error *e);
 

@@ -168,11 +168,26 @@ static void plan_versions(const struct making *m) {
         json_object_set_new(m->plan, "etcdMinor",
                             json_boolean(side_minor(side_etcd_tag(&m->before, a)) !=
                                          side_minor(side_etcd_tag(m->after->config, b))));
+        json_object_set_new(m->plan, "etcdTo", json_integer(side_minor(b)));
         if (!strcmp(old, new))
                 return;
         plan_part_add(m->plan, PLAN_KUBELET); /* another program, also where its files stay */
         json_object_set_new(m->plan, "kubelet", json_pack("{s:s, s:s}", "old", old, "new", new));
         json_object_set_new(m->plan, "drains", json_boolean(side_minor(old) != side_minor(new)));
+}
+
+/* `adopt` and `undo` come by no file that could be refused. What a person has brought to each master is taken
+ * in. */
+static void check_fixed(const struct making *m, const struct side *before) {
+        char refusal[FIELD_REFUSAL];
+        bool restarts = false;
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
+                restarts |= plan_part(m->plan, p) != NULL;
+        if (restarts && m->leg->kind < DECLARED_UPGRADE &&
+            fields_fixed_differ(before->text, m->after->text, refusal))
+                finding_add(m->leg->findings, FINDING_ERROR,
+                            "%s. It is taken in only when each master runs with it already", refusal);
 }
 
 int plan_make(const struct leg *l, json_t **ret, struct error *e) {
@@ -200,6 +215,7 @@ int plan_make(const struct leg *l, json_t **ret, struct error *e) {
         if ((r = credentials_plan(l, &before, &after, plan, e)) < 0 || (r = plan_templates(&m, e)) < 0 ||
             (r = plan_settings(&m, e)) < 0)
                 return r;
+        check_fixed(&m, &before);
         *ret = TAKE_PTR(plan);
         return 0;
 }

@@ -34,8 +34,16 @@ static bool has_plan(const struct stage *x) {
                        generation_number(declared_wanted(x->declared));
 }
 
+/* Before `--again` a person has mended something, perhaps a file that the plan was made of. */
+static bool is_stale(const struct stage *x) {
+        const struct declared *d = x->declared;
+
+        return !d->back && d->stage == DECLARED_PREPARE && plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) &&
+               json_integer_value(json_object_get(*x->plan, "round")) != d->round;
+}
+
 /* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
-static int get_ready(struct stage *x, const struct leg *l) {
+static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         const struct declared *d = x->declared;
         int r;
@@ -48,6 +56,8 @@ static int get_ready(struct stage *x, const struct leg *l) {
             finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0)
                 return r;
         json_object_set_new(plan, "id", json_integer(d->id));
+        json_object_set_new(plan, "round", json_integer(d->round));
+        plan_keep_begun(plan, stale);
         return plan_store(plan, &x->why);
 }
 
@@ -56,14 +66,17 @@ static enum stage_result prepare(struct stage *x) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(config_freep) struct config *own = NULL;
         const struct declared *d = x->declared;
+        bool had = has_plan(x);
 
-        if (has_plan(x))
+        if (had && !is_stale(x))
                 return STAGE_NOTHING;
         if (d->back) /* its disk was set back to before it began */
                 return done(x);
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
-            get_ready(x, &(struct leg){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
-                                        findings }) < 0)
+            get_ready(x,
+                      &(struct leg){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
+                                     findings },
+                      had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
         if (finding_first_error(findings))
                 return refute(x, finding_first_error(findings));
@@ -74,17 +87,17 @@ static void on_left_out(const char *path, const char *text) {
         clean_line(stdout, "the snapshot: %s %s", path, text);
 }
 
-static enum stage_result snapshot(struct stage *x) {
+static bool snapshot(struct stage *x, const char *of) {
         struct snapshot_day day = { 0 };
         char text[PATH_MAX + 400];
 
-        if (x->config->etcd_external.endpoints.n)
-                return done(x);
+        if (x->config->etcd_external.endpoints.n || x->config->witness)
+                return true;
         if (snapshot_extra("", x->config, on_left_out, &day, &x->why) < 0)
-                return STAGE_WAIT;
-        snprintf(text, sizeof text, "the snapshot of before is %s on %s", day.file, x->config->node_name);
+                return false;
+        snprintf(text, sizeof text, "the snapshot of %s is %s on %s", of, day.file, x->config->node_name);
         progress_note(x->declared, text);
-        return done(x);
+        return true;
 }
 
 /* ---- this master's parts ---- */
@@ -136,21 +149,9 @@ static bool is_drained(struct stage *x) {
 
 /* On the way down no API server gets older than the kubelet that would start here next. */
 static bool has_package(struct stage *x, enum plan_part p) {
-        const json_t *versions = json_object_get(*x->plan, "kubelet");
-        const char *goal = json_text(versions, plan_way_word(way_of(x)));
-        const char *other = json_text(versions, plan_way_word(plan_other_way(way_of(x))));
-        bool down = progress_descends(x->declared);
-        char installed[KUBELET_VERSION], command[KUBELET_TEXT];
+        bool needs = p == PLAN_KUBELET || (p == PLAN_APISERVER && progress_descends(x->declared));
 
-        if (!versions || !(p == PLAN_KUBELET || (down && p == PLAN_APISERVER)) ||
-            kubelet_will_do(kubelet_installed(installed), other, goal))
-                return true;
-        error_set(&x->why, EXIT_FAILED,
-                  "waits for the package kubelet %s, and has %s. With the package source of 1.%u, run there: "
-                  "%s",
-                  goal, *installed ? installed : "none", side_minor(goal),
-                  kubelet_command("", goal, down, command));
-        return false;
+        return !needs || kubelet_is_there(*x->plan, way_of(x), &x->why);
 }
 
 static enum stage_result finish(struct stage *x) {
@@ -185,8 +186,13 @@ static enum stage_result wait_for(struct stage *x, const char *file, const char 
 
 static enum stage_result move(struct stage *x) {
         struct declared *d = x->declared;
+        int risen = d->passed ? 0 : plan_etcd_has_risen(*x->plan, x->etcd, &x->why);
         enum plan_part p;
 
+        if (risen != 0) {
+                d->passed = risen > 0;
+                return d->passed ? STAGE_RECORD : STAGE_WAIT;
+        }
         while ((p = next_part(x)) != PLAN_PARTS) {
                 if (ends_way_back(x) && d->options.hold && json_array_size(d->route) == 1)
                         return wait_for(x, NULL,
@@ -202,8 +208,9 @@ static enum stage_result move(struct stage *x) {
                 if (!is_drained(x) || !has_package(x, p))
                         return STAGE_WAIT;
                 if (p == PLAN_ETCD && ends_way_back(x)) {
-                        d->passed = true;
-                        return STAGE_RECORD;
+                        /* The first may be days old by now. */
+                        d->passed = snapshot(x, "before the point of no return");
+                        return d->passed ? STAGE_RECORD : STAGE_WAIT;
                 }
                 if (p != PLAN_AGENT || plan_flag(plan_part(*x->plan, p), "restarts"))
                         return step(x, p);
@@ -257,7 +264,7 @@ enum stage_result stage_next(struct stage *x) {
                 return r;
         switch (x->declared->stage) {
         case DECLARED_SNAPSHOT:
-                return snapshot(x);
+                return snapshot(x, "before") ? done(x) : STAGE_WAIT;
         case DECLARED_MASTERS:
         case DECLARED_KUBELETS:
                 return move(x);

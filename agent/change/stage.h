@@ -17,6 +17,7 @@ enum stage_result {
 };
 struct stage {
         const struct config *config;
+        const struct etcd_client *etcd;
         struct declared *declared;
         const json_t *listed;
         json_t **plan; /* the caller's; it becomes that of the wanted generation */

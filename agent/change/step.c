@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/change/credentials.h"
 #include "agent/change/host.h"
+#include "agent/change/kubelet.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/unit.h"
 #include "agent/runtime/cri_container.h"
@@ -45,18 +46,20 @@ void step_load(struct step *ret) {
                         "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done", &done,
                         "takenBack", &taken_back, "unitUs", &unit, "why", &why) < 0)
                 return;
-        *ret = (struct step){ (uint64_t)turn, id,   round,      settle, new ? PLAN_NEW : PLAN_OLD,
-                              began,          done, taken_back, unit,   "" };
+        *ret = (struct step){ (uint64_t)turn, id,         round, settle, new ? PLAN_NEW : PLAN_OLD, began,
+                              done,           taken_back, unit,  0,      plan_flag(o, "risen"),     "" };
+        ret->failures = (int)json_integer_value(json_object_get(o, "failures"));
         snprintf(ret->why, sizeof ret->why, "%s", why);
 }
 
 static int store(const struct step *s, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:o}", "turn",
+        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:o}", "turn",
                               (json_int_t)s->turn, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
                               "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
                               (json_int_t)s->began_us, "done", s->done, "takenBack", s->taken_back, "unitUs",
-                              (json_int_t)s->unit_us, "why", finding_string(s->why));
+                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "why",
+                              finding_string(s->why));
         int r = upkeep_json_store("", STEP_FILE, o);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "cannot be written") : 0;
@@ -70,19 +73,30 @@ static const char *unit_of(const json_t *plan, enum plan_part p) {
         return p == PLAN_KUBELET ? UNIT_KUBELET : NULL;
 }
 
-static int restart(const char *unit, int64_t *ret_since_us, struct error *e) {
+/* Sets unit_us and failures. */
+static int look_at_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e) {
+        uint64_t since_us;
+        unsigned failures;
+        int r;
+
+        if ((r = unit_active_since(b, unit, &since_us, e)) < 0 ||
+            (r = unit_failures(b, unit, &failures, e)) < 0)
+                return r;
+        s->unit_us = (int64_t)since_us;
+        s->failures = (int)failures;
+        return 0;
+}
+
+static int restart(const char *unit, struct step *s, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        uint64_t since_us = 0;
         char state[32] = "";
         int r;
 
         /* The kubelet's package has brought another unit file, perhaps. */
         if ((r = unit_bus_open(&b, e)) < 0 ||
             (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0) ||
-            (r = unit_restart(b, unit, RESTART_S, e)) < 0 ||
-            (r = unit_active_since(b, unit, &since_us, e)) < 0)
+            (r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = look_at_unit(b, unit, s, e)) < 0)
                 return r;
-        *ret_since_us = (int64_t)since_us;
         if (!strcmp(unit, UNIT_AGENT) && unit_state(b, UNIT_RECONCILE, state, NULL) == 0 &&
             !strcmp(state, "active"))
                 r = unit_restart(b, UNIT_RECONCILE, RESTART_S, e);
@@ -125,20 +139,20 @@ static int mark(json_t *plan, enum plan_part p, const char *at, struct error *e)
 }
 
 /* Who is killed in the middle leaves a part that is neither old nor new: each way does it again. */
-static int put(json_t *plan, enum plan_part p, enum plan_way w, int64_t *ret_unit_us, struct error *e) {
+static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, struct error *e) {
         const char *unit = unit_of(plan, p);
         int r;
 
         if (plan_part_is_pod(p))
                 return plan_put_files(plan, p, w, e);
         if ((r = mark(plan, p, "between", e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
-            (unit && (r = restart(unit, ret_unit_us, e)) < 0))
+            (unit && (r = restart(unit, s, e)) < 0))
                 return r;
         return mark(plan, p, plan_way_word(w), e);
 }
 
 int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
-        int64_t unused;
+        struct step unused;
 
         return put(plan, p, w, &unused, e);
 }
@@ -162,13 +176,18 @@ enum turn_result step_act(json_t *plan, struct step *s, const struct turn_journa
         s->began_us = wall_us();
         if (store(s, e) < 0 || !in_time(until_us, e))
                 return TURN_FAILS;
-        r = put(plan, p, s->way, &s->unit_us, e);
+        r = put(plan, p, s->way, s, e);
         if (plan_part_is_pod(p) || passes(r))
                 return r < 0 ? TURN_UNSURE : TURN_WENT;
         if (r < 0)
                 snprintf(s->why, sizeof s->why, "%.200s%s%.800s", e->file, *e->file ? ": " : "", e->message);
         s->done = true;
         return store(s, e) < 0 ? TURN_UNSURE : TURN_WENT;
+}
+
+/* Past the point of no return the new file stays, and is proven as the old one would be. */
+static enum plan_way way_back(const struct step *s) {
+        return s->risen ? PLAN_NEW : plan_other_way(s->way);
 }
 
 enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint64_t until_us,
@@ -178,7 +197,7 @@ enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint
         step_load(&s);
         if (!in_time(until_us, e))
                 return TURN_FAILS;
-        if (put(plan, part_of(j), plan_other_way(s.way), &s.unit_us, e) < 0)
+        if (put(plan, part_of(j), way_back(&s), &s, e) < 0)
                 return TURN_UNSURE;
         s.taken_back = true;
         return store(&s, e) < 0 ? TURN_UNSURE : TURN_WENT;
@@ -268,22 +287,36 @@ static enum turn_proof judge_pod(struct judging *x) {
         return same ? TURN_IS_PROVEN : not_yet(x, "has started anew", "");
 }
 
+/* The old flags may be too old for the program that was installed meanwhile. */
+static enum turn_proof judge_stopped(const struct judging *x, const char *state) {
+        if (x->back && x->part == PLAN_KUBELET &&
+            !kubelet_is_there(x->plan, way_back(&x->step), &x->watch->lacks))
+                return TURN_NO_PROOF;
+        return not_yet(x, "does not run", state);
+}
+
 static enum turn_proof judge_unit(struct judging *x, const char *unit) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error *e = &x->watch->lacks;
         char state[32], words[LAST_WORDS_SIZE] = "";
-        uint64_t since_us;
+        struct step now = x->step;
 
         if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 ||
-            unit_active_since(b, unit, &since_us, e) < 0)
+            look_at_unit(b, unit, &now, e) < 0)
                 return TURN_NO_PROOF;
-        if (!strcmp(state, "active") && (x->back || x->booted || (int64_t)since_us == x->step.unit_us))
+        if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
+                if (x->part == PLAN_KUBELET)
+                        last_words_of_kubelet("", (time_t)(x->step.began_us / 1000000), words);
+                return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "",
+                              words);
+        }
+        if (strcmp(state, "active") != 0)
+                return judge_stopped(x, state);
+        if (now.unit_us == x->step.unit_us)
                 return TURN_IS_PROVEN;
-        if (x->back || x->booted)
-                return not_yet(x, "does not run", state);
-        if (x->part == PLAN_KUBELET)
-                last_words_of_kubelet("", (time_t)(x->step.began_us / 1000000), words);
-        return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "", words);
+        /* People restart a kubelet after its package, out of habit: the proof begins anew. */
+        (void)store(&now, NULL);
+        return not_yet(x, "has started anew", "");
 }
 
 static enum turn_proof judge_agent(struct judging *x) {
@@ -316,8 +349,29 @@ static enum turn_proof judge(struct judging *x, enum plan_way way) {
         }
 }
 
-void step_judge(const struct config *c, const json_t *plan, const struct turn_journal *j,
-                struct step_watch *w, struct turn_facts *f) {
+/* Of what is no pod, the plan is marked before the note is. After a loss of power nothing may run that could
+ * be asked for the turn: what was begun counts as done then, so that it is proven or taken back. */
+static bool is_done(const struct judging *x, enum plan_way way) {
+        if (plan_part_is_pod(x->part))
+                return plan_is_at(x->plan, x->part, way);
+        if (x->back)
+                return x->step.taken_back;
+        return x->step.done || plan_is_at(x->plan, x->part, way) ||
+               (x->booted && !plan_is_at(x->plan, x->part, plan_other_way(way)));
+}
+
+static void note_risen(struct judging *x, const struct etcd_client *etcd) {
+        struct error unused;
+
+        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->back ||
+            plan_etcd_has_risen(x->plan, etcd, &unused) <= 0)
+                return;
+        x->step.risen = true;
+        (void)store(&x->step, NULL);
+}
+
+void step_judge(const struct config *c, const struct etcd_client *etcd, const json_t *plan,
+                const struct turn_journal *j, struct step_watch *w, struct turn_facts *f) {
         struct judging x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
         enum plan_way way;
         bool done;
@@ -332,10 +386,9 @@ void step_judge(const struct config *c, const json_t *plan, const struct turn_jo
                 *w->container = '\0';
                 return;
         }
-        way = x.back ? plan_other_way(x.step.way) : x.step.way;
-        done = plan_part_is_pod(x.part) ? plan_is_at(plan, x.part, way)
-               : x.back                 ? x.step.taken_back
-                                        : x.step.done;
+        note_risen(&x, etcd);
+        way = x.back ? way_back(&x.step) : x.step.way;
+        done = is_done(&x, way);
         f->effect = done ? TURN_DONE : TURN_NOT_DONE;
         f->foreign = plan_foreign(plan, x.part) != NULL;
         f->settle_us = (uint64_t)x.step.settle_us;

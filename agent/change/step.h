@@ -19,6 +19,8 @@ struct step {
         int64_t began_us;       /* wall clock */
         bool done, taken_back;  /* of what is no pod */
         int64_t unit_us;        /* since when its unit runs, by the last restart */
+        int failures;           /* of that unit, by then */
+        bool risen;             /* all members of etcd have the new minor: its old file would not start */
         char why[DECLARED_WHY]; /* it was refuted; "" */
 };
 void step_load(struct step *ret);
@@ -37,7 +39,7 @@ struct step_watch {
         struct error lacks; /* what proof still waits for; its message may be "" */
 };
 /* Sets effect, proof, foreign and settle_us. */
-void step_judge(const struct config *c, const json_t *plan, const struct turn_journal *j,
-                struct step_watch *w, struct turn_facts *f);
+void step_judge(const struct config *c, const struct etcd_client *etcd, const json_t *plan,
+                const struct turn_journal *j, struct step_watch *w, struct turn_facts *f);
 
 #endif

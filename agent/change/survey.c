@@ -1,8 +1,12 @@
 #include "agent/change/survey.h"
+#include "agent/base/clean.h"
 #include "agent/change/addons.h"
+#include "agent/change/inspect.h"
 #include "agent/change/wish.h"
 #include "agent/declared/fields.h"
+#include "agent/render/addon.h"
 #include "agent/render/in_force.h"
+#include "agent/runtime/images.h"
 #include "agent/setup/preflight.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/neighbour.h"
@@ -26,23 +30,49 @@ static bool same_text(const char *a, const char *b) {
         return a && b ? !strcmp(a, b) : a == b;
 }
 
+/* The first virtual address, where the endpoint is a name; "". A join pins a name that does not resolve. */
+static struct vrrp_ip_text behind_name(const struct config *c) {
+        struct vrrp_ip unused;
+
+        if (!config_vip(c) || vrrp_ip_parse(c->endpoint_host, &unused) == 0)
+                return (struct vrrp_ip_text){ "" };
+        return vrrp_ip_text(&config_vip(c)->addresses[0].ip);
+}
+
+/* Each command ends with " && ". */
+static void write_settings(FILE *f, const struct config *from, const struct config *to) {
+        const struct vrrp_ip_text was = behind_name(from), is = behind_name(to);
+        const char *name = to->endpoint_host;
+        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
+
+        if (*is.v && strcmp(from->endpoint_host, name) != 0)
+                fprintf(f, "{ getent hosts %s || echo '%s %s' >>/etc/hosts; } && ", name, is.v, name);
+        else if (*is.v && strcmp(was.v, is.v) != 0)
+                fprintf(f, "sed -i 's|^%s %s$|%s %s|' /etc/hosts && ", was.v, name, is.v, name);
+        if (strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+                fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
+                        strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
+        if (!same_text(from->kubelet_config_text, to->kubelet_config_text))
+                fputs("kubeadm upgrade node phase kubelet-config && ", f);
+}
+
 static json_t *command_for(const char *name, const char *kubelet, const struct config *from,
                            const struct config *to) {
         const char *version = to->kubernetes_version;
-        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
+        CLEANUP(freep) char *settings = NULL;
+        size_t size = 0;
+        FILE *f;
 
-        if (strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+        if (strcmp(from->kubernetes_version, version) != 0 && in_force_compare(kubelet, version) < 0)
                 return json_sprintf(
-                        "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && systemctl restart kubelet",
-                        strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
-        if (!same_text(from->kubelet_config_text, to->kubelet_config_text))
-                return json_string("kubeadm upgrade node phase kubelet-config && systemctl restart kubelet");
-        if (!strcmp(from->kubernetes_version, version) || in_force_compare(kubelet, version) >= 0)
-                return json_string("");
-        return json_sprintf(
-                "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
-                "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
-                name, version, name);
+                        "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
+                        "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
+                        name, version, name);
+        if (!(f = open_memstream(&settings, &size)))
+                return NULL;
+        write_settings(f, from, to);
+        fclose(f);
+        return size ? json_sprintf("%ssystemctl restart kubelet", settings) : json_string("");
 }
 
 json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,
@@ -70,6 +100,53 @@ json_t *survey_workers(const json_t *nodes, const struct config *from, const str
                                                         "command", command_for(name, kubelet, from, to)));
         }
         return workers;
+}
+
+static int list_nodes(struct kube *k, json_t **ret, struct error *e) {
+        return kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, ret, e);
+}
+
+json_t *survey_workers_due(const struct session *s) {
+        CLEANUP(config_freep) struct config *from = NULL, *to = NULL;
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        const struct declared *d = &s->declared;
+        struct error e;
+
+        if (generation_config(d->previous, s->own, &from, &e) == 0 &&
+            generation_config(d->proven, s->own, &to, &e) == 0 && side_kube(s->own, &k, &e) == 0 &&
+            list_nodes(k, &nodes, &e) == 0)
+                return survey_workers(nodes, from, to, NULL);
+        clean_line(stdout, "warning: the workers were not looked at: %s", e.message);
+        return NULL;
+}
+
+/* Add-ons run there, too, and the archive is loaded on masters alone. */
+static void tell_images(const struct config *to, json_t *findings) {
+        CLEANUP(images_list_done) struct str_list images = { 0 };
+        struct error unused;
+
+        (void)images_list(to, &images, &unused);
+        for (size_t i = 0; i < images.n; i++)
+                if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:"))
+                        finding_add(findings, FINDING_WARNING,
+                                    "the workers will need %s. Without a registry, first run `triarch config "
+                                    "images "
+                                    "load FILE` on each",
+                                    images.items[i]);
+}
+
+static void tell_what_workers_keep(const struct question *q, const struct side *from, const struct side *to,
+                                   json_t *findings) {
+        static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
+
+        if (fields_differ_in(from->text, to->text, of_join))
+                finding_add(
+                        findings, FINDING_WARNING,
+                        "workers keep the registries and time servers that they have: change those there, or "
+                        "join them anew");
+        if (q->kind == DECLARED_UPGRADE && (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
+                tell_images(to->config, findings);
 }
 
 /* ---- webhooks ---- */
@@ -167,6 +244,18 @@ static void check_in_force(const struct session *s, const struct question *q, st
                             path);
 }
 
+/* `kubectl edit` is the usual way to configure it, and the new image would meet what is there. */
+static void check_proxy(struct kube *k, const struct config *to, json_t *findings) {
+        const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kube-proxy" };
+        CLEANUP(jread_decref) json_t *map = NULL;
+        struct error unused;
+
+        if (!addon_unwanted(to, "kube-proxy") && kube_get(k, &ref, &map, &unused) == 0)
+                inspect_gates(
+                        "ConfigMap kube-system/kube-proxy: ", kube_string(map, "data", "config.conf", NULL),
+                        to->kubernetes_version, "", findings);
+}
+
 static void check_external_etcd(const struct session *s, const struct config *to, json_t *findings) {
         const struct str_list *endpoints = &to->etcd_external.endpoints;
         struct etcd_client client = s->etcd.client;
@@ -204,12 +293,21 @@ static void check_addresses(const struct config *from, const struct config *to, 
                 }
 }
 
-/* The one setting whose way back loses data. */
-static void check_encryption(const struct config *from, const struct config *to, json_t *findings) {
+static bool flag_changes(const struct config *from, const struct config *to, const char *flag) {
+        return !same_text(config_argument(&from->api_server.extra_args, flag),
+                          config_argument(&to->api_server.extra_args, flag));
+}
+
+/* An API server that is well proves nothing of these. */
+static void check_storage(const struct config *from, const struct config *to, json_t *findings) {
         static const char flag[] = "encryption-provider-config";
 
-        if (!same_text(config_argument(&from->api_server.extra_args, flag),
-                       config_argument(&to->api_server.extra_args, flag)))
+        if (flag_changes(from, to, "etcd-servers"))
+                finding_add(findings, FINDING_WARNING,
+                            "--etcd-servers changes: see that each is a member of the same etcd, or the API "
+                            "server finds "
+                            "none of its objects");
+        if (flag_changes(from, to, flag))
                 finding_add(
                         findings, FINDING_WARNING,
                         "--%s changes: a master without the key cannot read what another has written with "
@@ -225,14 +323,15 @@ static int ask_cluster(const struct session *s, const struct question *q, const 
         FILE *f;
         int r;
 
-        if ((r = side_kube(s->own, &k, e)) < 0 ||
-            (r = kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, e)) < 0)
+        if ((r = side_kube(s->own, &k, e)) < 0 || (r = list_nodes(k, &nodes, e)) < 0)
                 return r;
         ret->workers = survey_workers(nodes, from, to, ret->findings);
         if (q->kind != DECLARED_ADOPT)
                 check_in_force(s, q, k, ret->findings);
-        if (q->kind == DECLARED_UPGRADE)
+        if (q->kind == DECLARED_UPGRADE) {
                 check_webhooks(k, ret->findings);
+                check_proxy(k, to, ret->findings);
+        }
         if (!(f = open_memstream(&ret->addons, &size)))
                 return error_memory(e);
         r = addons_change(k, from, to, f, ret->findings, e);
@@ -267,11 +366,13 @@ void survey_make(const struct session *s, const struct question *q, struct surve
                 return;
         }
         check_addresses(from.config, to.config, ret->findings);
-        check_encryption(from.config, to.config, ret->findings);
+        check_storage(from.config, to.config, ret->findings);
         if (q->kind == DECLARED_UPGRADE)
                 check_external_etcd(s, to.config, ret->findings);
         /* A change of settings may be the very thing that mends an API server. */
         if (ask_cluster(s, q, from.config, to.config, ret, &e) < 0)
                 finding_add(ret->findings, q->kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
                             "the cluster's objects were not looked at: %s", e.message);
+        if (json_array_size(ret->workers) > 0)
+                tell_what_workers_keep(q, &from, &to, ret->findings);
 }

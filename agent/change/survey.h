@@ -17,6 +17,9 @@ void survey_done(struct survey *s);
 /* What stands against the change is in ret->findings, which is set before. */
 void survey_make(const struct session *s, const struct question *q, struct survey *ret);
 
+/* As survey.workers, after a change is proven. NULL: they could not be asked for, and that was printed. */
+json_t *survey_workers_due(const struct session *s);
+
 /* Pure, both. The nodes that are no masters, each with what is due there when the cluster has gone from one
  * configuration to the other; a kubelet that would be beyond the skew is an error. */
 json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,

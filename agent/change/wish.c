@@ -1,4 +1,5 @@
 #include "agent/change/wish.h"
+#include "agent/base/paths.h"
 #include "agent/change/side.h"
 #include "agent/declared/merge.h"
 #include "agent/render/values.h"
@@ -98,8 +99,19 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
                                       .advertise_address = x->own->advertise_address,
                                       .control_plane_endpoint = endpoint,
                                       .judge = true };
+        const struct vip_config *vip = config_vip(x->proven);
+        char port[8];
+        struct vrrp_ip_text address;
         int r;
 
+        /* What stays when it is left out has a say in the checks of the rest. */
+        snprintf(port, sizeof port, "%u", x->proven->bind_port);
+        if (!given(x, "InitConfiguration", "localAPIEndpoint.bindPort"))
+                flags.bind_port = port;
+        if (vip && !given(x, "AgentConfiguration", "vip")) {
+                address = vrrp_ip_text(&vip->addresses[0].ip);
+                flags.vip = address.v;
+        }
         if (!given(x, "ClusterConfiguration", "kubernetesVersion"))
                 flags.kubernetes_version = x->proven->kubernetes_version;
         if (!given(x, "InitConfiguration", "patches.directory")) /* they may make good what arguments break */
@@ -159,7 +171,7 @@ static void keep_addresses(struct reading *x, struct config *c) {
                             vrrp_ip_same_network(&a->ip, &known->ip, known->prefix))
                                 a->prefix = known->prefix;
                 }
-        if (!c->vips.n) {
+        if (!given(x, "AgentConfiguration", "vip") || !c->vips.n) {
                 const struct vip_list none = c->vips;
 
                 c->vips = x->proven->vips;
@@ -193,12 +205,31 @@ static int check_field(void *userdata, const struct field_difference *d) {
         return refuse(x, at, text, why);
 }
 
+static bool have_one_in_common(const struct str_list *a, const struct str_list *b) {
+        for (size_t i = 0; i < a->n; i++)
+                for (size_t k = 0; k < b->n; k++)
+                        if (!strcmp(a->items[i], b->items[k]))
+                                return true;
+        return false;
+}
+
 static int check_whole(const struct reading *x, const struct config *c) {
+        const struct str_list *endpoints = &c->etcd_external.endpoints;
+        const struct ynode *dry = given(x, "InitConfiguration", "dryRun");
         char old[SIDE_TAG], new[SIDE_TAG];
 
-        if (!c->etcd_external.endpoints.n != !x->proven->etcd_external.endpoints.n)
+        if (c->dry_run)
+                return error_at(
+                        x->e, x->name, dry ? dry->line : 0, dry ? dry->column : 0,
+                        "dryRun: true is for init and join; leave it out, and look by `triarch config diff`");
+        if (!endpoints->n != !x->proven->etcd_external.endpoints.n)
                 return refuse(x, given(x, "ClusterConfiguration", "etcd"),
                               "etcd, between local and external,", "the data stays where it is");
+        if (endpoints->n && !have_one_in_common(endpoints, &x->proven->etcd_external.endpoints))
+                return refuse(
+                        x, given(x, "ClusterConfiguration", "etcd.external.endpoints"),
+                        "the whole of etcd.external.endpoints",
+                        "that might be another etcd; add the new ones first, then take the old ones out");
         if (side_minor(side_etcd_tag(x->proven, old)) != side_minor(side_etcd_tag(c, new)))
                 return refuse(x, given(x, "ClusterConfiguration", "etcd.local.imageTag"),
                               "the minor version of etcd.local.imageTag",
@@ -215,12 +246,53 @@ static int keep_fixed(const struct reading *x, const struct config *c, const cha
         const struct config_flags flags = { .node_name = c->node_name,
                                             .advertise_address = c->advertise_address,
                                             .patches = c->patches_dir };
-        CLEANUP(freep) char *kept = NULL;
+        CLEANUP(freep) char *kept = NULL, *result = NULL;
+        char refusal[FIELD_REFUSAL];
+        size_t size;
+        int r;
 
         if (merge_texts(&(struct merge){ .mode = MERGE_ALLOWED }, x->proven_text, x->proven_text, text,
                         &kept) < 0)
                 return error_memory(x->e);
-        return config_parse(kept, strlen(kept), "the file, with what it leaves out", &flags, ret, x->e);
+        if ((r = config_parse(kept, strlen(kept), "the file, with what it leaves out", &flags, ret, x->e)) <
+            0)
+                return r;
+        if (config_render(*ret, true, &result, &size) < 0)
+                return error_memory(x->e);
+        if (fields_fixed_differ(x->proven_text, result,
+                                refusal)) /* a default that follows from another field */
+                return error_at(x->e, x->name, 0, 0, "with this file %s", refusal);
+        return 0;
+}
+
+/* A generation has no place for them, and nobody shall believe that they have changed. */
+static void tell_own(const struct reading *x, json_t *findings) {
+        static const char *const fields[][2] = {
+                { "AgentConfiguration", "nodeName" },
+                { "AgentConfiguration", "vip.interface" },
+                { "AgentConfiguration", "vip.priority" },
+                { "AgentConfiguration", "vip.standby" },
+                { "AgentConfiguration", "health.apiServer.endpoint" },
+                { "InitConfiguration", "nodeRegistration.name" },
+                { "InitConfiguration", "localAPIEndpoint.advertiseAddress" },
+                { "InitConfiguration", "skipPhases" },
+        };
+        CLEANUP(ydocs_done) struct ydocs own = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        struct error unused;
+        size_t size;
+
+        if (config_render(x->own, false, &text, &size) < 0 || ydocs_parse(text, size, "", &own, &unused) < 0)
+                return;
+        for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
+                const struct ynode *n = given(x, fields[i][0], fields[i][1]);
+
+                if (n && !field_equal(n, fields_value(fields_document(&own, fields[i][0]), fields[i][1])))
+                        finding_add(
+                                findings, FINDING_WARNING,
+                                "%s:%u: %s is passed over: each master has its own, in " TRIARCH_CONFIG_FILE,
+                                x->name, n->line, fields[i][1]);
+        }
 }
 
 static int read_config(struct reading *x, struct config **ret) {
@@ -232,6 +304,8 @@ static int read_config(struct reading *x, struct config **ret) {
         if (r < 0)
                 return r;
         keep_addresses(x, c);
+        if (!given(x, "AgentConfiguration", "cni")) /* the default would come beside the operator's network */
+                c->cni = x->proven->cni;
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
                    "/v1beta3")) /* it has no word for it */
                 c->certificate_validity_s = x->proven->certificate_validity_s;
@@ -243,7 +317,7 @@ static int read_config(struct reading *x, struct config **ret) {
 }
 
 int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
-               struct wish *ret, struct error *e) {
+               struct wish *ret, json_t *findings, struct error *e) {
         CLEANUP(reading_done) struct reading x = { .name = name, .own = own, .e = e };
         size_t size;
         int r;
@@ -257,6 +331,7 @@ int wish_parse(const char *text, const char *name, const json_t *proven, const s
                 return error_memory(e);
         if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0)
                 return r;
+        tell_own(&x, findings);
         if (!given(&x, "InitConfiguration", "patches.directory")) {
                 ret->patches = json_incref(generation_patches(proven));
                 return 0;

@@ -13,14 +13,15 @@ struct wish {
 void wish_done(struct wish *w);
 
 /* Pure, but that the file's directory of patches is read. What the text lacks stays as `proven` has it: whole
- * documents, the address, the patches, and each field that is fixed. A fixed field that it has otherwise is
- * refused with its line (EXIT_INPUT), as is a text that was made from another generation. */
+ * documents, the address, the pod network, the patches, and each field that is fixed. A fixed field that it
+ * has otherwise is refused with its line (EXIT_INPUT), as is a text that was made from another generation.
+ * What is one master's own is passed over, and told in `findings`, which may be NULL. */
 int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
-               struct wish *ret, struct error *e);
+               struct wish *ret, json_t *findings, struct error *e);
 
 /* What runs: the cluster's ConfigMaps, this master's versions and its own file, and the arguments and volumes
  * of its manifests. */
-int wish_of_what_runs(const json_t *proven, const struct config *own, struct wish *ret, struct error *e);
+int wish_of_what_runs(const struct declared *d, const struct config *own, struct wish *ret, struct error *e);
 
 /* *text becomes a copy of value, which may be NULL. -ENOMEM. */
 int wish_set(char **text, const char *value);

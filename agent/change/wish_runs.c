@@ -55,14 +55,15 @@ static bool same_values(const struct static_pod *a, const struct static_pod *b, 
 
 /* Of the flags that `of` names. How this member came into etcd is this master's alone. */
 static int take_arguments(const struct static_pod *of, const struct static_pod *runs,
-                          const struct static_pod *made, struct name_values *args) {
+                          const struct static_pod *made, bool only_new, struct name_values *args) {
         char name[64];
         int r = 0;
 
         for (size_t i = 0; r == 0 && static_pod_nth(of, i, name); i++) {
                 const char *value;
 
-                if (!*name || !strncmp(name, "initial-cluster", 15) || same_values(runs, made, name))
+                if (!*name || !strncmp(name, "initial-cluster", 15) || same_values(runs, made, name) ||
+                    (only_new && nth_value(made, name, 0)))
                         continue;
                 drop_argument(args, name);
                 for (size_t n = 0; r == 0 && (value = nth_value(runs, name, n)); n++)
@@ -113,7 +114,7 @@ static int take_volumes(const struct static_pod *runs, const struct static_pod *
 
 /* ---- all of it ---- */
 
-static int take_manifest(struct config *c, enum plan_part p, struct error *e) {
+static int take_manifest(struct config *c, enum plan_part p, bool only_new, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod runs = { 0 }, made = { 0 };
         struct component *x = component_of(c, p);
         CLEANUP(freep) char *text = NULL;
@@ -124,8 +125,8 @@ static int take_manifest(struct config *c, enum plan_part p, struct error *e) {
         if ((r = static_pod_load("", plan_part_name(p), &runs, e)) < 0 ||
             (r = static_pod_parse(text, strlen(text), plan_part_name(p), &made, e)) < 0)
                 return r == -ENOENT ? 0 : r;
-        if (take_arguments(&runs, &runs, &made, &x->extra_args) < 0 ||
-            take_arguments(&made, &runs, &made, &x->extra_args) < 0 ||
+        if (take_arguments(&runs, &runs, &made, only_new, &x->extra_args) < 0 ||
+            take_arguments(&made, &runs, &made, only_new, &x->extra_args) < 0 ||
             (p != PLAN_ETCD && take_volumes(&runs, &made, &x->extra_volumes) < 0))
                 return error_memory(e);
         return 0;
@@ -152,13 +153,15 @@ static int gather(const json_t *proven, const struct config *own, struct config 
         return config_parse(both, strlen(both), "what runs", &flags, ret, e);
 }
 
-int wish_of_what_runs(const json_t *proven, const struct config *own, struct wish *ret, struct error *e) {
+int wish_of_what_runs(const struct declared *d, const struct config *own, struct wish *ret, struct error *e) {
         static const char *const fields[][3] = {
                 { "etcd.local.extraArgs" },
                 { "apiServer.extraArgs", "apiServer.extraVolumes" },
                 { "controllerManager.extraArgs", "controllerManager.extraVolumes" },
                 { "scheduler.extraArgs", "scheduler.extraVolumes" },
         };
+        const json_t *proven = d->proven;
+        char unused[FIELD_REFUSAL];
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int r;
@@ -171,9 +174,17 @@ int wish_of_what_runs(const json_t *proven, const struct config *own, struct wis
                 return r;
         if (config_render(ret->config, true, &text, &size) < 0)
                 return error_memory(e);
-        /* Where a configuration says something new, the manifest may just not have it yet. */
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++)
-                if (!fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]))
-                        r = take_manifest(ret->config, p, e);
+        /* Arguments out of the manifests would hide that such a field is in the ConfigMap alone. */
+        if (fields_fixed_differ(generation_text(proven), text, unused))
+                return 0;
+        /* Where a configuration says something new, the manifest may just not have it yet. Before the first
+         * change nothing tells whether this master's file or the ConfigMap was edited: no flag that runs is
+         * dropped then. */
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++) {
+                bool said = fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]);
+
+                if (!said || d->revision == 0)
+                        r = take_manifest(ret->config, p, said, e);
+        }
         return r;
 }

@@ -1,6 +1,7 @@
 #include "agent/cli/change.h"
 #include "agent/base/duration.h"
 #include "agent/change/stage.h"
+#include "agent/change/survey.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/print_json.h"
@@ -158,6 +159,7 @@ static int declare(struct session *s, const struct proposal *p, const struct dec
                 return error_errno(e, -errno, NULL, "there is no randomness");
         d->kind = p->kind;
         d->options = *options;
+        d->options.undoes = p->undoes;
         replace(&d->route, json_copy(p->route));
         replace(&d->order, json_array());
         for (size_t i = 0; i < json_array_size(masters); i++)
@@ -169,10 +171,20 @@ static int declare(struct session *s, const struct proposal *p, const struct dec
         return session_store(s, e);
 }
 
-static int go_on(struct session *s, const struct change_flags *f, struct error *e) {
-        if (!f->no_wait)
-                return change_follow(s, e);
-        puts("the masters go on by themselves; `triarch status` tells how far they are");
+/* shown: the preview; NULL where another command has begun the change. */
+static int go_on(struct session *s, const struct change_flags *f, const json_t *shown, struct error *e) {
+        CLEANUP(jread_decref) json_t *now = NULL;
+        int r;
+
+        if (f->no_wait) {
+                puts("the masters go on by themselves; `triarch status` tells how far they are");
+                return 0;
+        }
+        if ((r = change_follow(s, e)) < 0 || s->declared.result != DECLARED_PROVEN)
+                return r;
+        if (!shown)
+                shown = now = json_pack("{s:o*}", "workers", survey_workers_due(s));
+        preview_print_workers(shown, true, stdout);
         return 0;
 }
 
@@ -183,11 +195,9 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
 
         if ((r = read_options(f, &options, e)) < 0 || (r = preview(s, p, f, &options, &shown, e)) < 0 ||
             json_array_size(p->route) == 0 || (r = confirm(f, e)) < 0 ||
-            (r = declare(s, p, &options, shown, e)) < 0 || (r = go_on(s, f, e)) < 0)
+            (r = declare(s, p, &options, shown, e)) < 0)
                 return r;
-        if (!f->no_wait && s->declared.result == DECLARED_PROVEN)
-                preview_print_workers(shown, true, stdout);
-        return 0;
+        return go_on(s, f, shown, e);
 }
 
 /* ---- while it is under way ---- */
@@ -207,7 +217,7 @@ static int steer(struct session *s, const struct change_flags *f,
                 if ((r = read_options(f, &s->declared.options, e)) == 0 && (r = say(s, f, e)) == 0)
                         r = session_store(s, e);
         }
-        return r < 0 ? r : go_on(s, f, e);
+        return r < 0 ? r : go_on(s, f, NULL, e);
 }
 
 static int say_again(struct session *s, const struct change_flags *f, struct error *e) {
@@ -235,8 +245,7 @@ static int say_undo(struct session *s, const struct change_flags *f, struct erro
                 return error_set(
                         e, EXIT_FAILED,
                         "the last member of etcd has got its new minor version, and etcd does not go "
-                        "back. Go on by `triarch upgrade apply`, or `triarch recover` from the snapshot "
-                        "of before");
+                        "back. Go on by `triarch upgrade apply`");
         if (!d->passed) {
                 if (!d->back || d->alone || d->stage == DECLARED_HALTED)
                         progress_undo(d, s->listed);
@@ -248,6 +257,15 @@ static int say_undo(struct session *s, const struct change_flags *f, struct erro
         return 0;
 }
 
-int change_undo(struct session *s, const struct change_flags *f, struct error *e) {
+int change_turn_back(struct session *s, const struct change_flags *f, struct error *e) {
         return steer(s, f, say_undo, e);
+}
+
+int change_undo(struct session *s, const struct change_flags *f, struct error *e) {
+        const struct declared *d = &s->declared;
+        bool undoes = d->options.undoes || d->kind == DECLARED_DOWNGRADE;
+
+        if (undoes && (f->again || (!d->back && d->stage != DECLARED_HALTED)))
+                return change_rejoin(s, f, e);
+        return change_turn_back(s, f, e);
 }

@@ -23,6 +23,7 @@ struct change_flags {
 struct proposal {
         enum declared_kind kind;
         json_t *route, *findings; /* owned */
+        bool undoes;
 };
 void proposal_done(struct proposal *p);
 
@@ -40,6 +41,8 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
 /* The change that is under way is asked for once more: it gets these options, and is followed. */
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
 /* It goes back. */
+int change_turn_back(struct session *s, const struct change_flags *f, struct error *e);
+/* `undo` while something is under way: the same, but what an `undo` has begun is followed until it halts. */
 int change_undo(struct session *s, const struct change_flags *f, struct error *e);
 
 #endif

@@ -54,7 +54,7 @@ static json_t *way_back(const json_t *preview, enum declared_kind kind) {
                 return json_string("`triarch config undo`, also afterwards");
         if (kind == DECLARED_DOWNGRADE)
                 return json_string(
-                        "`triarch upgrade undo` while it is under way; then `triarch upgrade apply`");
+                        "`triarch upgrade apply` with the version of now, also while it is under way");
         if (minor == side_minor(json_text(before, "etcd")))
                 return json_string("`triarch upgrade undo`, also afterwards: etcd keeps its minor version");
         return json_sprintf(
@@ -173,7 +173,7 @@ static void print_route(const json_t *preview, FILE *f) {
                                         json_text(leg, keys[k][0]));
                 if (i + 1 < json_array_size(route))
                         fputs(is_upgrade(preview) ? ": etcd's bridge, member by member"
-                                                  : ": the new address is served, and in all certificates",
+                                                  : ": the new address or name is served beside the old one",
                               f);
                 fputc('\n', f);
                 before = leg;

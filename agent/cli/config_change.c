@@ -51,14 +51,14 @@ static int show(struct session *s, const struct input *in, struct error *e) {
 }
 
 static int read_file(const struct session *s, const json_t *base, const char *file, struct wish *ret,
-                     struct error *e) {
+                     json_t *findings, struct error *e) {
         CLEANUP(pki_wipe_freep) char *text = NULL;
         size_t size;
         int r = config_read_file(file, &text, &size, e);
 
         if (r == 0 && strlen(text) != size)
                 r = error_at(e, config_file_name(file), 0, 0, "has a NUL byte; save it as text in UTF-8");
-        return r < 0 ? r : wish_parse(text, config_file_name(file), base, s->own, ret, e);
+        return r < 0 ? r : wish_parse(text, config_file_name(file), base, s->own, ret, findings, e);
 }
 
 static int wish_of(const struct session *s, const json_t *generation, struct wish *ret, struct error *e) {
@@ -73,7 +73,6 @@ static int propose(const struct session *s, const struct input *in, struct wish 
         json_t *again = NULL;
         int r;
 
-        p->findings = json_array();
         if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
             json_array_size(p->route) > 0 || !in->flags.overwrite ||
             (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
@@ -82,13 +81,14 @@ static int propose(const struct session *s, const struct input *in, struct wish 
 }
 
 static int diff(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(wish_done) struct wish w = { 0 };
         const json_t *proven = s->declared.proven;
         int r;
 
         if ((r = change_check_idle(s, e)) < 0 ||
-            (r = in->file ? read_file(s, proven, in->file, &w, e) : wish_of(s, proven, &w, e)) < 0 ||
+            (r = in->file ? read_file(s, proven, in->file, &w, p.findings, e) : wish_of(s, proven, &w, e)) <
+                    0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
@@ -106,22 +106,36 @@ static bool is_under_way(const struct session *s, const struct input *in) {
                 return false;
         if (!before.first_leg && before.previous)
                 before.proven = before.previous;
-        if (read_file(s, before.proven, in->file, &w, &unused) < 0 ||
+        if (read_file(s, before.proven, in->file, &w, NULL, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
                 return false;
         last = json_array_get(route, json_array_size(route) - 1);
         return generation_same(last ? last : before.proven, goal);
 }
 
+/* The way to call off an `undo`, which the same command only follows. */
+static bool is_called_off(const struct session *s, const struct input *in) {
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(wish_done) struct wish w = { 0 };
+        const struct declared *d = &s->declared;
+        struct error unused;
+
+        return declared_wanted(d) && d->options.undoes &&
+               read_file(s, d->proven, in->file, &w, NULL, &unused) == 0 &&
+               route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
+}
+
 static int apply(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(wish_done) struct wish w = { 0 };
         int r;
 
+        if (is_called_off(s, in))
+                return change_turn_back(s, &in->flags, e);
         if (is_under_way(s, in))
                 return change_rejoin(s, &in->flags, e);
         if ((r = change_check_idle(s, e)) < 0 ||
-            (r = read_file(s, s->declared.proven, in->file, &w, e)) < 0 ||
+            (r = read_file(s, s->declared.proven, in->file, &w, p.findings, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
@@ -140,7 +154,7 @@ static int check_undo(const struct session *s, const struct config *before, stru
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { 0 };
+        CLEANUP(proposal_done) struct proposal p = { .findings = json_array(), .undoes = true };
         CLEANUP(wish_done) struct wish w = { 0 };
         const struct declared *d = &s->declared;
         int r;
@@ -160,16 +174,20 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
 }
 
 static int adopt(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT };
+        CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT, .findings = json_array() };
         CLEANUP(wish_done) struct wish w = { 0 };
         int r;
 
         if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
                 return change_rejoin(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0 ||
-            (r = wish_of_what_runs(s->declared.proven, s->own, &w, e)) < 0 ||
+        if ((r = change_check_idle(s, e)) < 0 || (r = wish_of_what_runs(&s->declared, s->own, &w, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
+        if (json_array_size(p.route) == 0 && s->declared.revision == 0)
+                finding_add(
+                        p.findings, FINDING_NOTE,
+                        "the cluster was never changed, so this master's file counts as generation 1; with "
+                        "--overwrite the other masters get what it has");
         return change_apply(s, &p, &in->flags, e);
 }
 

@@ -67,21 +67,23 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
         return change_show(s, &p, &in->flags, e);
 }
 
-static bool is_under_way(const struct declared *d, const char *version) {
-        CLEANUP(jread_decref)
-        json_t *goal = preview_versions(json_array_get(d->route, json_array_size(d->route) - 1));
+static bool has_version(const json_t *generation, const char *version) {
+        CLEANUP(jread_decref) json_t *versions = preview_versions(generation);
 
-        return declared_wanted(d) && d->kind == DECLARED_UPGRADE &&
-               !strcmp(json_text(goal, "kubernetesVersion"), version);
+        return !strcmp(json_text(versions, "kubernetesVersion"), version);
 }
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { 0 };
+        const struct declared *d = &s->declared;
+        const json_t *last = json_array_get(d->route, json_array_size(d->route) - 1);
         char goal[ROUTE_VERSION];
         int r = route_version(in->version, goal, e);
 
-        if (r == 0 && is_under_way(&s->declared, goal))
+        if (r == 0 && last && d->kind == DECLARED_UPGRADE && has_version(last, goal))
                 return change_rejoin(s, &in->flags, e);
+        if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->proven, goal))
+                return change_turn_back(s, &in->flags, e);
         if (r < 0 || (r = change_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
@@ -97,15 +99,15 @@ static int check_undo(const struct declared *d, struct error *e) {
                                  "the last change was no upgrade of Kubernetes; nothing is undone");
         if (side_minor(json_text(now, "etcd")) == side_minor(json_text(before, "etcd")))
                 return 0;
-        return error_set(
-                e, EXIT_FAILED,
-                "all members of etcd have %s, and etcd does not go back to %s. What is left is `triarch "
-                "recover` from the snapshot of before",
-                json_text(now, "etcd"), json_text(before, "etcd"));
+        return error_set(e, EXIT_FAILED,
+                         "all members of etcd have %s, and etcd does not go back to %s. `triarch recover` "
+                         "brings back the data of a snapshot, but no version",
+                         json_text(now, "etcd"), json_text(before, "etcd"));
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { DECLARED_DOWNGRADE, json_array(), json_array() };
+        CLEANUP(proposal_done)
+        struct proposal p = { .kind = DECLARED_DOWNGRADE, .route = json_array(), .findings = json_array() };
         CLEANUP(config_freep) struct config *c = NULL;
         const struct declared *d = &s->declared;
         json_t *g = NULL;

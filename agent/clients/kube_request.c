@@ -86,7 +86,8 @@ int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct er
         return r < 0 ? r : send_to(k, &to, NULL, NULL, ret, e);
 }
 
-/* The page after *page (NULL: the first), into its place. 1: another follows. */
+/* The page after *page (NULL: the first), into its place. 1: another follows. A Node with its images has
+ * tens of KiB, and a page must fit into one answer. */
 static int next_page(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **page,
                      struct error *e) {
         char *from = curl_easy_escape(k->easy, json_text(json_object_get(*page, "metadata"), "continue"), 0);
@@ -96,7 +97,7 @@ static int next_page(struct kube *k, const struct kube_ref *ref, const char *fil
 
         if (!from)
                 return no_memory(ref->kind, e);
-        snprintf(query, sizeof query, "?limit=500%s%s%s", filter, *from ? "&continue=" : "", from);
+        snprintf(query, sizeof query, "?limit=100%s%s%s", filter, *from ? "&continue=" : "", from);
         curl_free(from);
         json_decref(*page);
         *page = NULL;

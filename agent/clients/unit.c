@@ -325,6 +325,25 @@ int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, st
         return r < 0 ? bus_failed(e, r, &be, "read the start time of", unit) : 0;
 }
 
+int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(freep) char *object = NULL, *state = NULL;
+        uint32_t restarts;
+        int r;
+
+        /* In this order a restart between the two questions is not counted twice. */
+        if ((r = unit_object(b, unit, &object, e)) < 0)
+                return r;
+        r = sd_bus_get_property_trivial(b->bus, SD_NAME, object, SD_NAME ".Service", "NRestarts", &be, 'u',
+                                        &restarts);
+        if (r < 0)
+                return bus_failed(e, r, &be, "read the restarts of", unit);
+        if ((r = unit_string(b, object, "SubState", unit, &state, e)) < 0)
+                return r;
+        *ret = restarts + !strcmp(state, "auto-restart");
+        return 0;
+}
+
 int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;

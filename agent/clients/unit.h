@@ -50,6 +50,9 @@ int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error 
 /* When the unit last became active: microseconds of the wall clock, 0 never. With a file's time it tells
  * whether the running process can have read that file. */
 int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, struct error *e);
+/* How often a service has ended by itself, and systemd starts it again. A restart by a command adds nothing,
+ * and may set it to 0. */
+int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e);
 /* False too when there is no such unit file. */
 int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e);
 DEFINE_CLEANUP(struct unit_bus *, unit_bus_free)

@@ -40,6 +40,7 @@ static const struct {
         const char *path, *name, *why;
 } fixed_arguments[] = {
         { "apiServer.extraArgs", "etcd-prefix", "the API server would find none of its objects" },
+        { "etcd.local.extraArgs", "data-dir", "etcd would begin without its data" },
         { "etcd.local.extraArgs", "wal-dir", "etcd would begin without its log" },
         { "etcd.local.extraArgs", "initial-advertise-peer-urls", "the other members keep the URL they have" },
         { "controllerManager.extraArgs", "node-cidr-mask-size", "each Node keeps the network that it has" },
@@ -186,4 +187,18 @@ static int is_among(void *userdata, const struct field_difference *d) {
 
 bool fields_differ_in(const char *old, const char *new, const char *const *paths) {
         return fields_differing(old, new, is_among, (void *)paths) > 0;
+}
+
+static int note_fixed(void *userdata, const struct field_difference *d) {
+        const char *why = strcmp(d->path, "kubernetesVersion") ? field_fixed(d->path) : NULL, *name;
+
+        if (why)
+                snprintf(userdata, FIELD_REFUSAL, "%s cannot change: %s", d->path, why);
+        else if ((why = field_fixed_argument(d, &name)))
+                snprintf(userdata, FIELD_REFUSAL, "%s: %s cannot change: %s", d->path, name, why);
+        return why != NULL;
+}
+
+bool fields_fixed_differ(const char *old, const char *new, char out[FIELD_REFUSAL]) {
+        return fields_differing(old, new, note_fixed, out) > 0;
 }

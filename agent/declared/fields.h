@@ -4,7 +4,7 @@
 
 #include "agent/base/yaml.h"
 
-enum { FIELD_PATH = 256 };
+enum { FIELD_PATH = 256, FIELD_REFUSAL = 512 };
 
 /* A value that is no map: lists count as one, but for that of the address's groups. */
 struct field_difference {
@@ -23,6 +23,8 @@ bool fields_differ_in(const char *old, const char *new, const char *const *paths
 const char *field_fixed(const char *path);
 /* The same of a list of extraArgs that differs; *ret_name is the argument. */
 const char *field_fixed_argument(const struct field_difference *d, const char **ret_name);
+/* Does one of either kind differ, other than the version? `out` names the first, with its reason. */
+bool fields_fixed_differ(const char *old, const char *new, char out[FIELD_REFUSAL]);
 
 /* The document of that kind, and a value in it; of groups that of the first that has it. NULL: there is none.
  */

@@ -220,7 +220,9 @@ void progress_refute(struct declared *d, const json_t *listed, const char *name,
         snprintf(d->refuter, sizeof d->refuter, "%s", name);
         snprintf(d->why, sizeof d->why, "%s", why);
         clean_blank(d->why);
-        if (d->back || (d->passed && others_touched(d, listed, name))) {
+        /* No API server goes back below the kubelets of others, which may ask it. */
+        if (d->back || ((d->passed || (d->stage == DECLARED_KUBELETS && !progress_descends(d))) &&
+                        others_touched(d, listed, name))) {
                 d->round++;
                 enter(d, DECLARED_HALTED);
                 return;

@@ -8,7 +8,7 @@
  *   C3  what one master has refuted begins on no other, until a person says so
  *   C4  a generation is proven only when each listed master has it; a master that is off is waited for
  *   C5  a change that ends otherwise leaves each listed master with the proven generation
- *   C6  once `passed`, no other master goes back than one that has refuted it, and that only if it is alone
+ *   C6  once `passed`, no way back begins but of a master that has refuted it, and that only if it is alone
  *
  * `listed` is a JSON array: the names of the masters, as etcd has them now. */
 #ifndef AGENT_DECLARED_PROGRESS_H

@@ -124,6 +124,7 @@ int declared_parse(const char *text, size_t size, struct declared *ret) {
         *ret = (struct declared){ 0 };
         if ((r = jread_object(o, fields, NULL)) < 0 || (r = read_lists(o, ret)) < 0)
                 return r;
+        ret->options.undoes = json_is_true(json_object_get(o, "undoes"));
         return read_words(o, ret);
 }
 
@@ -135,11 +136,11 @@ char *declared_render(const struct declared *d) {
         const struct declared_options *x = &d->options;
         CLEANUP(jread_decref) json_t *o = NULL, *progress = NULL;
 
-        o = json_pack("{s:i, s:I, s:O, s:O*, s:I, s:s, s:I, s:b, s:b, s:b, s:s, s:o}", "format", 1, "last",
-                      (json_int_t)d->last, "proven", d->proven, "previous", d->previous, "id",
+        o = json_pack("{s:i, s:I, s:O, s:O*, s:I, s:s, s:I, s:b, s:b, s:b, s:b, s:s, s:o}", "format", 1,
+                      "last", (json_int_t)d->last, "proven", d->proven, "previous", d->previous, "id",
                       (json_int_t)d->id, "kind", kinds[d->kind], "settleUs", (json_int_t)x->settle_us,
-                      "overwrite", x->overwrite, "noEviction", x->no_eviction, "hold", x->hold, "archive",
-                      x->archive, "route", list_of(d->route));
+                      "overwrite", x->overwrite, "noEviction", x->no_eviction, "undoes", x->undoes, "hold",
+                      x->hold, "archive", x->archive, "route", list_of(d->route));
         progress = json_pack(
                 "{s:o, s:o, s:o, s:s, s:o, s:o, s:I, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:o}", "order",
                 list_of(d->order), "witnesses", list_of(d->witnesses), "late", list_of(d->late), "stage",

@@ -38,6 +38,7 @@ struct declared_options {
         int64_t settle_us;      /* how long each step must be well; 0: as rule 3 has it */
         bool overwrite;         /* others' changes give way */
         bool no_eviction;       /* pods are deleted, whatever their budgets say */
+        bool undoes;            /* `config undo` has begun it */
         bool hold;              /* stop before the way back ends */
         char archive[PATH_MAX]; /* of images, on each master; "" */
 };

@@ -89,6 +89,8 @@ int join_found_load(const char *root, char **ret, struct error *e);
 int join_replace_note(struct join *j, const struct leaver *old, struct error *e);
 int join_replace_and_add(struct join *j, struct error *e);
 int join_replace_end(struct join *j, struct error *e);
+/* Refuses where the cluster's configuration has moved on since this machine was let in. */
+int join_check_generation(struct join *j, struct error *e);
 /* The patches of the proven generation onto this machine, and into its configuration. */
 int join_patches(struct join *j, struct error *e);
 /* JOIN_CONFIG into j->config. */

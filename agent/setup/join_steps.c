@@ -30,6 +30,12 @@ static int step_kubeconfig(struct join *j, struct error *e) {
         return phase_kubeconfig(&j->ctx, "all", e);
 }
 
+static int step_etcd_add(struct join *j, struct error *e) {
+        int r = join_check_generation(j, e);
+
+        return r < 0 ? r : join_replace_and_add(j, e);
+}
+
 static int step_etcd_pod(struct join *j, struct error *e) {
         int r = join_patches(j, e);
 
@@ -75,7 +81,7 @@ static const struct join_step master_steps[] = {
         { "certs", step_certs },
         { "forget-bundle", step_forget_bundle },
         { "kubeconfig", step_kubeconfig },
-        { "etcd-add", join_replace_and_add },
+        { "etcd-add", step_etcd_add },
         { "etcd-pod", step_etcd_pod },
         { "etcd-first", join_first_start },
         { "kubelet", step_kubelet },

@@ -33,7 +33,39 @@ run() {
         tail -n "${shown:-2}" "$log" | cut -c1-300 | sed 's/^/    /'
 }
 
-# The person: installs the package that a master asks for, by the test's own `package MACHINE VERSION`.
+package() { # MACHINE VERSION
+        mkdir -p "$lab_state/$1/root/etc/triarch-lab"
+        echo "$2" >"$lab_state/$1/root/etc/triarch-lab/kubelet"
+}
+
+image() { # MACHINE POD
+        on "$1" sed -n 's/^ *image: .*://p' "/etc/kubernetes/manifests/$2.yaml"
+}
+
+# old_cluster [LINE]: fresh machines, and Kubernetes $old with etcd 3.4 on host1. All have the programs for $next, too.
+old_cluster() {
+        local name
+
+        machines_fresh
+        for name in "${machines[@]}"; do
+                package "$name" "$old"
+                echo "${next%.*}." >"$lab_state/$name/root/etc/triarch-lab/next"
+                cp "$("$lab_dir/etcd-next")" "$lab_state/$name/root/usr/lib/triarch-lab/etcd-next"
+        done
+        printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: ClusterConfiguration' "kubernetesVersion: $old" \
+                'etcd: {local: {imageTag: 3.4.23-0}}' "${1:-}" >"$lab_state/host1/root/root/init.yaml"
+        timed on host1 triarch init --config /root/init.yaml "${init_options[@]}"
+        [ "$status" = 0 ] || { cat "$log"; die "init ended with $status"; }
+}
+
+in_step() { # MACHINE PART PHASE: by its journal
+        on "$1" python3 -c '
+import json, sys
+j = json.load(open("/var/lib/triarch/upkeep/turn.json"))
+sys.exit((j["change"].split()[-1], j["phase"]) != tuple(sys.argv[1:]))' "$2" "$3" 2>/dev/null
+}
+
+# The person: installs the package that a master asks for.
 attend() {
         local line name
 

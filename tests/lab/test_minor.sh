@@ -9,10 +9,6 @@ old=v1.33.4 next=v1.34.3
 default=/api/v1/namespaces/default
 budgets=/apis/policy/v1/namespaces/default/poddisruptionbudgets
 
-image() { # MACHINE POD
-        on "$1" sed -n 's/^ *image: .*://p' "/etc/kubernetes/manifests/$2.yaml"
-}
-
 all_run() { # POD TAG
         [ "$(for name in "${machines[@]}"; do image "$name" "$1"; done | sort -u)" = "$2" ]
 }
@@ -24,10 +20,6 @@ etcd_cluster() {
 
 cordoned() {
         api_has "/api/v1/nodes/$1" '"unschedulable": ?true'
-}
-
-package() { # MACHINE VERSION
-        echo "$2" >"$lab_state/$1/root/etc/triarch-lab/kubelet"
 }
 
 # Kills the service whenever its journal says something that it has not said before.
@@ -49,22 +41,7 @@ while True:
     time.sleep(0.005)'
 }
 
-machines_fresh
-for name in "${machines[@]}"; do
-        on "$name" mkdir -p /etc/triarch-lab
-        package "$name" $old
-        echo "${next%.*}." >"$lab_state/$name/root/etc/triarch-lab/next"
-        cp "$("$lab_dir/etcd-next")" "$lab_state/$name/root/usr/lib/triarch-lab/etcd-next"
-done
-on host1 tee /root/init.yaml >/dev/null <<YAML
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-kubernetesVersion: $old
-etcd: {local: {imageTag: 3.4.23-0}}
-apiServer: {extraArgs: [{name: feature-gates, value: ElasticIndexedJob=true}]}
-YAML
-timed on host1 triarch init --config /root/init.yaml "${init_options[@]}"
-[ "$status" = 0 ] || { cat "$log"; die "init ended with $status"; }
+old_cluster 'apiServer: {extraArgs: [{name: feature-gates, value: ElasticIndexedJob=true}]}'
 cluster_join host2
 cluster_join host3
 cluster_settle
@@ -152,7 +129,9 @@ run host1 upgrade undo
 expect "past that point there is no undo" eval '[ $status = 1 ] && said "etcd does not go back"'
 expect "it ends well, though host2 lost its power in a step" wait $following
 no_gap
-tail -n 3 "$lab_out/$test_name.follow" | sed 's/^/    /'
+expect "the command that ends it names the worker, and a snapshot of before that point" \
+        eval 'log=$lab_out/$test_name.follow said "w1 \($old\): kubectl drain" "snapshot of before the point of no return .* on host3"'
+tail -n 6 "$lab_out/$test_name.follow" | sed 's/^/    /'
 say "  killed $(cat "$lab_out/$test_name".killed.* | grep -c generation) times, in: $(awk '/generation/ { print $NF }' "$lab_out/$test_name".killed.* | sort -u | xargs)"
 for step in "${pods[@]}" kubelet; do
         expect "killed in the step $step, before and after it" [ "$(cat "$lab_out/$test_name".killed.* | grep -Eo ": $step (ready|proving)" | sort -u | wc -l)" = 2 ]

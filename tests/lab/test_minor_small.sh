@@ -7,11 +7,6 @@ lab_enter "$@"
 old=v1.34.3 next=v1.35.0 asked=host1
 coredns=/api/v1/namespaces/kube-system/configmaps/coredns
 
-package() { # MACHINE VERSION
-        mkdir -p "$lab_state/$1/root/etc/triarch-lab"
-        echo "$2" >"$lab_state/$1/root/etc/triarch-lab/kubelet"
-}
-
 first_master() { # OPTION...
         package host1 $old
         timed on host1 triarch init --kubernetes-version $old --vip "$vip/$prefix" "$@"
@@ -54,8 +49,9 @@ expect "a pod that nothing makes again is waited for" wait_until 120 declared '"
 goes host1 upgrade apply $next --disable-eviction
 expect "with --disable-eviction it goes" eval '[ $status = 0 ] && ! api GET /api/v1/namespaces/default/pods/bare 2>/dev/null && all_have $next host1'
 expect "the Corefile stays" api_has $coredns 192.0.2.53
+run host1 upgrade undo "${quickly[@]}" --no-wait
 goes host1 upgrade undo
-expect "undo after its end: each file is as it was" eval '[ $status = 0 ] && all_have $old host1 && [ "$(files_of host1)" = "$files" ]'
+expect "undo after its end, given twice: each file is as it was" eval '[ $status = 0 ] && all_have $old host1 && [ "$(files_of host1)" = "$files" ]'
 
 say "  an external etcd"
 machines_fresh

@@ -36,26 +36,33 @@ static void cluster_done(struct cluster *c) {
         json_decref(c->findings);
 }
 
-/* more: lines of the ClusterConfiguration. */
-static struct cluster cluster(const char *version, const char *more) {
+/* More lines of three documents. */
+static struct cluster cluster_with(const char *agent, const char *endpoint, const char *more) {
         struct cluster c = { .findings = json_array() };
         char text[1024];
 
-        snprintf(
-                text, sizeof text,
-                AGENT
-                "vip: {address: 192.0.2.100/24, interface: eth0}\n---\n" INIT
-                "nodeRegistration: {name: n1}\nlocalAPIEndpoint: {advertiseAddress: 192.0.2.1}\n---\n" CLUSTER
-                "kubernetesVersion: %s\nnetworking: {podSubnet: 10.9.0.0/16}\n%s",
-                version, more);
+        snprintf(text, sizeof text,
+                 AGENT "vip: {address: 192.0.2.100/24, interface: eth0}\n%s---\n" INIT
+                       "nodeRegistration: {name: n1}\nlocalAPIEndpoint:\n  advertiseAddress: "
+                       "192.0.2.1\n%s---\n" CLUSTER "%s",
+                 agent, endpoint, more);
         assert_int_equal(config_parse(text, strlen(text), "own", NULL, &c.own, &c.e), 0);
         assert_int_equal(declared_assume(&c.d, c.own, &c.e), 0);
         return c;
 }
 
+/* more: lines of the ClusterConfiguration. */
+static struct cluster cluster(const char *version, const char *more) {
+        char text[512];
+
+        snprintf(text, sizeof text, "kubernetesVersion: %s\nnetworking: {podSubnet: 10.9.0.0/16}\n%s",
+                 version, more);
+        return cluster_with("", "", text);
+}
+
 static int apply(struct cluster *c, const char *text) {
         CLEANUP(wish_done) struct wish w = { 0 };
-        int r = wish_parse(text, "F", c->d.proven, c->own, &w, &c->e);
+        int r = wish_parse(text, "F", c->d.proven, c->own, &w, c->findings, &c->e);
 
         json_decref(TAKE_PTR(c->route));
         return r < 0 ? r : route_to_config(&c->d, c->own, &w, &c->route, c->findings, &c->e);
@@ -83,6 +90,42 @@ static void test_what_a_file_leaves_out_stays(void **state) {
         assert_has(leg(&c, 0), "a.example");
 }
 
+static void test_what_stays_has_a_say_in_the_rest(void **state) {
+        CLEANUP(cluster_done) struct cluster c = cluster_with("cni: none\n", "  bindPort: 8443\n", "");
+
+        (void)state;
+        assert_int_equal(apply(&c, INIT "nodeRegistration: {name: n1}"), 0);
+        assert_int_equal(json_array_size(c.route) + json_array_size(c.findings), 0);
+        assert_int_equal(apply(&c, AGENT "apiServerLoadBalancing: true"), 0);
+        assert_int_equal(json_array_size(c.route), 1);
+        assert_has(leg(&c, 0), "cni: none");
+        assert_has(leg(&c, 0), "address: 192.0.2.100/24");
+        assert_null(strstr(leg(&c, 0), "podSubnet"));
+        assert_int_equal(apply(&c, AGENT "cni: flannel"), -EINVAL);
+        assert_has(c.e.message, "podSubnet cannot change");
+}
+
+static void test_a_field_of_one_master_is_not_dropped_in_silence(void **state) {
+        CLEANUP(cluster_done) struct cluster c = cluster("v1.33.4", "");
+
+        (void)state;
+        assert_int_equal(apply(&c, AGENT "vip:\n  address: 192.0.2.100/24\n  interface: eth0\n  priority: 7"),
+                         0);
+        assert_int_equal(json_array_size(c.findings), 1);
+        assert_has(json_text(json_array_get(c.findings, 0), "text"), "F:6: vip.priority is passed over");
+}
+
+static void test_another_external_etcd(void **state) {
+#define EXTERNAL(list) "etcd: {external: {endpoints: [" list "]}}\n"
+        CLEANUP(cluster_done)
+        struct cluster c = cluster("v1.33.4", EXTERNAL("'http://a:2379', 'http://b:2379'"));
+
+        (void)state;
+        assert_int_equal(apply(&c, CLUSTER EXTERNAL("'http://c:2379', 'http://b:2379'")), 0);
+        assert_int_equal(apply(&c, CLUSTER EXTERNAL("'http://c:2379'")), -EINVAL);
+        assert_has(c.e.message, "another etcd");
+}
+
 static void test_refusals(void **state) {
         static const struct {
                 const char *text, *message;
@@ -102,6 +145,7 @@ static void test_refusals(void **state) {
                 { CLUSTER "apiserver: {}", "apiserver", 3 },
                 { AGENT "vip: {address: 192.0.2.100/24, virtualRouterID: 9}", "must agree", 3 },
                 { INIT "localAPIEndpoint: {bindPort: 7443}", "port", 3 },
+                { INIT "dryRun: true", "config diff", 3 },
                 { KUBELET "cgroupDriver: cgroupfs", "cgroupDriver", 3 },
                 { "\n# generation: 5\n" CLUSTER, "made from generation 5", 2 },
                 { "# nothing\n", "no document", 0 },
@@ -274,6 +318,37 @@ static void test_findings(void **state) {
         assert_has(json_text(json_array_get(found, 2), "text"), "KMSv2 is gone");
 }
 
+static void test_one_line_has_all_that_a_worker_needs(void **state) {
+        CLEANUP(cluster_done) struct cluster c = cluster("v1.36.2", "controlPlaneEndpoint: api.example\n");
+        CLEANUP(jread_decref) json_t *nodes = json("[{'metadata': {'name': 'w'}}]"), *workers = NULL;
+        CLEANUP(config_freep) struct config *to = NULL;
+
+        (void)state;
+        assert_int_equal(apply(&c, AGENT "vip: {address: 192.0.2.101}\n---\n" KUBELET "maxPods: 9"), 0);
+        assert_int_equal(generation_config(json_array_get(c.route, 1), c.own, &to, &c.e), 0);
+        workers = survey_workers(nodes, c.own, to, NULL);
+        assert_string_equal(json_text(json_array_get(workers, 0), "command"),
+                            "sed -i 's|^192.0.2.100 api.example$|192.0.2.101 api.example|' /etc/hosts && "
+                            "kubeadm upgrade node phase kubelet-config && systemctl restart kubelet");
+}
+
+static void test_a_plan_made_anew_keeps_what_was_begun(void **state) {
+        CLEANUP(jread_decref)
+        json_t *before = json("{'parts': {'host': {'at': 'new'}, 'credentials': {'at': 'between'}, "
+                              "'kubelet': {'at': 'old'}}}");
+        CLEANUP(jread_decref)
+        json_t *plan = json("{'parts': {'credentials': {'at': 'old'}, 'kubelet': {'at': 'old', 'mended': 1}, "
+                            "'etcd': {}}}");
+        CLEANUP(jread_decref)
+        json_t *want = json("{'parts': {'host': {'at': 'new'}, 'credentials': {'at': 'between'}, 'kubelet': "
+                            "{'at': 'old', 'mended': 1}, 'etcd': {}}}");
+
+        (void)state;
+        plan_keep_begun(plan, before);
+        plan_keep_begun(plan, NULL);
+        assert_true(json_equal(plan, want));
+}
+
 static void put(const char *root, const char *dir, const char *name, const char *text) {
         char path[PATH_MAX];
 
@@ -314,7 +389,12 @@ static void test_kubelet_package(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_what_a_file_leaves_out_stays),
+                cmocka_unit_test(test_what_stays_has_a_say_in_the_rest),
+                cmocka_unit_test(test_a_field_of_one_master_is_not_dropped_in_silence),
+                cmocka_unit_test(test_another_external_etcd),
                 cmocka_unit_test(test_refusals),
+                cmocka_unit_test(test_one_line_has_all_that_a_worker_needs),
+                cmocka_unit_test(test_a_plan_made_anew_keeps_what_was_begun),
                 cmocka_unit_test(test_new_address),
                 cmocka_unit_test(test_bridges),
                 cmocka_unit_test(test_a_master_keeps_its_own),

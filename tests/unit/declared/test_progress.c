@@ -123,6 +123,21 @@ static void test_refuted(void **state) {
         end(&w);
 }
 
+static void test_no_api_server_falls_below_a_late_kubelet(void **state) {
+        struct world w;
+
+        (void)state;
+        begin(&w, DECLARED_UPGRADE, 3, 1);
+        json_array_append_new(w.d.late, json_string("a"));
+        trace(&w, 8);
+        assert_int_equal(w.d.stage, DECLARED_KUBELETS);
+        progress_refute(&w.d, w.listed, "b", "it ends");
+        assert_int_equal(w.d.stage, DECLARED_HALTED);
+        progress_undo(&w.d, w.listed);
+        assert_string_equal(trace(&w, 99), "kubelets:b kubelets:a masters:c masters:b masters:a ");
+        end(&w);
+}
+
 /* Over a new address as a whole; a bridge of etcd stays. */
 static void test_what_undo_goes_back_to(void **state) {
         struct world w;
@@ -241,6 +256,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_upgrade_and_its_way_down),
                 cmocka_unit_test(test_refuted),
+                cmocka_unit_test(test_no_api_server_falls_below_a_late_kubelet),
                 cmocka_unit_test(test_what_undo_goes_back_to),
                 cmocka_unit_test(test_claims_on_random_histories),
                 cmocka_unit_test(test_records_of_others),

@@ -1,12 +1,14 @@
-/* Patches belong to the generation, so a master that joins has those of the others. They come from etcd:
- * the bundle has a fixed list of entries, which masters of older releases share. */
+/* A master that joins, and the proven generation. That comes from etcd: the bundle has a fixed list of
+ * entries, which masters of older releases share. */
 #include "agent/clients/etcd_own.h"
 #include "agent/declared/record.h"
+#include "agent/render/in_force.h"
 #include "agent/setup/join_etcd.h"
+#include <errno.h>
 
 static int ask(struct join *j, struct declared *ret, struct error *e) {
         struct join_etcd x;
-        int r = join_etcd_begin(&x, j, "the cluster's patches", j->config->timeouts.etcd_call_us, e);
+        int r = join_etcd_begin(&x, j, "for the cluster's generation", j->config->timeouts.etcd_call_us, e);
 
         if (r == 0 && join_etcd_is_external(j))
                 r = etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x.files, &x.client, e);
@@ -19,6 +21,29 @@ static int ask(struct join *j, struct declared *ret, struct error *e) {
                 r = join_etcd_pause(&x, e);
         }
         return r;
+}
+
+/* A change sees a joiner only once it is a member of etcd, and images may take long. */
+int join_check_generation(struct join *j, struct error *e) {
+        CLEANUP(config_freep) struct config *proven = NULL;
+        CLEANUP(declared_done) struct declared d = { 0 };
+        const struct config *c = j->config;
+        int r;
+
+        if (*j->root)
+                return 0;
+        if ((r = ask(j, &d, e)) < 0 || !d.proven || (r = generation_config(d.proven, c, &proven, e)) < 0)
+                return r;
+        if (!declared_wanted(&d) &&
+            in_force_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
+            (!config_vip(c) || !config_vip(proven) ||
+             config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the cluster's configuration has changed since this machine was let in, or is changing "
+                  "now; run "
+                  "`triarch reset` here, and join anew");
+        return -ESTALE;
 }
 
 int join_patches(struct join *j, struct error *e) {

@@ -83,7 +83,9 @@ static void follow(struct guest *g, const struct upkeep_etcd *etcd, const struct
                 g->base.active = progress_concerns(&d, listed, g->config->node_name);
                 if (is_unwanted(&d, j, f))
                         f->proof = TURN_IS_REFUTED;
-                if (!tell_refuted(&x, j))
+                if (f->foreign && f->ended && d.options.overwrite) /* that was said of earlier edits */
+                        d.options.overwrite = false;
+                else if (!tell_refuted(&x, j))
                         result = g->base.active && may_plan && is_open(j, f) ? stage_next(&x) : STAGE_NOTHING;
                 if (result == STAGE_RECORD && declared_store(&etcd->client, &d, &x.why) < 0)
                         result = STAGE_WAIT;

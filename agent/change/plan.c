@@ -50,12 +50,17 @@ void plan_keep_begun(json_t *plan, const json_t *before) {
 
 int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e) {
         json_int_t minor = json_integer_value(json_object_get(plan, "etcdTo"));
+        const json_t *members = json_object_get(plan, "members");
+        struct etcd_client other = *etcd;
         struct etcd_version v;
         int r;
 
         if (!plan_flag(plan, "etcdMinor") || minor == 0)
                 return 0;
-        return (r = etcd_version(etcd, &v, e)) < 0 ? r : side_minor(v.cluster) >= minor;
+        r = etcd_version(etcd, &v, e);
+        for (size_t i = 0; r < 0 && (other.endpoint = json_string_value(json_array_get(members, i))); i++)
+                r = etcd_version(&other, &v, e);
+        return r < 0 ? r : side_minor(v.cluster) >= minor;
 }
 
 json_t *plan_load(void) {
@@ -69,6 +74,12 @@ json_t *plan_load(void) {
         return jread_object(plan, (struct jread_field[]){ { 0 } }, NULL) == 0 ? TAKE_PTR(plan) : NULL;
 }
 
+bool plan_is_of(const json_t *plan, const struct declared *d) {
+        return json_integer_value(json_object_get(plan, "id")) == d->id &&
+               json_integer_value(json_object_get(plan, "generation")) ==
+                       generation_number(declared_wanted(d));
+}
+
 int plan_store(const json_t *plan, struct error *e) {
         CLEANUP(pki_wipe_freep) char *text = json_dumps(plan, JSON_INDENT(1));
         int r = text ? pki_mkdir_p(UPKEEP_DIR, 0700) : -ENOMEM;
@@ -76,6 +87,11 @@ int plan_store(const json_t *plan, struct error *e) {
         if (r == 0)
                 r = pki_file_write(PLAN_FILE, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, PLAN_FILE, "cannot be written") : 0;
+}
+
+int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e) {
+        json_object_set_new(plan_part(plan, p), "at", json_string(at));
+        return plan_store(plan, e);
 }
 
 /* ---- its files ---- */

@@ -5,6 +5,7 @@
  *      {"id": CHANGE, "round": 0, "generation": 4, "old": CONFIG, "new": CONFIG,
  *       "patches": {"old": [...], "new": [...]},
  *       "kubelet": {"old": "v1.33.4", "new": "v1.34.3"}, "drains": true, "etcdMinor": true, "etcdTo": 6,
+ *       "members": [URL],
  *       "parts": {"kube-apiserver": {"files": [{"path", "mode", "old", "new"}]},
  *                 "credentials": {"certificates": [NAME], "kubeconfigs": [PATH], "at": "old"}, ...}}
  *
@@ -61,12 +62,18 @@ json_t *plan_restarts(const json_t *plan);
 
 /* NULL: there is none that is understood. */
 json_t *plan_load(void);
+/* Of the generation that is wanted? plan may be NULL. */
+bool plan_is_of(const json_t *plan, const struct declared *d);
 int plan_store(const json_t *plan, struct error *e);
 
 /* Is all of it done that way? Pods tell by their files, the others by "at". */
 bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_way w);
 /* A file of it that is neither old nor new; NULL: there is none. Borrowed. */
 const char *plan_foreign(const json_t *plan, enum plan_part p);
+/* It is neither old nor new: each way does it again. Of what is no pod. */
+#define PLAN_BETWEEN "between"
+/* Sets "at", and stores the plan. */
+int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e);
 /* Its files. What is foreign is kept in PLAN_OVERWRITTEN. */
 int plan_put_files(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e);
 /* A text in the place of a file, which keeps its owner and mode; a new one gets `mode`. */
@@ -78,7 +85,8 @@ int plan_read_file(const char *path, char **ret, struct error *e);
  */
 void plan_keep_begun(json_t *plan, const json_t *before);
 /* 1: the plan gives etcd another minor, and all members have it. That is the point of no return, however it
- * came: by the last member, or by its removal. Errors as in agent/clients/etcd.h. */
+ * came: by the last member, or by its removal. Where `etcd` is silent, the
+ * plan's "members" are asked. Errors as in agent/clients/etcd.h. */
 int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e);
 
 int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct error *e);

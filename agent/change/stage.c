@@ -29,17 +29,34 @@ static enum plan_way way_of(const struct stage *x) {
 static bool has_plan(const struct stage *x) {
         json_decref(*x->plan);
         *x->plan = plan_load();
-        return json_integer_value(json_object_get(*x->plan, "id")) == x->declared->id &&
-               json_integer_value(json_object_get(*x->plan, "generation")) ==
-                       generation_number(declared_wanted(x->declared));
+        return plan_is_of(*x->plan, x->declared);
 }
 
 /* Before `--again` a person has mended something, perhaps a file that the plan was made of. */
 static bool is_stale(const struct stage *x) {
         const struct declared *d = x->declared;
+        bool open =
+                plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) || !plan_is_at(*x->plan, PLAN_KUBELET, PLAN_NEW);
 
-        return !d->back && d->stage == DECLARED_PREPARE && plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) &&
+        return !d->back && d->stage == DECLARED_PREPARE && open &&
                json_integer_value(json_object_get(*x->plan, "round")) != d->round;
+}
+
+/* Who tells whether etcd has its new minor, when this member fails of it. */
+static int note_members(struct stage *x, json_t *plan) {
+        struct etcd_members m;
+        json_t *urls;
+        int r;
+
+        if (!plan_flag(plan, "etcdMinor"))
+                return 0;
+        if ((r = etcd_member_list(x->etcd, &m, &x->why)) < 0)
+                return r;
+        json_object_set_new(plan, "members", urls = json_array());
+        for (size_t i = 0; i < m.n; i++)
+                if (m.v[i].id != m.from && *m.v[i].client_url)
+                        json_array_append_new(urls, json_string(m.v[i].client_url));
+        return 0;
 }
 
 /* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
@@ -53,7 +70,8 @@ static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) 
         if (finding_first_error(l->findings))
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
-            finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0)
+            finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0 ||
+            (r = note_members(x, plan)) < 0)
                 return r;
         json_object_set_new(plan, "id", json_integer(d->id));
         json_object_set_new(plan, "round", json_integer(d->round));

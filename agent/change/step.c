@@ -133,11 +133,6 @@ static int put_contents(const json_t *plan, enum plan_part p, enum plan_way w, s
         return r < 0 ? r : credentials_put(plan, p, w, e);
 }
 
-static int mark(json_t *plan, enum plan_part p, const char *at, struct error *e) {
-        json_object_set_new(plan_part(plan, p), "at", json_string(at));
-        return plan_store(plan, e);
-}
-
 /* Who is killed in the middle leaves a part that is neither old nor new: each way does it again. */
 static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, struct error *e) {
         const char *unit = unit_of(plan, p);
@@ -145,10 +140,10 @@ static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, 
 
         if (plan_part_is_pod(p))
                 return plan_put_files(plan, p, w, e);
-        if ((r = mark(plan, p, "between", e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
+        if ((r = plan_mark(plan, p, PLAN_BETWEEN, e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
             (unit && (r = restart(unit, s, e)) < 0))
                 return r;
-        return mark(plan, p, plan_way_word(w), e);
+        return plan_mark(plan, p, plan_way_word(w), e);
 }
 
 int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
@@ -363,14 +358,14 @@ static bool is_done(const struct judging *x, enum plan_way way) {
 static void note_risen(struct judging *x, const struct etcd_client *etcd) {
         struct error unused;
 
-        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->back ||
-            plan_etcd_has_risen(x->plan, etcd, &unused) <= 0)
+        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.taken_back ||
+            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || plan_etcd_has_risen(x->plan, etcd, &unused) <= 0)
                 return;
         x->step.risen = true;
         (void)store(&x->step, NULL);
 }
 
-void step_judge(const struct config *c, const struct etcd_client *etcd, const json_t *plan,
+void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
                 const struct turn_journal *j, struct step_watch *w, struct turn_facts *f) {
         struct judging x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
         enum plan_way way;
@@ -391,6 +386,8 @@ void step_judge(const struct config *c, const struct etcd_client *etcd, const js
         done = is_done(&x, way);
         f->effect = done ? TURN_DONE : TURN_NOT_DONE;
         f->foreign = plan_foreign(plan, x.part) != NULL;
+        if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
+                (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
         f->settle_us = (uint64_t)x.step.settle_us;
         f->proof = done && j->phase > TURN_BEGUN && j->phase < TURN_ENDING ? judge(&x, way) : TURN_NO_PROOF;
         if (f->proof != TURN_IS_PROVEN)

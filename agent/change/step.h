@@ -38,8 +38,9 @@ struct step_watch {
         char container[128];
         struct error lacks; /* what proof still waits for; its message may be "" */
 };
-/* Sets effect, proof, foreign and settle_us. */
-void step_judge(const struct config *c, const struct etcd_client *etcd, const json_t *plan,
+/* Sets effect, proof, foreign and settle_us. A part that a person has mended counts as not done from then on.
+ */
+void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
                 const struct turn_journal *j, struct step_watch *w, struct turn_facts *f);
 
 #endif

@@ -108,6 +108,8 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
         snprintf(port, sizeof port, "%u", x->proven->bind_port);
         if (!given(x, "InitConfiguration", "localAPIEndpoint.bindPort"))
                 flags.bind_port = port;
+        if (!given(x, "AgentConfiguration", "cni") && x->proven->cni == CNI_NONE)
+                flags.cni = "none"; /* flannel would come beside the operator's network */
         if (vip && !given(x, "AgentConfiguration", "vip")) {
                 address = vrrp_ip_text(&vip->addresses[0].ip);
                 flags.vip = address.v;
@@ -304,8 +306,6 @@ static int read_config(struct reading *x, struct config **ret) {
         if (r < 0)
                 return r;
         keep_addresses(x, c);
-        if (!given(x, "AgentConfiguration", "cni")) /* the default would come beside the operator's network */
-                c->cni = x->proven->cni;
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
                    "/v1beta3")) /* it has no word for it */
                 c->certificate_validity_s = x->proven->certificate_validity_s;

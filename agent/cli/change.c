@@ -1,5 +1,6 @@
 #include "agent/cli/change.h"
 #include "agent/base/duration.h"
+#include "agent/change/plan.h"
 #include "agent/change/stage.h"
 #include "agent/change/survey.h"
 #include "agent/cli/change_follow.h"
@@ -238,9 +239,13 @@ int change_rejoin(struct session *s, const struct change_flags *f, struct error 
 }
 
 static int say_undo(struct session *s, const struct change_flags *f, struct error *e) {
+        CLEANUP(jread_decref) json_t *plan = plan_load();
         struct declared *d = &s->declared;
 
         (void)f;
+        /* While it is halted, no master looks. */
+        if (!d->back || d->stage == DECLARED_HALTED)
+                d->passed |= plan_is_of(plan, d) && plan_etcd_has_risen(plan, &s->etcd.client, e) > 0;
         if (d->passed && json_array_size(d->route) == 1)
                 return error_set(
                         e, EXIT_FAILED,
@@ -253,6 +258,8 @@ static int say_undo(struct session *s, const struct change_flags *f, struct erro
         }
         while (json_array_size(d->route) > 1)
                 json_array_remove(d->route, 1);
+        if (d->stage == DECLARED_HALTED)
+                progress_again(d);
         progress_note(d, "etcd has its bridge, and keeps it; the rest of the upgrade was not begun");
         return 0;
 }

@@ -30,6 +30,7 @@ static const struct config_flag {
              "nodeRegistration.ignorePreflightErrors"),
         FLAG("--skip-phases", skip_phases, fields_init, "skipPhases"),
         FLAG("--patches", patches, fields_init, "patches.directory"),
+        FLAG("cni", cni, fields_agent, "cni"),
 #undef FLAG
 };
 

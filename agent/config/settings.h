@@ -246,6 +246,7 @@ struct config_flags {
         const char *kubernetes_version, *image_repository, *pod_subnet, *service_subnet, *dns_domain;
         const char *cert_dir, *cri_socket, *cert_sans, *ignore_preflight_errors, *skip_phases, *token_ttl;
         const char *bind_port, *patches;
+        const char *cni; /* of a cluster that runs: no command has such a flag */
         bool dry_run;
         bool cluster; /* a cluster is wanted, whatever documents the file has (init) */
         bool join;    /* a JoinConfiguration is applied over the rest; otherwise it is only checked */

@@ -5,6 +5,8 @@
 #include "agent/render/in_force.h"
 #include "agent/setup/join_etcd.h"
 #include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
 
 static int ask(struct join *j, struct declared *ret, struct error *e) {
         struct join_etcd x;
@@ -23,6 +25,16 @@ static int ask(struct join *j, struct declared *ret, struct error *e) {
         return r;
 }
 
+/* Enrolment has written that file, and has compared the clocks. A time that is still to come was a wrong
+ * clock's. */
+static bool came_since_enrolment(const json_t *generation) {
+        json_int_t at = json_integer_value(json_object_get(generation, "at"));
+        struct stat st;
+
+        return generation_number(generation) > 1 && stat(JOIN_DIR "/" JOIN_CONFIG, &st) == 0 &&
+               at > st.st_mtime && at <= time(NULL);
+}
+
 /* A change sees a joiner only once it is a member of etcd, and images may take long. */
 int join_check_generation(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *proven = NULL;
@@ -34,7 +46,7 @@ int join_check_generation(struct join *j, struct error *e) {
                 return 0;
         if ((r = ask(j, &d, e)) < 0 || !d.proven || (r = generation_config(d.proven, c, &proven, e)) < 0)
                 return r;
-        if (!declared_wanted(&d) &&
+        if (!declared_wanted(&d) && !came_since_enrolment(d.proven) &&
             in_force_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(proven) ||
              config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))

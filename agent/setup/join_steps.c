@@ -30,10 +30,15 @@ static int step_kubeconfig(struct join *j, struct error *e) {
         return phase_kubeconfig(&j->ctx, "all", e);
 }
 
+/* An external etcd gets no member: there the step is its preflight, which tells best why it cannot be asked.
+ */
 static int step_etcd_add(struct join *j, struct error *e) {
-        int r = join_check_generation(j, e);
+        bool external = j->config->etcd_external.endpoints.n > 0;
+        int r;
 
-        return r < 0 ? r : join_replace_and_add(j, e);
+        if ((!external && (r = join_check_generation(j, e)) < 0) || (r = join_replace_and_add(j, e)) < 0)
+                return r;
+        return external ? join_check_generation(j, e) : 0;
 }
 
 static int step_etcd_pod(struct join *j, struct error *e) {

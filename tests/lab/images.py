@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 PAUSE = b"#include <unistd.h>\nint main(void) { for (;;) pause(); }\n"
-KUBE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+KUBE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy")
 
 
 def tar(files):
@@ -25,13 +25,17 @@ def tar(files):
     return out.getvalue()
 
 
-def layer_of(program):
+def files_of(program):
     """The program, with its loader and libraries where it has any."""
     def paths(pattern, *command):
         return re.findall(pattern, subprocess.run([*command, program], capture_output=True, text=True).stdout)
 
     needed = paths(r"=> (/\S+)", "ldd") + paths(r"interpreter: (/[^]]+)", "readelf", "-l")
-    return tar({f"/usr/local/bin/{program.name}": program.read_bytes(), **{path: Path(path).read_bytes() for path in needed}})
+    return {f"/usr/local/bin/{program.name}": program.read_bytes(), **{path: Path(path).read_bytes() for path in needed}}
+
+
+def layer_of(program):
+    return tar({**files_of(program), **(files_of(Path("/usr/sbin/nft")) if program.name == "kube-proxy" else {})})
 
 
 def program_of(image, scratch):
@@ -49,7 +53,7 @@ def main(target, *images):
     files, manifest = {}, []
     for i, image in enumerate(images):
         with tempfile.TemporaryDirectory() as scratch:
-            if not (program := program_of(image, scratch)):
+            if not (program := program_of(image, scratch)) or (program.name == "kube-proxy" and not program.exists()):
                 continue
             layer = files[f"{i}.tar"] = layer_of(program)
         files[f"{i}.json"] = json.dumps({

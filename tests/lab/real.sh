@@ -1,6 +1,6 @@
 # Two masters and a witness of real programs alone, one minor version behind. Sourced by the tests that upgrade them.
 #
-#   KUBE_BIN_DIR       kubeadm, kubectl, kubelet and the three servers, 1.31 or newer
+#   KUBE_BIN_DIR       kubeadm, kubectl, kubelet, kube-proxy and the three servers, 1.31 or newer
 #   ETCD_BIN_DIR       their etcd. It also stands for the bridge, so take its newest patch release
 #   KUBE_NEXT_BIN_DIR  the same programs of the next minor version, and their etcd
 source "$(dirname "${BASH_SOURCE[0]}")/changes.sh"
@@ -34,6 +34,7 @@ package() {
         on "$1" ln -sf "/opt/kube$([ "$2" = "$old" ] || echo -next)-bin/kubelet" /usr/bin/
 }
 
+# real_cluster [proxy]: with kube-proxy, the one add-on that needs no pod network.
 real_cluster() {
         local name
 
@@ -52,7 +53,9 @@ real_cluster() {
         machines_fresh
         kubelets_prepare "$images" "${machines[@]}"
         {
-                kubelets_config "$old" "$images" | grep -v '^etcd:'
+                kubelets_config "$old" "$images" | grep -Ev "^(etcd|${1:-etcd}):"
+                [ $# = 0 ] || printf '%s\n' --- 'apiVersion: kubeproxy.config.k8s.io/v1alpha1' 'kind: KubeProxyConfiguration' \
+                        'mode: nftables' 'conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}'
                 printf -- '---\napiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\ncni: none\n'
         } >"$lab_state/host1/root/root/cluster.yaml"
         shown=0 run host1 init --config /root/cluster.yaml --vip "$vip/$prefix"

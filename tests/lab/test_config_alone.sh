@@ -14,6 +14,15 @@ import json, sys
 print(json.dumps({"data": json.load(sys.stdin)["data"]}).replace(*sys.argv[1:]))' "$2" "$3")" >/dev/null
 }
 
+edits_in() { # PART FILE OLD NEW
+        wait_until 60 in_step host1 "$1" proving || fail "the step $1 does not come"
+        on host1 sed -i "s/$3/$4/" "$2"
+        expect "$1 waits for that person" wait_until 30 declared '"maintenance end" in c["why"]'
+        run host1 maintenance end
+        expect "who ends the step" wait_until 60 declared "'$2: was changed by somebody' in c['why']"
+        expect "and keeps the edit" on host1 grep -q -- "$4" "$2"
+}
+
 old_cluster 'apiServer: {extraArgs: [{name: v, value: "1"}]}'
 runtimes_start host1
 
@@ -50,16 +59,14 @@ run host1 config undo "${quickly[@]}" --no-wait
 run host1 config undo
 expect "a second undo follows the first" eval '[ $status = 0 ] && [ "$(files_of host1)" = "$files" ]'
 
-say "  a person edits a manifest in its step"
-edit host1 "argument('scheduler', 'v', '3')"
-run host1 config apply -f /root/F --yes --settle 8s --no-wait
-wait_until 60 in_step host1 kube-scheduler proving || fail "the scheduler's step does not come"
-on host1 sed -i s/--v=3/--v=4/ $manifests/kube-scheduler.yaml
-expect "it waits for that person" wait_until 30 declared '"maintenance end" in c["why"]'
-run host1 maintenance end
-expect "who ends the step, and keeps the edit" wait_until 60 eval 'declared "\"--overwrite, or undo\" in c[\"why\"]" && has_flag kube-scheduler --v=4 host1'
+say "  a person edits a file in its step"
+edit host1 "argument('scheduler', 'v', '3'); docs.append({'apiVersion': 'kubelet.config.k8s.io/v1beta1', 'kind': 'KubeletConfiguration', 'maxPods': 99})"
+run host1 config apply -f /root/F --yes --settle 8s --no-wait --overwrite
+edits_in kube-scheduler $manifests/kube-scheduler.yaml --v=3 --v=4
+run host1 config apply -f /root/F --overwrite --no-wait
+edits_in kubelet /var/lib/kubelet/config.yaml 'maxPods: 99' 'maxPods: 98'
 run host1 config apply -f /root/F --overwrite --settle 1s
-expect "until it is overwritten by a command" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3 host1'
+expect "until it is overwritten by a command" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3 host1 && on host1 grep -q "maxPods: 99" /var/lib/kubelet/config.yaml'
 
 say "  the plan reads kube-proxy's ConfigMap"
 replace_in kube-proxy 'kind: KubeProxyConfiguration' 'featureGates: {ElasticIndexedJob: true}\nkind: KubeProxyConfiguration'

@@ -23,10 +23,12 @@ run host1 config apply -f /root/F "${quickly[@]}"
 expect "it halts" eval '[ $status = 1 ] && said "host2 has refuted it"'
 run host3 join
 expect "that join does not go on with its old configuration" eval '[ $status = 1 ] && said "has changed since this machine was let in"'
-run host3 reset --force
 on host2 tee /root/patches/kube-scheduler.yaml <<<'spec: {volumes: [{name: x, hostPath: {path: /etc/hostname}}]}' >/dev/null
 run host1 config apply -f /root/F "${quickly[@]}" --again --overwrite
 expect "--again reads the patch that mends it" eval '[ $status = 0 ] && on host2 grep -q /etc/hostname /etc/kubernetes/manifests/kube-scheduler.yaml'
+run host3 join
+expect "nor does that join go on now" eval '[ $status = 1 ] && said "has changed since this machine was let in"'
+run host3 reset --force
 on host3 touch /root/of-host1
 cluster_join host3
 cluster_settle

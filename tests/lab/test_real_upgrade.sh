@@ -5,11 +5,23 @@ lab_enter "$@"
 
 new=172.18.0.193
 
-real_cluster
+# Each node has a kube-proxy of that version, which asks the endpoint: the worker reaches a Service that is made now.
+proxies_serve() { # VERSION NUMBER
+        wait_until 300 eval '[ "$(k -n kube-system get pods -l k8s-app=kube-proxy --no-headers \
+                -o custom-columns=:spec.containers[0].image,:status.containerStatuses[0].ready | grep -Ec ":'"$1"' +true")" = 4 ]' &&
+                k create service clusterip "api$2" --tcp 443:6443 --clusterip "10.96.0.$2" >/dev/null &&
+                k create -f - >/dev/null <<END && wait_until 60 on host4 timeout 2 bash -c ": </dev/tcp/10.96.0.$2/443" 2>/dev/null
+{"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": {"name": "api$2", "labels": {"kubernetes.io/service-name": "api$2"}},
+ "addressType": "IPv4", "ports": [{"name": "443-6443", "port": 6443}], "endpoints": [{"addresses": ["${machine_address[host2]}"]}]}
+END
+}
+
+real_cluster proxy
 machine_boot host4
 wait_clocks host4
 kubelets_prepare "$images" host4
 real_join host4 --worker
+proxies_serve "$old" 100 || die "kube-proxy does not serve"
 
 say "  what does not work"
 files=$(files_of "${machines[@]}")
@@ -32,6 +44,7 @@ expect "the mirror is gone" eval '[ $status = 0 ] && ! on host3 grep -rq 127.0.0
 expect "so is the old address" eval '! livez && livez $new'
 renewed=$(k -n kube-node-lease get lease host4 -o jsonpath='{.spec.renewTime}')
 expect "the worker's kubelet goes on" wait_until 60 eval '[ "$(k -n kube-node-lease get lease host4 -o jsonpath={.spec.renewTime})" != "$renewed" ]'
+expect "so does its kube-proxy" proxies_serve "$old" 101
 
 say "  $old to $next, from an archive"
 # It tolerates a cordon, too: its successor comes back to the node that is drained.
@@ -49,13 +62,20 @@ for archive in next bridge; do
         on host4 sh -c 'cat >/root/in.tar && ctr -n k8s.io images import /root/in.tar' <"$lab_state/$archive.tar" >/dev/null
 done
 # shellcheck disable=SC2046 # names
-on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$bridge"
+on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|proxy|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$bridge"
 for name in "${machines[@]}"; do
         cp "$lab_state/host4/root/root/next.tar" "$lab_state/$name/root/srv/"
 done
+vip=$new
+{ sleep 5; livez; } & # the capture shows that it runs by its first packet
+capture_start
+probe_start 50
+mark
 timed follow host1 upgrade apply "$next" --images /srv/next.tar "${quickly[@]}"
 cut -c1-200 "$log" | grep -Ev '^ +[-+ @]' | sed 's/^/    /'
 expect "it ends well, after $seconds s" [ "$status" = 0 ]
+no_gap
+expect "the image that workers need was named, and kube-proxy has it" eval 'said "workers will need .*kube-proxy:$next" && proxies_serve $next 102'
 expect "masters and witness have the new kubelet" kubelets_are "$next" "${machines[@]}"
 expect "the worker is named, and not touched" eval 'said "host4 \($old" && kubelets_are $old host4'
 expect "all members have etcd $next_etcd, and the data" eval 'wait_until 60 etcd_is $next_etcd && k get configmap before >/dev/null'

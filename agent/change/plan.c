@@ -48,21 +48,6 @@ void plan_keep_begun(json_t *plan, const json_t *before) {
                                         plan_part(before, p));
 }
 
-int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e) {
-        json_int_t minor = json_integer_value(json_object_get(plan, "etcdTo"));
-        const json_t *members = json_object_get(plan, "members");
-        struct etcd_client other = *etcd;
-        struct etcd_version v;
-        int r;
-
-        if (!plan_flag(plan, "etcdMinor") || minor == 0)
-                return 0;
-        r = etcd_version(etcd, &v, e);
-        for (size_t i = 0; r < 0 && (other.endpoint = json_string_value(json_array_get(members, i))); i++)
-                r = etcd_version(&other, &v, e);
-        return r < 0 ? r : side_minor(v.cluster) >= minor;
-}
-
 json_t *plan_load(void) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         CLEANUP(pki_wipe_freep) char *text = NULL;

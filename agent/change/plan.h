@@ -84,10 +84,6 @@ int plan_read_file(const char *path, char **ret, struct error *e);
 /* Into a plan that was made anew go the parts that `before` has begun or done: their way back stays the same.
  */
 void plan_keep_begun(json_t *plan, const json_t *before);
-/* 1: the plan gives etcd another minor, and all members have it. That is the point of no return, however it
- * came: by the last member, or by its removal. Where `etcd` is silent, the
- * plan's "members" are asked. Errors as in agent/clients/etcd.h. */
-int plan_etcd_has_risen(const json_t *plan, const struct etcd_client *etcd, struct error *e);
 
 int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct error *e);
 

@@ -5,6 +5,7 @@
 #include "agent/change/drain.h"
 #include "agent/change/images.h"
 #include "agent/change/kubelet.h"
+#include "agent/change/no_return.h"
 #include "agent/change/step.h"
 #include "agent/setup/phase.h"
 #include "agent/upkeep/aside.h"
@@ -42,23 +43,6 @@ static bool is_stale(const struct stage *x) {
                json_integer_value(json_object_get(*x->plan, "round")) != d->round;
 }
 
-/* Who tells whether etcd has its new minor, when this member fails of it. */
-static int note_members(struct stage *x, json_t *plan) {
-        struct etcd_members m;
-        json_t *urls;
-        int r;
-
-        if (!plan_flag(plan, "etcdMinor"))
-                return 0;
-        if ((r = etcd_member_list(x->etcd, &m, &x->why)) < 0)
-                return r;
-        json_object_set_new(plan, "members", urls = json_array());
-        for (size_t i = 0; i < m.n; i++)
-                if (m.v[i].id != m.from && *m.v[i].client_url)
-                        json_array_append_new(urls, json_string(m.v[i].client_url));
-        return 0;
-}
-
 /* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
 static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) {
         CLEANUP(jread_decref) json_t *plan = NULL;
@@ -71,7 +55,7 @@ static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) 
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
             finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0 ||
-            (r = note_members(x, plan)) < 0)
+            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;
         json_object_set_new(plan, "id", json_integer(d->id));
         json_object_set_new(plan, "round", json_integer(d->round));
@@ -204,7 +188,7 @@ static enum stage_result wait_for(struct stage *x, const char *file, const char 
 
 static enum stage_result move(struct stage *x) {
         struct declared *d = x->declared;
-        int risen = d->passed ? 0 : plan_etcd_has_risen(*x->plan, x->etcd, &x->why);
+        int risen = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
         enum plan_part p;
 
         if (risen != 0) {

@@ -3,6 +3,7 @@
 #include "agent/change/credentials.h"
 #include "agent/change/host.h"
 #include "agent/change/kubelet.h"
+#include "agent/change/no_return.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/unit.h"
 #include "agent/runtime/cri_container.h"
@@ -359,7 +360,7 @@ static void note_risen(struct judging *x, const struct etcd_client *etcd) {
         struct error unused;
 
         if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.taken_back ||
-            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || plan_etcd_has_risen(x->plan, etcd, &unused) <= 0)
+            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
                 return;
         x->step.risen = true;
         (void)store(&x->step, NULL);

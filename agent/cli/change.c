@@ -1,5 +1,6 @@
 #include "agent/cli/change.h"
 #include "agent/base/duration.h"
+#include "agent/change/no_return.h"
 #include "agent/change/plan.h"
 #include "agent/change/stage.h"
 #include "agent/change/survey.h"
@@ -245,7 +246,7 @@ static int say_undo(struct session *s, const struct change_flags *f, struct erro
         (void)f;
         /* While it is halted, no master looks. */
         if (!d->back || d->stage == DECLARED_HALTED)
-                d->passed |= plan_is_of(plan, d) && plan_etcd_has_risen(plan, &s->etcd.client, e) > 0;
+                d->passed |= plan_is_of(plan, d) && no_return_is_passed(plan, &s->etcd.client, e) > 0;
         if (d->passed && json_array_size(d->route) == 1)
                 return error_set(
                         e, EXIT_FAILED,

@@ -56,18 +56,17 @@ print(json.dumps(d))' | k create -f - >/dev/null
 k rollout status deployment stubborn --timeout 60s >/dev/null
 pod=$(k get pods -o name)
 shown=14 run host1 upgrade plan "$next"
-bridge=$(sed -n 's/.*etcd .* -> \(.*\): etcd.s bridge.*/\1/p' "$log" | head -n 1)
-"$lab_dir/images.py" "$lab_state/bridge.tar" "registry.k8s.io/etcd:$bridge"
+etcd_bridge=$(sed -n 's/.*etcd .* -> \(.*\): etcd.s bridge.*/\1/p' "$log" | head -n 1)
+"$lab_dir/images.py" "$lab_state/bridge.tar" "registry.k8s.io/etcd:$etcd_bridge"
 for archive in next bridge; do
         on host4 sh -c 'cat >/root/in.tar && ctr -n k8s.io images import /root/in.tar' <"$lab_state/$archive.tar" >/dev/null
 done
 # shellcheck disable=SC2046 # names
-on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|proxy|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$bridge"
+on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|proxy|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$etcd_bridge"
 for name in "${machines[@]}"; do
         cp "$lab_state/host4/root/root/next.tar" "$lab_state/$name/root/srv/"
 done
 vip=$new
-{ sleep 5; livez; } & # the capture shows that it runs by its first packet
 capture_start
 probe_start 50
 mark

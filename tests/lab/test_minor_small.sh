@@ -50,6 +50,11 @@ goes host1 upgrade apply $next --disable-eviction
 expect "with --disable-eviction it goes" eval '[ $status = 0 ] && ! api GET /api/v1/namespaces/default/pods/bare 2>/dev/null && all_have $next host1'
 expect "the Corefile stays" api_has $coredns 192.0.2.53
 run host1 upgrade undo "${quickly[@]}" --no-wait
+wait_until 60 declared '"waits for the package" in c["why"]' || fail "the undo does not ask for the old package"
+goes host1 upgrade apply $next
+expect "the newer version calls an undo off" eval '[ $status = 0 ] && said "^undone" && all_have $next host1 &&
+        api_has /apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy kube-proxy:$next'
+run host1 upgrade undo "${quickly[@]}" --no-wait
 goes host1 upgrade undo
 expect "undo after its end, given twice: each file is as it was" eval '[ $status = 0 ] && all_have $old host1 && [ "$(files_of host1)" = "$files" ]'
 

@@ -49,6 +49,11 @@ goes_by() {
 	daemon=$!
 	# That line comes last, also where CRI was left out.
 	until grep -q 'containerd successfully booted' "$d/log" || ! kill -0 $daemon 2>/dev/null; do sleep 0.05; done
+	# But CRI starts beside it.
+	for _ in {1..200}; do
+		[[ $("$cristatus" "$d/c.sock" 2>&1) == *'not initialized yet'* ]] || break
+		sleep 0.05
+	done
 	"$cristatus" "$d/c.sock"
 	# From 2.0 on, CRI does not tell these.
 	"$program" config dump 2>/dev/null | sed -n "s/^ *\(config_path\|sandbox\) = ['\"]\(.\+\)['\"]$/\1 \2/p"

@@ -4,8 +4,8 @@ source "$lab_dir/clocks.sh"
 source "$lab_dir/watch.sh"
 
 test_name=$(basename "$0" .sh)
-init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --ignore-preflight-errors CRI)
-join_options=(--ignore-preflight-errors CRI)
+init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --kubernetes-version "${kube_version:-}" --config /root/lab/cluster.yaml)
+join_options=()
 loopback=127.0.0.1                      # where etcd listens; [::1] where the control plane is IPv6
 cluster_ca=$lab_state/host1/root/etc/kubernetes/pki/ca.crt
 left=$lab_state/left                    # what the test before left, when it has passed: the masters, or "bare"
@@ -13,6 +13,14 @@ masters=                                # what this one leaves
 failures=0
 set -E # what fails in a function is told, too
 trap 'say "$test_name: line $LINENO: $BASH_COMMAND: status $?" >&2' ERR
+
+# For a test that injects faults into the kubelet or the runtime, or repeats something many times: its machines get the pod
+# runner (podrunner.py) in the place of both. etcd and the three servers are real there, too.
+use_podrunner() {
+        stack=podrunner
+        init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --ignore-preflight-errors CRI)
+        join_options=(--ignore-preflight-errors CRI)
+}
 
 # --- saying ----------------------------------------------------------------------------------
 
@@ -302,7 +310,7 @@ cluster_ensure() {
 }
 
 left_by() {
-        cat "$left" 2>/dev/null || true
+        [ "$(cat "$lab_state/host1/stack" 2>/dev/null)" != "$stack" ] || cat "$left" 2>/dev/null || true
 }
 
 # What is on a machine's disk beyond what was installed: path, kind, mode, size and time of change of
@@ -310,5 +318,6 @@ left_by() {
 disk_list() {
         on "$1" find /etc /var/lib /opt /root /usr/local -ignore_readdir_race \
                 -path /var/lib/chrony -prune -o -path /var/lib/systemd -prune -o -path /var/lib/private -prune -o \
+                -path /var/lib/containerd -prune -o -path /var/lib/cni -prune -o -path /var/lib/kubelet/pods -prune -o \
                 \( -type d -printf '%p d %m\n' -o -printf '%p %y %m %s %i %T@ %l\n' \) | sort
 }

@@ -1,66 +1,68 @@
 #!/usr/bin/env python3
-"""images.py ARCHIVE NAME...: the images of a control plane, made of the programs in KUBE_BIN_DIR and ETCD_BIN_DIR."""
+"""Writes an archive of the container images that the lab's clusters use.
+
+usage: images.py ARCHIVE MINOR NAME...
+
+An image holds only links. The programs themselves are the real ones in /opt/kube/MINOR and in the machine's /usr, which
+the lab's runc wrapper mounts into each container. All machines thus share one copy in memory, and load their images at once.
+"""
 import hashlib
 import io
 import json
-import os
-import re
 import subprocess
 import sys
 import tarfile
-import tempfile
 from pathlib import Path
 
-PAUSE = b"#include <unistd.h>\nint main(void) { for (;;) pause(); }\n"
-KUBE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy")
+BIN = "usr/local/bin"
+USERLAND = {name: f"usr/{name}" for name in ("bin", "sbin", "lib", "lib64")}
+IPTABLES = {f"{BIN}/{family}tables{verb}": "/usr/sbin/xtables-nft-multi" for family in ("ip", "ip6") for verb in ("", "-save", "-restore")}
+
+# The packaged CoreDNS is older than the "disable" option of the cache plugin.
+COREDNS = """#!/bin/sh
+sed '/^ *disable /d' "$2" >/dev/shm/Corefile
+exec /opt/kube/{minor}/coredns -conf /dev/shm/Corefile
+"""
 
 
-def tar(files):
+def tar(files, links=None):
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as archive:
         for name, data in files.items():
-            info = tarfile.TarInfo(name.lstrip("/"))
+            info = tarfile.TarInfo(name)
             info.size, info.mode = len(data), 0o755
             archive.addfile(info, io.BytesIO(data))
+        for name, target in (links or {}).items():
+            info = tarfile.TarInfo(name)
+            info.type, info.linkname = tarfile.SYMTYPE, target
+            archive.addfile(info)
     return out.getvalue()
 
 
-def files_of(program):
-    """The program, with its loader and libraries where it has any."""
-    def paths(pattern, *command):
-        return re.findall(pattern, subprocess.run([*command, program], capture_output=True, text=True).stdout)
-
-    needed = paths(r"=> (/\S+)", "ldd") + paths(r"interpreter: (/[^]]+)", "readelf", "-l")
-    return {f"/usr/local/bin/{program.name}": program.read_bytes(), **{path: Path(path).read_bytes() for path in needed}}
-
-
-def layer_of(program):
-    return tar({**files_of(program), **(files_of(Path("/usr/sbin/nft")) if program.name == "kube-proxy" else {})})
-
-
-def program_of(image, scratch):
-    name = image.rsplit("/", 1)[1].split(":")[0]
+def content(name, minor):
+    """Returns the entry point, the files and the links of an image."""
     if name == "pause":
-        subprocess.run(["cc", "-o", Path(scratch, name), "-xc", "-"], input=PAUSE, check=True)
-        return Path(scratch, name)
-    if name == "etcd":
-        return Path(os.environ["ETCD_BIN_DIR"], name)
-    return Path(os.environ["KUBE_BIN_DIR"], name) if name in KUBE else None
+        return ["sleep", "infinity"], {}, {}
+    if name == "coredns":
+        return ["coredns"], {f"{BIN}/coredns": COREDNS.format(minor=minor).encode()}, {}
+    if name == "workload":
+        return ["python3", "-u", "/usr/lib/triarch-lab/workload.py"], {}, {}
+    return [name], {}, {f"{BIN}/{name}": f"/opt/kube/{minor}/{name}", **(IPTABLES if name == "kube-proxy" else {})}
 
 
-def main(target, *images):
+def main(target, minor, *images):
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-    files, manifest = {}, []
+    members, manifest = {}, []
     for i, image in enumerate(images):
-        with tempfile.TemporaryDirectory() as scratch:
-            if not (program := program_of(image, scratch)) or (program.name == "kube-proxy" and not program.exists()):
-                continue
-            layer = files[f"{i}.tar"] = layer_of(program)
-        files[f"{i}.json"] = json.dumps({
-            "architecture": architecture, "os": "linux", "config": {"Cmd": [program.name], "Env": ["PATH=/usr/local/bin"]},
+        name, tag = image.rsplit("/", 1)[1].split(":")
+        entrypoint, files, links = content(name, ".".join(tag[1:].split(".")[:2]) if name.startswith("kube-") else minor)
+        layer = members[f"{i}.tar"] = tar(files, {**USERLAND, **links})
+        members[f"{i}.json"] = json.dumps({
+            "architecture": architecture, "os": "linux",
+            "config": {"Entrypoint": entrypoint, "Env": [f"PATH=/{BIN}:/usr/sbin:/usr/bin"], "Labels": {"name": image}},
             "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}).encode()
         manifest.append({"Config": f"{i}.json", "RepoTags": [image], "Layers": [f"{i}.tar"]})
-    Path(target).write_bytes(tar({**files, "manifest.json": json.dumps(manifest).encode()}))
+    Path(target).write_bytes(tar({**members, "manifest.json": json.dumps(manifest).encode()}))
 
 
 main(*sys.argv[1:])

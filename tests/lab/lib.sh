@@ -10,8 +10,7 @@
 #   TRIARCH_LAB_OUT   where logs and captures are kept (default build/lab)
 #   BUILD             build directory with the lab's programs (default build/release)
 #   TRIARCH_DEB       the package under test (default: the one in BUILD; "none": no triarch)
-#   KUBE_BIN_DIR      real Kubernetes programs to run instead of the stand-ins
-#   KUBE_NEXT_BIN_DIR those of the next minor version, for test_minor.sh and real.sh
+#   KUBE_BIN_DIR      Kubernetes programs to run instead of the default version; see versions.sh
 set -euo pipefail
 
 lab_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -35,6 +34,9 @@ server_address=172.18.0.1
 client_address=172.18.0.200
 client_address6=fd00:18::200
 bridge=br0
+stack=node                              # the next fresh machine runs real programs; "podrunner": see podrunner.py
+
+source "$lab_dir/versions.sh"
 
 say() {
         printf '%s\n' "$*"
@@ -215,6 +217,7 @@ lab_up() {
         "$lab_dir/tree" >/dev/null
         lab_make
         mkdir -p "$lab_run" "$lab_out"
+        kube_install
         setsid unshare --mount --net --pid --fork --kill-child --propagation private \
                 bash -c 'source "$1"; lab_holder_main' triarch-lab-holder "$lab_dir/lib.sh" \
                 </dev/null >"$lab_out/holder.log" 2>&1 &
@@ -257,8 +260,30 @@ machine_mount() {
         local dir=$lab_state/$1
 
         mkdir -p "$dir/upper" "$dir/work" "$dir/root"
-        mountpoint -q "$dir/root" ||
-                mount -t overlay "$1" -o "lowerdir=$(cat "$lab_state/lower"),upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
+        mountpoint -q "$dir/root" && return
+        mount -t overlay "$1" -o "lowerdir=$(cat "$lab_state/lower.$stack"),upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
+        echo "$stack" >"$dir/stack"
+}
+
+machine_is_node() {
+        [ "$(cat "$lab_state/$1/stack")" = node ]
+}
+
+# The pod network. Each machine has a /24 of its own, and a route to that of every other machine.
+machine_pod_network() {
+        local root=$lab_state/$1/root name
+
+        mkdir -p "$root/etc/cni/net.d"
+        cat >"$root/etc/cni/net.d/10-lab.conflist" <<END
+{"cniVersion": "1.0.0", "name": "lab", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "dataDir": "/run/cni",
+ "subnet": "10.244.${1#host}.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}
+END
+        {
+                printf '\n[Route]\nGateway=%s\n' "$server_address"
+                for name in "${!machine_address[@]}"; do
+                        [ "$name" = "$1" ] || printf '\n[Route]\nDestination=10.244.%s.0/24\nGateway=%s\n' "${name#host}" "${machine_address[$name]}"
+                done
+        } >>"$root/etc/systemd/network/10-host0.network"
 }
 
 # What tells one machine from another: written before its first boot alone.
@@ -277,19 +302,23 @@ machine_identity() {
         printf '[Match]\nName=host0\n\n[Network]\nAddress=%s/%s\nAddress=%s/%s\nLinkLocalAddressing=ipv6\nIPv6AcceptRA=no\n' \
                 "${machine_address[$1]}" "$prefix" "${machine_address6[$1]}" "$prefix6" \
                 >"$root/etc/systemd/network/10-host0.network"
+        ! machine_is_node "$1" || machine_pod_network "$1"
 }
 
 # The clock may be read, as on any machine: nspawn forbids that together with setting it. Without bpf() systemd would pass
 # over the units' network filters in silence.
-machine_start() {
-        local name=$1 dir=$lab_state/$1 cgroup=$lab_cgroup/$1 binds=()
+machine_run() {
+        local name=$1 dir=$lab_state/$1 cgroup=$lab_cgroup/$1 binds=() minor
 
-        machine_mount "$name"
-        machine_identity "$name"
         [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -exec rmdir {} + 2>/dev/null || true
         mkdir -p "$cgroup"
-        [ -z "${KUBE_BIN_DIR:-}" ] || binds+=("--bind-ro=$(realpath "$KUBE_BIN_DIR"):/opt/kube-bin")
-        [ -z "${KUBE_NEXT_BIN_DIR:-}" ] || binds+=("--bind-ro=$(realpath "$KUBE_NEXT_BIN_DIR"):/opt/kube-next-bin")
+        for minor in $(kube_minors); do
+                binds+=("--bind-ro=$(kube_dir "$minor"):/opt/kube/$minor")
+        done
+        if machine_is_node "$name"; then # its root is an overlay, which cannot carry containerd's
+                mkdir -p "$dir/containerd"
+                binds+=("--bind=$dir/containerd:/var/lib/containerd")
+        fi
         (
                 echo "$BASHPID" >"$cgroup/cgroup.procs"
                 echo "$BASHPID" >"$dir/supervisor"
@@ -297,9 +326,20 @@ machine_start() {
                         --directory="$dir/root" --machine="$name" --register=no --keep-unit \
                         --network-bridge="$bridge" --capability=CAP_IPC_LOCK \
                         --system-call-filter="adjtimex clock_adjtime bpf" \
-                        --resolv-conf=off --timezone=off --link-journal=no --console=read-only \
-                        "${binds[@]}" </dev/null >>"$lab_out/$name.console" 2>&1
-        ) &
+                        --resolv-conf=off --timezone=off --link-journal=no --console=read-only "${binds[@]}"
+        )
+}
+
+# systemd-nspawn exits with 133 when its machine reboots. The name is then added to $lab_state/reboots.
+machine_start() {
+        machine_mount "$1"
+        machine_identity "$1"
+        (
+                until machine_run "$1" || [ $? != 133 ]; do
+                        echo "$1" >>"$lab_state/reboots"
+                        ip link delete "vb-$1" || true # the kernel removes the old network namespace some time later
+                done
+        ) </dev/null >>"$lab_out/$1.console" 2>&1 &
         disown
 }
 

@@ -1,0 +1,110 @@
+# A cluster with a worker, an application and clients in pods; sourced after cluster.sh.
+# shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh, cluster.sh and watch.sh
+
+worker=host4
+client_logs=$lab_state/$worker/root/var/log/clients
+
+# kubectl with the administrator's kubeconfig of the first master that is running.
+k() {
+        local name
+
+        for name in "${machines[@]}"; do
+                machine_running "$name" && [ -e "$lab_state/$name/root/etc/kubernetes/admin.conf" ] && break
+        done
+        on "${kubectl_on:-$name}" kubectl --kubeconfig /etc/kubernetes/admin.conf "$@"
+}
+
+# poll SECONDS COMMAND...: wait_until for commands that are too expensive to run ten times a second.
+poll() {
+        local end=$((SECONDS + $1))
+
+        until "${@:2}" >/dev/null 2>&1; do
+                [ $SECONDS -lt $end ] || return 1
+                sleep 1
+        done
+}
+
+# Prints the nodes of the ready pods with a label that are not terminating, each node once.
+nodes_of() { # NAMESPACE LABEL
+        k --request-timeout 5s -n "$1" get pods -l "$2" --no-headers \
+                -o 'custom-columns=:spec.nodeName,:status.conditions[?(@.type=="Ready")].status,:metadata.deletionTimestamp' |
+                awk '$2 == "True" && $3 == "<none>" { print $1 }' | sort -u | xargs
+}
+
+dns_nodes() {
+        nodes_of kube-system k8s-app=kube-dns
+}
+
+dns_is_spread() {
+        [[ $(dns_nodes) == *" "* ]]
+}
+
+nodes_ready() { # NODE...: these, and no others
+        [ "$(k --request-timeout 5s get nodes --no-headers | awk '{ print $1 ($2 == "Ready" ? "" : ":" $2) }' | xargs)" = "$*" ]
+}
+
+worker_boot() {
+        machine_wipe "$worker"
+        machine_boot "$worker"
+        wait_clocks "$worker"
+}
+
+# The last five requests of each client have succeeded.
+clients_served() {
+        local client
+
+        for client in dns application kubernetes; do
+                [ "$(tail -n 5 "$client_logs/$client" | grep -c ' ok$')" = 5 ] || return 1
+        done
+}
+
+workload_report() {
+        k --request-timeout 5s get nodes,pods -A -o wide || true
+        k --request-timeout 5s get events -A --field-selector type=Warning | tail -n 20 || true
+}
+
+clients_start() {
+        k apply -f /root/lab/clients.yaml >/dev/null
+        wait_until 120 clients_served || { workload_report; die "the clients in the pod get no answers"; }
+}
+
+workload_start() {
+        poll 60 k get serviceaccount default || die "the controller-manager does not create the default service account"
+        k apply -f /root/lab/application.yaml >/dev/null
+        k rollout status deployment web --timeout 120s >/dev/null || { workload_report; die "the application does not start"; }
+        clients_start
+}
+
+# experienced CLIENT [UNTIL_NS]: since `mark`, sets requests, failed, lost, longest_ms and last_lost_ms; see experience.py.
+experienced() {
+        local summary
+
+        summary=$("$lab_dir/experience.py" "$client_logs/$1" "$mark_ns" "${2:-$(now_ns)}")
+        read -r requests failed lost longest_ms last_lost_ms <<<"$summary"
+}
+
+# Prints one line for each client in the pod.
+clients_report() {
+        local client until
+
+        until=$(now_ns)
+        for client in application kubernetes dns; do
+                experienced $client "$until"
+                printf '    %-20s %4d requests, %d failed, %d needed a retry' \
+                        "${client/kubernetes/kubernetes Service}:" "$requests" "$failed" $((lost - failed))
+                [ "$lost" = 0 ] || printf '; the last of those began after %d.%d s' $((last_lost_ms / 1000)) $((last_lost_ms % 1000 / 100))
+                echo
+        done
+}
+
+# Moves the VIP to a master that runs CoreDNS, whose loss is the worst case. Sets `active`.
+vip_to_dns_master() {
+        active=$(dns_nodes | cut -d' ' -f1)
+        holder_is "$active" || poll 60 on "$active" triarch vip move "$active"
+        wait_until 10 holder_is "$active" || die "the VIP does not move to $active"
+}
+
+# Kubernetes itself has noticed the loss, after about 50 s.
+node_is_lost() { # NODE
+        k --request-timeout 5s get node "$1" --no-headers | grep -q NotReady
+}

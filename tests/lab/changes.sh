@@ -42,15 +42,13 @@ image() { # MACHINE POD
         on "$1" sed -n 's/^ *image: .*://p' "/etc/kubernetes/manifests/$2.yaml"
 }
 
-# old_cluster [LINE]: fresh machines, and Kubernetes $old with etcd 3.4 on host1. All have the programs for $next, too.
+# old_cluster [LINE]: fresh machines, and Kubernetes $old with etcd 3.4 on host1.
 old_cluster() {
         local name
 
         machines_fresh
         for name in "${machines[@]}"; do
                 package "$name" "$old"
-                echo "${next%.*}." >"$lab_state/$name/root/etc/triarch-lab/next"
-                cp "$("$lab_dir/etcd-next")" "$lab_state/$name/root/usr/lib/triarch-lab/etcd-next"
         done
         printf '%s\n' 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: ClusterConfiguration' "kubernetesVersion: $old" \
                 'etcd: {local: {imageTag: 3.4.23-0}}' "${1:-}" >"$lab_state/host1/root/root/init.yaml"

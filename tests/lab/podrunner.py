@@ -14,8 +14,8 @@ liveness probe fails as often as the manifest allows, is started again after a s
 manifest goes, is stopped. GET 127.0.0.1:10248/healthz answers 200. Its node is registered and kept Ready
 (podrunner_node.py).
 
-Programs are found in /opt/kube-bin (KUBE_BIN_DIR of the lab) first, then in the lab's stand-ins. Versions, and programs
-for the next one: podrunner_versions.py.
+The programs are the real ones; podrunner_versions.py chooses their version. Only tests that call use_podrunner (cluster.sh)
+get this program: it starts a pod within 0.2 s and has a short back-off, so a test can kill it a hundred times.
 """
 import argparse
 import base64
@@ -38,15 +38,9 @@ sys.path.insert(0, "/usr/lib/triarch-lab")
 import podrunner_versions as versions  # noqa: E402
 from podrunner_node import Node  # noqa: E402
 
-KUBE_BIN = "/opt/kube-bin"
-LAB_BIN = "/usr/lib/triarch-lab/bin"
-LAB_ENV = "/etc/triarch-lab/environment"  # NAME=VALUE lines for every container, set by tests
+LAB_BIN = "/usr/lib/triarch-lab/bin"  # wrappers, with which tests inject faults
 ENDED = "/run/triarch-lab/ended"  # for cri.py: of each pod when the container began that has ended last
 RUNTIME = "/run/containerd/containerd.sock"
-SEARCH = f"{KUBE_BIN}:{LAB_BIN}:/usr/sbin:/usr/bin"
-# What the lab times waits for no processor: three masters, and all that is tested beside them, share this machine's. The stand-in
-# needs little; a real API server would leave nothing to others.
-REALTIME = [] if os.path.isdir(KUBE_BIN) else ["--property=CPUSchedulingPolicy=rr", "--property=CPUSchedulingPriority=1"]
 SCAN_S = 0.2
 BACKOFF_S = (1, 2, 4, 8, 10)
 STEADY_S = 30  # a process that lived this long starts the back-off anew
@@ -128,7 +122,7 @@ class Container:
             line += ["--symlink", "usr/" + link, "/" + link]
         # The machine's own sources of trust and names do not come with /usr; mounts below decide.
         line += ["--tmpfs", "/usr/share/ca-certificates", "--tmpfs", "/usr/local/share"]
-        for path in ("/etc/hosts", "/etc/resolv.conf", "/etc/localtime", "/etc/passwd", KUBE_BIN, versions.NEXT_BIN):
+        for path in ("/etc/hosts", "/etc/resolv.conf", "/etc/localtime", "/etc/passwd", versions.PROGRAMS):
             if os.path.exists(path):
                 line += ["--ro-bind", path, path]
         mounts = as_list(self.spec.get("volumeMounts"))
@@ -136,18 +130,10 @@ class Container:
             volume = self.volumes[mount["name"]]
             self.prepare(volume)
             line += ["--ro-bind" if mount.get("readOnly") else "--bind", volume["path"], mount["mountPath"]]
-        line += ["--clearenv", "--setenv", "PATH", versions.search(self.tag, SEARCH), "--setenv", "LAB_IMAGE_TAG", self.tag]
-        for name, value in {**lab_environment(), **self.environment}.items():
+        line += ["--clearenv", "--setenv", "PATH", f"{LAB_BIN}:{versions.programs(self.tag)}:/usr/sbin:/usr/bin", "--setenv", "LAB_IMAGE_TAG", self.tag]
+        for name, value in self.environment.items():
             line += ["--setenv", name, value]
         return line + ["--chdir", "/", "--"] + self.command
-
-
-def lab_environment():
-    try:
-        with open(LAB_ENV) as file:
-            return dict(line.rstrip("\n").split("=", 1) for line in file if "=" in line)
-    except FileNotFoundError:
-        return {}
 
 
 class Probe:
@@ -214,8 +200,6 @@ class Pod(threading.Thread):
         line = ["systemd-run", "--quiet", "--collect", f"--unit={self.unit}", f"--description={self.digest}",
                 "--property=Type=exec", "--property=TimeoutStopSec=10", "--property=OOMPolicy=continue",
                 f"--property=SyslogIdentifier={self.unit}"]
-        if self.container.name == "kube-apiserver":
-            line += REALTIME
         subprocess.run(line + ["--"] + self.container.sandbox(), check=True)
 
     def wait_ended(self, seconds):

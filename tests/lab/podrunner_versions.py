@@ -1,7 +1,6 @@
 """Versions in the pod runner, for tests of upgrades. Nothing of it counts until a test writes /etc/triarch-lab/kubelet.
 
     /etc/triarch-lab/kubelet    the version of the kubelet's "package"
-    /etc/triarch-lab/next       beginnings of image tags whose programs are in /opt/kube-next-bin (KUBE_NEXT_BIN_DIR)
     /var/log/triarch-lab-skew   a line for each start that was refused
 
 The real programs start at any skew, and go wrong later. Here what Kubernetes' policy forbids does not start.
@@ -12,8 +11,8 @@ import sys
 
 import yaml
 
-KUBELET, NEXT, SKEW = "/etc/triarch-lab/kubelet", "/etc/triarch-lab/next", "/var/log/triarch-lab-skew"
-NEXT_BIN = "/opt/kube-next-bin"
+KUBELET, SKEW = "/etc/triarch-lab/kubelet", "/var/log/triarch-lab-skew"
+PROGRAMS = "/opt/kube"
 MANIFESTS = "/etc/kubernetes/manifests"
 LEAST_ETCD = {34: (3, 5, 21)}  # from that minor on
 
@@ -30,8 +29,10 @@ def tag_of(container):
     return container.get("image", "").rpartition(":")[2]
 
 
-def search(tag, usual):
-    return f"{NEXT_BIN}:{usual}" if os.path.isdir(NEXT_BIN) and tag.startswith(tuple(words(NEXT))) else usual
+def programs(tag):
+    """Returns the directory of that minor version, or the default one if the lab does not have it."""
+    directory = f"{PROGRAMS}/" + ".".join(map(str, numbers(tag)[:2]))
+    return directory if os.path.isdir(directory) else f"{PROGRAMS}/default"
 
 
 def numbers(tag):

@@ -77,11 +77,11 @@ replace_in kube-proxy 'ElasticIndexedJob: true' ''
 say "  etcd ends after the point of no return"
 run host1 upgrade apply $next --yes --settle 30s --no-wait
 wait_until 120 on host1 grep -qs '"risen": *true' /var/lib/triarch/upkeep/new-step.json || fail "etcd does not get its bridge"
-on host1 mv /usr/lib/triarch-lab/etcd-next{,.away}
-on host1 install /bin/false /usr/lib/triarch-lab/etcd-next
+on host1 mv /usr/lib/triarch-lab/bin/etcd{,.away}
+on host1 install /bin/false /usr/lib/triarch-lab/bin/etcd
 on host1 systemctl kill -s KILL pod-etcd
 wait_until 60 in_step host1 etcd taking-back || fail "it is not refuted"
-on host1 mv /usr/lib/triarch-lab/etcd-next{.away,}
+on host1 mv /usr/lib/triarch-lab/bin/etcd{.away,}
 expect "it keeps its version, and serves again" wait_until 180 eval 'declared "c[\"result\"] == \"refuted\"" 2>/dev/null && [ "$(image host1 etcd)" = 3.5.32-0 ] && livez'
 run host1 config adopt "${quickly[@]}"
 expect "adopt takes that in" eval '[ $status = 0 ] && on host1 grep -q 3.5.32-0 /etc/triarch/config.yaml'

@@ -22,8 +22,8 @@ watch_end() {
         [ -z "$probe_pid" ] || cp "$probe_log" "$lab_out/" || true
 }
 
-# probe_start [PERIOD_MS]: a new connection every 10 ms. Client and API servers (podrunner.py) wait for no processor, as each of
-# them would have a machine of its own. The log is in memory: no disk delays the next question.
+# probe_start [PERIOD_MS]: a new connection every 10 ms. The client has a real-time priority, as it would
+# have a machine of its own. The log is in memory: no disk delays the next question.
 probe_start() {
         probe_log=$lab_state/$test_name.probe
         rm -f "$probe_log"

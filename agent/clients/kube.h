@@ -4,6 +4,7 @@
  *
  * What may pass by itself (connection refused or broken, time-out, HTTP 429, 5xx, a namespace that the
  * API server is about to make) is tried again, with pauses that grow, until the patience is used up.
+ * HTTP 429 and 5xx get five more tries after that, even with no patience.
  *
  * Not one of the generated C libraries: they have every kind and every field, and follow one version. Here an
  * object is the text that was rendered. */
@@ -53,18 +54,19 @@ struct kube_ref {
  *   set (named in *e), or the object has changed meanwhile; -EPERM, -EACCES: this user may not, the
  *   API server does not know this user or this is not the cluster's API server; -EINVAL the API server
  *   refuses the object, or the request cannot be made; -EAGAIN patience is used up; -EBADMSG no reply of an
- *   API server; -ENOMEM.
+ *   API server; -EMSGSIZE the reply is too large; -ESTALE a list expired while it was read; -ENOMEM.
  * ret may be NULL; *ret is the object as the API server has it, owned by the caller (json_decref). */
 int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 int kube_create(struct kube *k, const json_t *object, json_t **ret, struct error *e);
 int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* Without a period of grace, which only a living kubelet would end. */
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
-/* All objects of a kind, read page by page, as one array. */
+/* Lists all objects of a kind, page by page, as one array. The objects lack their managed fields, a pod's
+ * containers and a node's images. */
 int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 /* The pods of one node, likewise. */
 int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e);
-/* A pod goes, if its disruption budgets allow it; else -EAGAIN, once the patience is used up. */
+/* Evicts a pod. Returns -EAGAIN at once if a disruption budget does not allow it. */
 int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
 
 enum kube_patch { KUBE_PATCH_STRATEGIC, KUBE_PATCH_MERGE, KUBE_PATCH_JSON };

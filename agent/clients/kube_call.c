@@ -6,7 +6,10 @@
 #include "version.h"
 #include <errno.h>
 
-enum { MAX_REPLY = 8 << 20, PAUSE_MS = 100, PAUSE_MAX_MS = 2000, RETRY_AFTER_MAX_S = 10 };
+/* etcd stores objects of up to 1.5 MiB, and JSON escapes can make them six times as large. */
+enum { MAX_REPLY = 16 << 20 };
+enum { PAUSE_MS = 100, PAUSE_MAX_MS = 2000, RETRY_AFTER_MAX_S = 10 };
+enum { EXTRA_TRIES = 5, EXTRA_PAUSE_MAX_MS = 4000 };
 
 DEFINE_CLEANUP(struct curl_slist *, curl_slist_free_all)
 
@@ -167,7 +170,7 @@ static int failed(const struct exchange *x, CURLcode code, struct error *e) {
         if (x->too_much || code == CURLE_FILESIZE_EXCEEDED) {
                 error_set(e, EXIT_FAILED, "%s: %s answers with more than %d MiB", subject, server,
                           MAX_REPLY >> 20);
-                return -EBADMSG;
+                return -EMSGSIZE;
         }
         for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
                 if (causes[i].code == code) {
@@ -208,21 +211,38 @@ static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
         return -EAGAIN;
 }
 
+/* An API server under load answers 429, and one whose etcd elects a leader answers 5xx. Neither is a reason
+ * to fail, even for a caller that does not wait for an unreachable server. The count belongs to the client,
+ * so that a lasting overload delays only the first of many calls. */
+static bool take_extra_try(struct kube *k, long status, unsigned *pause_ms) {
+        if ((status != 429 && status < 500) || k->extra_tries == EXTRA_TRIES)
+                return false;
+        k->extra_tries++;
+        if (*pause_ms > EXTRA_PAUSE_MAX_MS)
+                *pause_ms = EXTRA_PAUSE_MAX_MS;
+        return true;
+}
+
 int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
         int64_t end = monotonic_us() + (int64_t)k->patience_ms * 1000;
         unsigned wait = PAUSE_MS, told;
 
         for (;;) {
                 struct exchange x = { .k = k, .q = q, .reply = ret };
+                long status;
                 int r;
 
                 *ret = (struct kube_reply){ 0 };
-                if ((r = attempt(&x, &told, e)) == 0)
+                if ((r = attempt(&x, &told, e)) == 0) {
+                        k->extra_tries = 0;
                         return 0;
+                }
+                status = ret->status;
                 kube_reply_done(ret);
                 if (told < wait)
                         told = wait;
-                if (r != -EAGAIN || monotonic_us() + (int64_t)told * 1000 >= end)
+                if (r != -EAGAIN ||
+                    (monotonic_us() + (int64_t)told * 1000 >= end && !take_extra_try(k, status, &told)))
                         return r;
                 wait_pause(told);
                 wait = wait * 2 < PAUSE_MAX_MS ? wait * 2 : PAUSE_MAX_MS;

@@ -12,6 +12,7 @@ struct kube {
         char *crt_file, *key_file;
         char *authorization; /* a whole header line, or NULL */
         unsigned timeout_ms, patience_ms;
+        unsigned extra_tries; /* retries beyond the patience since the last final reply */
 };
 struct kube_request {
         const char *method, *path; /* "PATCH", "/api/v1/nodes/n1?..." */
@@ -25,6 +26,9 @@ struct kube_reply {
         size_t size;
 };
 void kube_reply_done(struct kube_reply *r);
+/* Parses the body. An escaped NUL or unpaired surrogate becomes U+FFFD, and a byte that is not valid UTF-8
+ * becomes '?'. Returns NULL if the body is not JSON. Pure. */
+json_t *kube_reply_json(const struct kube_reply *reply);
 
 /* One request, again and again while its outcome may be another the next time. 0: the API server's verdict
  * is in *ret; negative errno as kube.h has them: there is none. */

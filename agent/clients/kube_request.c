@@ -13,7 +13,7 @@ static int no_memory(const char *subject, struct error *e) {
 /* The reply as JSON. */
 static int parse(const struct kube *k, const char *subject, const struct kube_reply *reply, json_t **ret,
                  struct error *e) {
-        CLEANUP(jread_decref) json_t *object = jread_parse(reply->body, reply->size);
+        CLEANUP(jread_decref) json_t *object = kube_reply_json(reply);
 
         if (!json_is_object(object)) {
                 error_set(e, EXIT_FAILED, "%s: %s answers, but not with a JSON object: \"%.*s\"", subject,
@@ -86,41 +86,76 @@ int kube_get(struct kube *k, const struct kube_ref *ref, json_t **ret, struct er
         return r < 0 ? r : send_to(k, &to, NULL, NULL, ret, e);
 }
 
-/* The page after *page (NULL: the first), into its place. 1: another follows. A Node with its images has
- * tens of KiB, and a page must fit into one answer. */
-static int next_page(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **page,
-                     struct error *e) {
-        char *from = curl_easy_escape(k->easy, json_text(json_object_get(*page, "metadata"), "continue"), 0);
+enum { PAGE_ITEMS = 100, PAGE_SHRINK = 4, LIST_TRIES = 3 };
+
+struct listing {
+        const struct kube_ref *ref;
+        const char *filter;
+        unsigned limit; /* items per page */
+};
+
+/* Reads the page that the continue token names ("": the first), with fewer items if it is too large. */
+static int read_page(struct kube *k, struct listing *l, const char *token, json_t **ret, struct error *e) {
+        char *from = curl_easy_escape(k->easy, token, 0);
         struct target to = { .method = "GET" };
-        char query[KUBE_PATH_SIZE / 2];
+        char query[KUBE_PATH_SIZE];
         int r;
 
         if (!from)
-                return no_memory(ref->kind, e);
-        snprintf(query, sizeof query, "?limit=100%s%s%s", filter, *from ? "&continue=" : "", from);
+                return no_memory(l->ref->kind, e);
+        do {
+                snprintf(query, sizeof query, "?limit=%u%s%s%s", l->limit, l->filter,
+                         *from ? "&continue=" : "", from);
+                if ((r = address(l->ref, true, query, &to, e)) == 0)
+                        r = send_to(k, &to, NULL, NULL, ret, e);
+        } while (r == -EMSGSIZE && (l->limit /= PAGE_SHRINK) > 0);
         curl_free(from);
-        json_decref(*page);
-        *page = NULL;
-        if ((r = address(ref, true, query, &to, e)) < 0 || (r = send_to(k, &to, NULL, NULL, page, e)) < 0)
-                return r;
-        return *json_text(json_object_get(*page, "metadata"), "continue") != '\0';
+        return r;
 }
 
-static int list(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **ret,
-                struct error *e) {
-        CLEANUP(jread_decref) json_t *all = json_array(), *page = NULL;
+/* Drops the large fields that no caller reads: the services that list objects have a memory limit. */
+static void drop_bulk(json_t *item) {
+        static const char *const fields[][2] = {
+                { "metadata", "managedFields" },   { "spec", "containers" }, { "spec", "initContainers" },
+                { "spec", "ephemeralContainers" }, { "status", "images" },
+        };
 
-        for (int more = 1; more;) {
-                json_t *items;
+        for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+                json_object_del(json_object_get(item, fields[i][0]), fields[i][1]);
+}
 
-                if ((more = next_page(k, ref, filter, &page, e)) < 0)
-                        return more;
-                items = json_object_get(page, "items");
-                if (json_is_array(items) && json_array_extend(all, items) < 0)
-                        return no_memory(ref->kind, e);
-        }
+static int read_pages(struct kube *k, struct listing *l, json_t **ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *all = json_array(), *metadata = NULL;
+
+        do {
+                CLEANUP(jread_decref) json_t *page = NULL;
+                int r = read_page(k, l, json_text(metadata, "continue"), &page, e);
+                json_t *item;
+                size_t i;
+
+                if (r < 0)
+                        return r;
+                json_array_foreach(json_object_get(page, "items"), i, item) {
+                        drop_bulk(item);
+                        if (json_array_append(all, item) < 0)
+                                return no_memory(l->ref->kind, e);
+                }
+                json_decref(metadata);
+                metadata = json_incref(json_object_get(page, "metadata"));
+        } while (*json_text(metadata, "continue"));
         *ret = TAKE_PTR(all);
         return 0;
+}
+
+/* A continue token expires when etcd compacts its revision. The list then starts again. */
+static int list(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **ret,
+                struct error *e) {
+        struct listing l = { ref, filter, PAGE_ITEMS };
+        int r = -ESTALE;
+
+        for (unsigned i = 0; i < LIST_TRIES && r == -ESTALE; i++)
+                r = read_pages(k, &l, ret, e);
+        return r;
 }
 
 int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e) {

@@ -19,6 +19,7 @@ static const struct verdict {
         { NULL, 403, -EPERM, "; give this user the right, or use a kubeconfig that has it" },
         { NULL, 404, -ENOENT, "" },
         { NULL, 409, -EBUSY, "; run this again" },
+        { NULL, 410, -ESTALE, "; run this again" },
         { NULL, 429, -EAGAIN, "; the API server is overloaded: run this again later" },
         { NULL, 504, -EAGAIN, "; the API server waits for etcd in vain: look at its logs" },
 };
@@ -128,7 +129,7 @@ static int no_status(const char *server, const char *subject, const struct kube_
 
 int kube_status_error(const char *server, const char *subject, const struct kube_reply *reply,
                       struct error *e) {
-        CLEANUP(jread_decref) json_t *status = jread_parse(reply->body ? reply->body : "", reply->size);
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
 
         if (!is_status(status))
                 return no_status(server, subject, reply, e);
@@ -138,14 +139,22 @@ int kube_status_error(const char *server, const char *subject, const struct kube
 /* An object can come before its namespace: the API server makes kube-system and kube-public itself, a moment
  * after it says that it is ready. */
 static bool lacks_namespace(const struct kube_reply *reply) {
-        CLEANUP(jread_decref) json_t *status = jread_parse(reply->body ? reply->body : "", reply->size);
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
 
         return is_status(status) &&
                !strcmp(json_text(json_object_get(status, "details"), "kind"), "namespaces");
 }
 
+/* A disruption budget refuses an eviction with 429, too. That may last for hours. */
+static bool violates_budget(const struct kube_reply *reply) {
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
+        const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");
+
+        return !strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget");
+}
+
 bool kube_status_passes(const struct kube_request *q, const struct kube_reply *reply) {
         if (reply->status == 404)
                 return q->body && lacks_namespace(reply);
-        return reply->status == 429 || reply->status >= 500;
+        return (reply->status == 429 && !violates_budget(reply)) || reply->status >= 500;
 }

@@ -47,6 +47,7 @@ static inline SSL_CTX *server_tls(void *state) {
         assert_int_equal(SSL_CTX_load_verify_locations(tls, tmp_path(state, CERT_DIR "/ca.crt", path), NULL),
                          1);
         SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
+        SSL_CTX_set_session_id_context(tls, (const unsigned char *)"test", 4); /* clients resume sessions */
         return tls;
 }
 

@@ -2,6 +2,7 @@
  * it tries again, what it says. */
 #include "agent/base/jread.h"
 #include "agent/clients/kube_apply.h"
+#include "agent/clients/kube_priv.h"
 #include "pki/file.h"
 #include "tests/unit/kube_server.h"
 
@@ -157,7 +158,7 @@ static void test_too_much_is_not_taken(void **state) {
                 int result;
                 const char *says;
         } cases[] = {
-                { "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n{", -EBADMSG, "more than 8 MiB" },
+                { "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n{", -EMSGSIZE, "more than 16 MiB" },
                 { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", -EAGAIN, "no answer" },
         };
 
@@ -175,6 +176,84 @@ static void test_too_much_is_not_taken(void **state) {
                 server_stop(&s);
                 if (!strstr(e.message, cases[i].says))
                         fail_msg("%s", e.message);
+        }
+}
+
+#define TOO_MANY  REPLY("429 Too Many Requests", "Too many requests, please try again later.")
+#define TOO_LARGE "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\nConnection: close\r\n\r\n{"
+#define PAGE(name, token)                                                                                    \
+        REPLY("200 OK",                                                                                      \
+              "{\"metadata\":{\"continue\":\"" token "\"},\"items\":[{\"metadata\":{\"name\":\"" name        \
+              "\"},\"spec\":{\"containers\":[]}}]}")
+#define PODS(limit, token)                                                                                   \
+        "kubernetes-admin GET /api/v1/pods?limit=" limit "&fieldSelector=spec.nodeName%3Dn1" token " - \n"
+
+static void test_list_survives_overload_size_and_compaction(void **state) {
+        const char *const replies[] = { TOO_MANY,
+                                        TOO_LARGE,
+                                        PAGE("stale", "t1"),
+                                        REPLY("410 Gone", "{\"kind\":\"Status\",\"reason\":\"Expired\"}"),
+                                        PAGE("a", "t2"),
+                                        REPLY("500 Internal Server Error", BUSY),
+                                        PAGE("b", ""),
+                                        NULL };
+        CLEANUP(jread_decref) json_t *pods = NULL;
+        struct kube_server s;
+        struct error e = { 0 };
+
+        server_make_pki(*state);
+        server_start(&s, *state, replies);
+        CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
+
+        kube_limits(k, 5000, 0);
+        if (kube_list_pods(k, "n1", &pods, &e) < 0)
+                fail_msg("%s", e.message);
+        server_stop(&s);
+        assert_string_equal(s.asked,
+                            PODS("100", "") PODS("100", "") PODS("25", "") PODS("25", "&continue=t1")
+                                    PODS("25", "") PODS("25", "&continue=t2") PODS("25", "&continue=t2"));
+        assert_int_equal(json_array_size(pods), 2);
+        assert_string_equal(kube_string(json_array_get(pods, 0), "metadata", "name", NULL), "a");
+        assert_int_equal(json_object_size(json_object_get(json_array_get(pods, 1), "spec")), 0);
+}
+
+/* Each call that retried would consume the next call's reply. */
+static void test_disruption_budget_is_not_retried(void **state) {
+        const char *const replies[] = {
+                REPLY("429 Too Many Requests",
+                      "{\"kind\":\"Status\",\"details\":{\"causes\":[{\"reason\":\"DisruptionBudget\"}]}}"),
+                node, NULL
+        };
+        const struct kube_ref pod = { "v1", "Pod", "default", "web" };
+        struct kube_server s;
+        struct error e = { 0 };
+
+        server_make_pki(*state);
+        server_start(&s, *state, replies);
+        CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
+
+        assert_int_equal(kube_evict(k, &pod, &e), -EAGAIN);
+        assert_int_equal(kube_evict(k, &pod, &e), 0);
+        server_stop(&s);
+}
+
+static void test_any_string_of_a_workload_is_read(void **state) {
+        static const char *const cases[][2] = {
+                { "a\\u0000b", "a\uFFFDb" },
+                { "\\\\u0000 \\u0000", "\\u0000 \uFFFD" },
+                { "\\ud83d\\ude00 \\ud83d \\ude00", "\U0001F600 \uFFFD \uFFFD" },
+                { "\u00E4 \xff \xed\xa0\x80 \xe2\x82", "\u00E4 ? ??? ??" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                char body[200];
+                int n = snprintf(body, sizeof body, "{\"%s\":1,\"message\":\"%s\"}", cases[i][0],
+                                 cases[i][0]);
+                CLEANUP(jread_decref)
+                json_t *o = kube_reply_json(&(struct kube_reply){ 200, body, (size_t)n });
+
+                assert_string_equal(json_text(o, "message"), cases[i][1]);
         }
 }
 
@@ -315,6 +394,9 @@ int main(void) {
                 tmp_test(test_verdicts_are_final),
                 tmp_test(test_too_much_is_not_taken),
                 tmp_test(test_patience_ends),
+                tmp_test(test_list_survives_overload_size_and_compaction),
+                tmp_test(test_disruption_budget_is_not_retried),
+                tmp_test(test_any_string_of_a_workload_is_read),
                 tmp_test(test_a_stranger_is_not_spoken_to),
                 tmp_test(test_identities),
                 tmp_test(test_no_kubeconfig),

@@ -52,7 +52,9 @@ has files/etc/kubernetes/manifests/kube-apiserver.yaml 'service-account-key-file
 has files/etc/kubernetes/manifests/kube-apiserver.yaml 'value: \[removed\]'
 has files/etc/triarch/config.yaml 'address: 10\.9\.0\.9/24'
 has files/etc/hosts 'http://\[removed\]@proxy/'
-has errors.txt 'journal'
+for unit in "$(dirname "$0")"/../../packaging/systemd/*.service.in; do
+	has errors.txt "journal/$(basename "$unit" .in)"
+done
 
 # --- etcd is asked where the configuration that was named has it; the network is one without anything
 cat >"$dir/elsewhere.yaml" <<-END

@@ -10,9 +10,23 @@ enum { MAX_CELLS = 4000000 };
 struct line {
         const char *s;
         size_t n;
+        const char *shown; /* the line without secrets, up to a newline or NUL; NULL: out of memory */
 };
 
-static size_t split(const char *text, struct line **ret) {
+static const char *next_line(const char *s) {
+        s = s ? strchr(s, '\n') : NULL;
+        return s ? s + 1 : NULL;
+}
+
+/* Scrubs the text as a whole: the lines above a value tell whether it is a secret. */
+static char *without_secrets(const char *text) {
+        char *shown;
+        size_t size;
+
+        return scrub_lines(text, strlen(text), &shown, &size) < 0 ? NULL : shown;
+}
+
+static size_t split(const char *text, const char *shown, struct line **ret) {
         size_t n = 0, have = 0;
         struct line *v = NULL;
 
@@ -26,7 +40,8 @@ static size_t split(const char *text, struct line **ret) {
                                 break;
                         v = more;
                 }
-                v[n++] = (struct line){ s, len };
+                v[n++] = (struct line){ s, len, shown };
+                shown = next_line(shown);
                 s += len + (s[len] == '\n');
         }
         *ret = v;
@@ -37,18 +52,11 @@ static bool same(const struct line *a, const struct line *b) {
         return a->n == b->n && !memcmp(a->s, b->s, a->n);
 }
 
-/* What a secret is, scrub() says. */
 static void put(FILE *out, const char *indent, char sign, unsigned number, const struct line *l) {
-        CLEANUP(freep) char *shown = NULL;
-        size_t n = 0;
+        CLEANUP(freep) char *shown = l->shown ? strndup(l->shown, strcspn(l->shown, "\n")) : NULL;
 
         fprintf(out, "%s%c%4u: ", indent, sign, number);
-        if (scrub(l->s, l->n, &shown, &n) < 0)
-                fputs("(not shown: out of memory)", out);
-        for (size_t i = 0; i < n; i += strlen(shown + i) + 1) {
-                fputs(i ? "\\x00" : "", out);
-                clean_print(out, shown + i, true);
-        }
+        clean_print(out, shown ? shown : "(not shown: out of memory)", true);
         putc('\n', out);
 }
 
@@ -103,7 +111,8 @@ static void middle(FILE *out, const char *indent, size_t from, const struct part
 void diff_print(FILE *out, const char *indent, const char *old, const char *new) {
         CLEANUP(freep) struct line *a = NULL;
         CLEANUP(freep) struct line *b = NULL;
-        size_t n = split(old, &a), m = split(new, &b), head = 0;
+        CLEANUP(freep) char *old_shown = without_secrets(old), *new_shown = without_secrets(new);
+        size_t n = split(old, old_shown, &a), m = split(new, new_shown, &b), head = 0;
 
         while (head < n && head < m && same(&a[head], &b[head]))
                 head++;

@@ -186,7 +186,15 @@ static size_t match(struct text rest, struct text before, size_t *keep) {
         return 0;
 }
 
-int scrub(const char *text, size_t size, char **ret, size_t *ret_size) {
+/* Writes the mark for removed text: once, or once for each of its lines. */
+static void put_marks(FILE *f, struct text removed, bool keep_lines) {
+        fputs(SCRUB_MARK, f);
+        for (size_t i = 0; keep_lines && i < removed.n; i++)
+                if (removed.v[i] == '\n')
+                        fputs("\n" SCRUB_MARK, f);
+}
+
+static int scrub_text(const char *text, size_t size, bool keep_lines, char **ret, size_t *ret_size) {
         CLEANUP(freep) char *out = NULL;
         CLEANUP(fclosep) FILE *f = open_memstream(&out, ret_size);
         size_t at = 0, tail_end, tail = scrub_key_tail((struct text){ text, size }, &tail_end);
@@ -204,11 +212,19 @@ int scrub(const char *text, size_t size, char **ret, size_t *ret_size) {
                         continue;
                 }
                 fwrite(text + at, 1, keep, f);
-                fputs(SCRUB_MARK, f);
+                put_marks(f, (struct text){ text + at + keep, n > keep ? n - keep : 0 }, keep_lines);
                 at += n;
         }
         if (fclose(TAKE_PTR(f)) != 0)
                 return -ENOMEM;
         *ret = TAKE_PTR(out);
         return 0;
+}
+
+int scrub(const char *text, size_t size, char **ret, size_t *ret_size) {
+        return scrub_text(text, size, false, ret, ret_size);
+}
+
+int scrub_lines(const char *text, size_t size, char **ret, size_t *ret_size) {
+        return scrub_text(text, size, true, ret, ret_size);
 }

@@ -17,6 +17,8 @@
 
 /* *ret: malloc'ed, NUL-terminated. Bytes that are no text stay. -ENOMEM. */
 int scrub(const char *text, size_t size, char **ret, size_t *ret_size);
+/* Works like scrub(), but keeps the line numbers: a secret of several lines leaves a mark on each. */
+int scrub_lines(const char *text, size_t size, char **ret, size_t *ret_size);
 /* Of fstab(5) or /proc/mounts, before scrub(): options stay that are known to be no secret. */
 int scrub_mounts(const char *text, size_t size, char **ret, size_t *ret_size);
 

@@ -31,7 +31,11 @@ bool scrub_says_secret(struct text name) {
                                              "apikey",   "private_key", "privatekey",  "api-key",
                                              "api_key",  "dockercfg",   "dockerconfig" };
         static const char *const endings[] = { "auth", "pass", "pwd", "psk" };
+        /* Settings about secrets, such as the kubelet's configMapAndSecretChangeDetectionStrategy. */
+        static const char *const settings[] = { "strategy", "policy", "webhook-version", "secretname" };
 
+        if (has_ending(name, settings, ARRAY_SIZE(settings)))
+                return false;
         /* PWD is where a shell is */
         return is_name(name, "value") || is_name(name, "authorization") ||
                (has_ending(name, endings, ARRAY_SIZE(endings)) && !is_name(name, "pwd") &&
@@ -72,22 +76,61 @@ bool scrub_first_on_line(struct text before, struct text name) {
         return at == 0 || before.v[at - 1] == '\n';
 }
 
-/* Before "value": {"name": "audit-log-maxage", "value": ...} is an argument of the control plane, whose name
- * says whether it is a secret; the variables of an environment have no dash. */
-bool scrub_names_argument(struct text before) {
-        size_t from = before.n > LOOK_BACK ? before.n - LOOK_BACK : 0, end, at;
+/* Flags of the control plane are lowercase, and all but a few contain a dash. */
+static bool is_flag(struct text name) {
+        static const char *const plain[] = { "v",      "vmodule",    "profiling", "controllers",
+                                             "config", "kubeconfig", "metrics",   "logger" };
+
+        for (size_t i = 0; i < name.n; i++)
+                if (isupper((unsigned char)name.v[i]) || name.v[i] == '_')
+                        return false;
+        for (size_t i = 0; i < ARRAY_SIZE(plain); i++)
+                if (is_name(name, plain[i]))
+                        return true;
+        return memchr(name.v, '-', name.n);
+}
+
+/* An unknown environment variable may hold a secret under any name. */
+static bool is_known_variable(struct text name) {
+        static const char *const names[] = { "GOMAXPROCS",  "GOGC", "GOMEMLIMIT", "GODEBUG",
+                                             "GOTRACEBACK", "TZ",   "LANG" };
+        static const char *const endings[] = { "_proxy", "_file",    "_dir",  "_path", "_region",
+                                               "_level", "_timeout", "_host", "_port" };
+
+        for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+                if (is_name(name, names[i]))
+                        return true;
+        return has_ending(name, endings, ARRAY_SIZE(endings)) || scrub_starts(name, "KUBE_") ||
+               scrub_starts(name, "ETCD_");
+}
+
+static bool effect_follows(struct text rest) {
+        size_t n = rest.n < LOOK_BACK ? rest.n : LOOK_BACK;
+        const char *at = memchr(rest.v, '\n', n);
+
+        while (at && at < rest.v + n && scrub_in(" \n", *at))
+                at++;
+        return at && scrub_starts((struct text){ at, (size_t)(rest.v + n - at) }, "effect: ");
+}
+
+struct text scrub_name_of_value(struct text before, struct text key, struct text rest) {
+        size_t end = (size_t)(key.v - before.v), from = end > LOOK_BACK ? end - LOOK_BACK : 0, at;
         struct text name;
 
-        if (!scrub_ends(before, "value"))
-                return false;
-        for (end = before.n - 5; end > from && scrub_in(" \t\r\n,\"'", before.v[end - 1]); end--)
-                ;
+        if (!is_name(key, "value"))
+                return key;
+        while (end > from && scrub_in(" \t\r\n,\"'", before.v[end - 1]))
+                end--;
         for (at = end; at > from && scrub_is_word(before.v[at - 1]); at--)
-                if (isupper((unsigned char)before.v[at - 1]))
-                        return false;
+                ;
         name = (struct text){ before.v + at, end - at };
         while (at > from && scrub_in(" \t:\"'", before.v[at - 1]))
                 at--;
-        return scrub_ends((struct text){ before.v, at }, "name") && memchr(name.v, '-', name.n) &&
-               !memchr(name.v, '_', name.n) && !scrub_says_secret(name);
+        before.n = at;
+        if (scrub_ends(before, "name") && (is_flag(name) || is_known_variable(name)))
+                return name;
+        /* The value of a toleration or a taint. */
+        return scrub_ends(before, "operator") || scrub_ends(before, "effect") || effect_follows(rest)
+                       ? (struct text){ key.v, 0 }
+                       : key;
 }

@@ -24,9 +24,12 @@ bool scrub_is_token(struct text t); /* abcdef.0123456789abcdef */
 
 /* scrub_names.c */
 bool scrub_says_secret(struct text name);
-bool scrub_tells_of_one(struct text name);     /* and is none: tokenTTL, passwordFile */
-bool scrub_tells_an_error(struct text t);      /* by its beginning */
-bool scrub_names_argument(struct text before); /* whose "value" follows */
+bool scrub_tells_of_one(struct text name); /* and is none: tokenTTL, passwordFile */
+bool scrub_tells_an_error(struct text t);  /* by its beginning */
+/* Returns the name that decides whether the value after `key` is a secret. For "name: event-ttl, value:" that
+ * is the flag or well-known variable, for a taint an empty name, otherwise the key itself. `key` lies within
+ * `before`. */
+struct text scrub_name_of_value(struct text before, struct text key, struct text rest);
 /* But for blanks, dashes and a comment's sign. `name` is in `before`. */
 bool scrub_first_on_line(struct text before, struct text name);
 

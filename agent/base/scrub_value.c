@@ -8,6 +8,8 @@
 enum {
         MANY_LINES_MAX = 4 << 10, /* no quoted text or list is longer; else it was none */
         STRUCTURE_NAME = 128,     /* the first name in a structure is no longer */
+        NUMBER_MAX = 9,
+        DURATION_MAX = 12, /* "876000h0m0s" */
 };
 
 /* The name that ends where the text before does: NAME, then a quote (in JSON within JSON behind a backslash)
@@ -23,9 +25,9 @@ static struct text name_before(struct text before) {
 }
 
 static bool is_number(struct text v) {
-        size_t n = 0;
+        size_t n = 0, longest = scrub_ends(v, "0s") ? DURATION_MAX : NUMBER_MAX;
 
-        while (n < v.n && n < 9 && (isdigit((unsigned char)v.v[n]) || scrub_in(".hms", v.v[n])))
+        while (n < v.n && n < longest && (isdigit((unsigned char)v.v[n]) || scrub_in(".hms", v.v[n])))
                 n++;
         return n == v.n;
 }
@@ -63,13 +65,25 @@ static bool is_structure(struct text v) {
         return v.n > 0 && v.v[0] == '{' && memchr(v.v, ':', v.n < STRUCTURE_NAME ? v.n : STRUCTURE_NAME);
 }
 
+/* "true,Other=false": the rest of a list of feature gates, after a gate such as ServiceAccountTokenJTI. */
+static bool continues_gates(struct text v) {
+        size_t n = scrub_starts(v, "true,") ? 5 : scrub_starts(v, "false,") ? 6 : 0;
+
+        if (n == 0)
+                return false;
+        n += scrub_run((struct text){ v.v + n, v.n - n }, scrub_is_word);
+        v = (struct text){ v.v + n, v.n - n };
+        return scrub_starts(v, "=true") || scrub_starts(v, "=false");
+}
+
 /* By its beginning alone, so that a long line is not read to its end for each name in it. */
 static bool begins_harmless(struct text rest, char quote, struct text name, struct text before) {
         bool first = scrub_first_on_line(before, name);
 
         if (scrub_tells_of_one(name) && (rest.v[0] == '/' || scrub_starts(rest, "sha256:")))
                 return true;
-        return !quote && (is_structure(rest) || (!first && scrub_tells_an_error(rest)));
+        return !quote &&
+               (is_structure(rest) || continues_gates(rest) || (!first && scrub_tells_an_error(rest)));
 }
 
 static bool is_harmless(const struct value *v, struct text name) {
@@ -273,16 +287,18 @@ static size_t below(struct text t, struct text before, const struct value *v) {
 
 size_t scrub_named_value(struct text t, struct text before, size_t *keep) {
         struct value v = { .at = 1 };
-        struct text name, rest;
+        struct text key, name, rest;
         size_t end;
 
-        if ((t.v[0] != ':' && t.v[0] != '=') || !scrub_says_secret(name = name_before(before)) ||
-            scrub_names_argument((struct text){ before.v, (size_t)(name.v + name.n - before.v) }))
+        if (t.v[0] != ':' && t.v[0] != '=')
+                return 0;
+        key = name_before(before);
+        if (!scrub_says_secret(name = scrub_name_of_value(before, key, t)))
                 return 0;
         v.at = skip(t, v.at, " \t");
         take_quotes(t, &v);
         if (!v.quote)
-                take_outer_quotes(before, name, &v);
+                take_outer_quotes(before, key, &v);
         rest = (struct text){ t.v + v.at, t.n - v.at };
         if (rest.n == 0 || begins_harmless(rest, v.quote, name, before))
                 return 0;

@@ -42,9 +42,52 @@ static void test_harmless(void **state) {
                "  +   1: authentication:\n  +   2: authorization:\n  +   3:   mode: Webhook\n");
 }
 
+/* The name of a flag or variable is on the line above its value, and that line does not change. */
+static void test_values_are_judged_by_their_names(void **state) {
+        static const struct {
+                const char *name, *value, *shown;
+        } cases[] = {
+                { "event-ttl", "2h", "2h" },
+                { "v", "\"4\"", "\"4\"" },
+                { "token-auth-file", "/etc/tokens.csv", "/etc/tokens.csv" },
+                { "service-account-max-token-expiration", "87600h0m0s", "87600h0m0s" },
+                { "authentication-token-webhook-version", "v1", "v1" },
+                { "feature-gates", "ServiceAccountTokenJTI=true,A=false",
+                  "ServiceAccountTokenJTI=true,A=false" },
+                { "GOMAXPROCS", "\"4\"", "\"4\"" },
+                { "NO_PROXY", "10.0.0.0/8,.svc", "10.0.0.0/8,.svc" },
+                { "HTTPS_PROXY", "http://user:hunter2@proxy:3128", "http://[removed]@proxy:3128" },
+                { "oidc-client-secret", "hunter2", "[removed]" },
+                { "ETCD_ROOT_PASSWORD", "hunter2", "[removed]" },
+                { "SENTRY_DSN", "hunter2", "[removed]" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                char old[200], new[200], want[200];
+
+                snprintf(old, sizeof old, "- name: %s\n", cases[i].name);
+                snprintf(new, sizeof new, "- name: %s\n  value: %s\n", cases[i].name, cases[i].value);
+                snprintf(want, sizeof want, "  +   2:   value: %s\n", cases[i].shown);
+                expect(old, new, want);
+        }
+        expect("- key: a/b\n  effect: NoSchedule\n", "- key: a/b\n  value: gpu\n  effect: NoSchedule\n",
+               "  +   2:   value: gpu\n");
+        expect("", "configMapAndSecretChangeDetectionStrategy: Get\n",
+               "  +   1: configMapAndSecretChangeDetectionStrategy: Get\n");
+}
+
+static void test_secret_of_several_lines(void **state) {
+        (void)state;
+        expect("password: |\n  a\n  old\nport: 1\n", "password: |\n  a\n  new\nport: 2\n",
+               "  -   3: [removed]\n  -   4: port: 1\n  +   3: [removed]\n  +   4: port: 2\n");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = { cmocka_unit_test(test_lines), cmocka_unit_test(test_secrets),
-                                            cmocka_unit_test(test_harmless) };
+                                            cmocka_unit_test(test_harmless),
+                                            cmocka_unit_test(test_values_are_judged_by_their_names),
+                                            cmocka_unit_test(test_secret_of_several_lines) };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

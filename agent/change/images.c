@@ -56,10 +56,11 @@ static int pull(const struct leg *l, const struct config *c, const struct str_li
         return r == -ENOENT && finding_first_error(l->findings) ? 0 : r;
 }
 
-/* The whole archive: it may well lack the one that is missing. */
-static int load(const struct leg *l, const struct config *c, const char *archive) {
+/* The whole archive: it may well lack the one that is missing. The current configuration is passed, so
+ * that its images stay pinned for a rollback. */
+static int load(const struct leg *l, const char *archive) {
         struct error why;
-        int r = images_load(c, &(struct str_list){ 0 }, archive, &why);
+        int r = images_load(l->own, &(struct str_list){ 0 }, archive, &why);
 
         if (r < 0)
                 finding_add_error(l->findings, &why);
@@ -88,7 +89,7 @@ static int of_generation(const struct leg *l, struct cri *cri, const struct str_
                 name_missing(l, s.config, &missing, archive);
                 return 0;
         }
-        if (*archive && load(l, s.config, archive) < 0)
+        if (*archive && load(l, archive) < 0)
                 return 0;
         r = keep_missing(cri, known, &missing, e);
         return r < 0 || missing.n == 0 ? r : pull(l, s.config, &missing, e);

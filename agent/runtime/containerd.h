@@ -8,6 +8,7 @@
 #define AGENT_RUNTIME_CONTAINERD_H
 
 #include "agent/clients/grpc.h"
+#include "agent/config/settings.h"
 #include "agent/runtime/oci.h"
 
 struct containerd;
@@ -40,6 +41,12 @@ typedef ssize_t (*containerd_source_fn)(void *userdata, void *to, size_t room);
 struct containerd_label {
         char key[64], value[OCI_DIGEST];
 };
+/* Sets labels (ended by an empty key) on an image, and keeps its others. An empty value removes a label. */
+int containerd_label_image(struct containerd *c, const char *name, const struct containerd_label *labels,
+                           struct error *e);
+/* Appends the names of the images that have this label. The caller frees them, also after a failure. */
+int containerd_images_with_label(struct containerd *c, const char *key, struct str_list *ret,
+                                 struct error *e);
 /* Put a blob in; containerd checks size and digest before anybody sees it. One that is there is left, but
  * gets the labels (NULL, or ended by an empty key). After a failure nothing of it stays. */
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,

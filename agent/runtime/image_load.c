@@ -1,6 +1,7 @@
 #include "agent/base/clean.h"
 #include "agent/runtime/containerd.h"
 #include "agent/runtime/image_archive.h"
+#include "agent/runtime/image_pin.h"
 #include "agent/runtime/images.h"
 #include <errno.h>
 #include <sys/statvfs.h>
@@ -218,6 +219,8 @@ static int put_in(struct load *l, const struct config *c, struct error *e) {
         for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
                 if (l->a->images[i]->wanted)
                         r = name_image(l, l->a->images[i], e);
+        if (r == 0)
+                r = image_pin_archive(l->c, c, l->a, e);
         fflush(stdout);
         for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
                 if (l->a->images[i]->wanted)

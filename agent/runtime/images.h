@@ -38,7 +38,8 @@ int images_pull(const struct images_pull *q, const struct str_list *images, stru
 /* Write those of `images` that the runtime has to an archive; all must be there. */
 int images_save(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 /* Put the images of an archive into the runtime: those named (full names), or all when there are none. What
- * is there is kept. -EBADMSG: the archive is not whole, nothing was changed. */
+ * is there is kept. Pins them, and unpins versions older than those of `c` (image_pin.h). -EBADMSG: the
+ * archive is not whole, nothing was changed. */
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 
 /* "12.3 MiB" */

@@ -274,6 +274,19 @@ gzip -k "$dir/all.tar"
 images two load "$dir/all.tar.gz"
 check "a compressed archive" eval 'done_with 0 && counts $n "kept "'
 
+# --- pins, which protect loaded images from the kubelet's garbage collection
+pinned() { in_containerd two images ls -q 'labels."io.cri-containerd.pinned"==pinned'; }
+check "loaded images are pinned" test "$(pinned | wc -l)" = "$n"
+older=${some%:*}:v1.35.10 newer=${some%:*}:v1.37.0 application=example.org/application:1
+in_containerd one images tag "$some" "$older" "$newer" "$application" >/dev/null
+in_containerd one images export "$dir/versions.tar" "$older" "$newer" "$application" >/dev/null
+images two load "$dir/versions.tar"
+check "an archive of other versions is pinned, too" test "$(pinned | wc -l)" = $((n + 3))
+images two load "$dir/all.tar"
+check "the next load unpins only the older version" says "unpinned $older"
+check "... and keeps the other pins" test "$(pinned | grep -cvF "$older")/$(pinned | wc -l)" = $((n + 2))/$((n + 2))
+in_containerd two images rm "$older" "$newer" "$application" >/dev/null
+
 # --- others' tools
 start_containerd three
 check "ctr images import reads it" in_containerd three images import "$dir/all.tar"

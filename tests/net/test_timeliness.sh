@@ -180,12 +180,15 @@ part_requests() {
 	stuck=$owner
 	wait_for 15 ctl $stuck status >/dev/null 2>&1
 	move_to $stuck
-	# Each is a line of some 60 bytes: more than a pipe holds.
-	ip netns exec h$owner "$here/timeliness.d/hang.py" reload "$dir/a$owner/agent.sock" 4000 "$dir/vip.key" >"$dir/hang1" 2>&1 &
-	hung+=($!)
-	full() { python3 -c 'import array, fcntl, sys, termios; n = array.array("i", [0]); fcntl.ioctl(9, termios.FIONREAD, n); sys.exit(n[0] < 60000)'; }
-	wait_for 20 full || bad stderr "the pipe does not fill"
+	# The test fills the pipe itself: the agent would need a thousand reloads for it, however long they take on this machine.
+	out=$(dd if=/dev/zero of="$dir/stuck" bs=4096 oflag=nonblock status=none 2>&1)
+	[[ $out == *"Resource temporarily unavailable"* ]] || bad stderr "failed to fill the pipe: $out"
+	# Each reload of changed keys is logged. The first ones come before the measurement, the others during it.
+	"$here/timeliness.d/hang.py" reload "$dir/a$owner/agent.sock" 2 "$dir/vip.key" >/dev/null
+	ask_first reload "$dir/a$owner/agent.sock" 1000000 "$dir/vip.key"
 	measure "nobody reads stderr, and there is much to say"
+	timeout 60 grep -aq 'log entries were dropped' <&9 && ok "stderr is read again" "the agent reports the dropped entries" ||
+		bad "stderr is read again" "the agent does not report dropped entries"
 	release
 	exec 9>&-
 }

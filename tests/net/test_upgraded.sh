@@ -1,13 +1,12 @@
 #!/bin/bash
 # A master that `kubeadm upgrade` moved on, while /etc/triarch/config.yaml has what init was given: who joins gets the
 # version, images, arguments and names that are in force, as the ConfigMaps say, or the static pods while the API server is
-# down; a second init puts nothing back. A real etcd, and the lab's API server with its objects.
+# down; a second init puts nothing back. Runs the real etcd and kube-apiserver.
 set -u
 . "$(dirname "$0")/alone.sh"
-needs etcd curl openssl
+needs curl openssl
+programs=$("$(dirname "$0")/../lab/programs" 1.34) || exit 1
 alone "$@"
-STANDIN_OBJECTS=$(cd "$(dirname "$0")/../lab/objects" && pwd)
-export STANDIN_OBJECTS
 for i in 4 5 6 7; do ip address add 172.18.0.15$i/22 dev lo; done
 a=$dir/a
 
@@ -27,8 +26,8 @@ config() { # VERSION
 		localAPIEndpoint: { advertiseAddress: 172.18.0.154 }
 	END
 }
-config v1.35.1 >"$dir/old.yaml"
-config v1.36.2 >"$dir/new.yaml"
+config v1.33.4 >"$dir/old.yaml"
+config v1.34.3 >"$dir/new.yaml"
 init() { out=$("$triarch" init --root "$1" --config "$dir/$2.yaml" --skip-token-print 2>&1); }
 mkdir "$a" "$dir/new"
 init "$a" old || { echo "FAILED  $out"; exit 1; }
@@ -42,7 +41,7 @@ state() { (cd "$a" && find etc var -type f -exec sha256sum {} + | sort); }
 init "$a" old # the runtime's pause image follows
 before=$(state)
 init "$a" old
-expect "a second init says what runs" '^\[init\] this machine runs Kubernetes v1.36.2 by now, not v1.35.1: what is there stays'
+expect "a second init says what runs" '^\[init\] this machine runs Kubernetes v1.34.3 by now, not v1.33.4: what is there stays'
 [ "$(state)" = "$before" ] && ok "and changes nothing" || bad "a second init" "$(diff <(echo "$before") <(state))"
 rm "$a/etc/kubernetes/manifests/kube-apiserver.yaml"
 out=$("$triarch" init phase control-plane apiserver --root "$a" --config "$dir/old.yaml" 2>&1)
@@ -50,7 +49,7 @@ out=$("$triarch" init phase control-plane apiserver --root "$a" --config "$dir/o
 
 # ---- who joins ----
 pki=$a/etc/kubernetes/pki/etcd
-etcd --name host1 --data-dir "$dir/etcd" --listen-client-urls https://127.0.0.1:2379,https://172.18.0.154:2379 --client-cert-auth \
+"$programs/etcd" --name host1 --data-dir "$dir/etcd" --listen-client-urls https://127.0.0.1:2379,https://172.18.0.154:2379 --client-cert-auth \
 	--advertise-client-urls https://172.18.0.154:2379 --listen-peer-urls https://172.18.0.154:2380 \
 	--initial-advertise-peer-urls https://172.18.0.154:2380 --initial-cluster host1=https://172.18.0.154:2380 \
 	--cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --peer-cert-file "$pki/peer.crt" \
@@ -75,9 +74,9 @@ join() { # NAME ROLE FILE: until it has made FILE, for some of what it waits for
 }
 # The API server is down: its manifest says what it is.
 join host5 master /etc/kubernetes/manifests/etcd.yaml
-expect "while the API server is down: the version of its static pod" '^kubernetesVersion: v1.36.2$'
+expect "while the API server is down: the version of its static pod" '^kubernetesVersion: v1.34.3$'
 out=$(grep image: "$dir/host5/etc/kubernetes/manifests/etcd.yaml" 2>&1)
-expect "and its etcd" 'image: registry.k8s.io/etcd:3.6.8-0$'
+expect "and its etcd" 'image: registry.k8s.io/etcd:3.6.5-0$'
 
 mapfile -t flags < <(python3 - "$a" <<'PYTHON'
 import sys, yaml
@@ -86,9 +85,9 @@ with open(sys.argv[1] + "/etc/kubernetes/manifests/kube-apiserver.yaml") as file
 print(*(word.replace("=/etc/", "=" + sys.argv[1] + "/etc/") for word in pod["spec"]["containers"][0]["command"][1:]), sep="\n")
 PYTHON
 )
-"$BUILD/tests/standin-apiserver" "${flags[@]}" >"$dir/standin.log" 2>&1 &
+"$programs/kube-apiserver" "${flags[@]}" >"$dir/apiserver.log" 2>&1 &
 serves() { curl -sk --max-time 2 https://172.18.0.154:6443/readyz | grep -qx ok; }
-until_ok 60 serves || { cat "$dir/standin.log"; exit 1; }
+until_ok 180 serves || { cat "$dir/apiserver.log"; exit 1; }
 python3 - "$a" <<'PYTHON' || exit 1
 import base64, http.client, json, ssl, sys, tempfile, yaml
 root = sys.argv[1]
@@ -125,7 +124,7 @@ etcd:
     dataDir: /var/lib/etcd
 imageRepository: registry.k8s.io
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.1
+kubernetesVersion: v1.34.1
 networking:
   dnsDomain: cluster.local
   podSubnet: 10.244.0.0/16
@@ -142,10 +141,10 @@ put("/api/v1/namespaces/kube-system/configmaps", {
     "data": {"ClusterConfiguration": cluster}})
 PYTHON
 join host6 master /var/lib/triarch/join/config.yaml
-expect "the newer of ConfigMap and static pod" '^kubernetesVersion: v1.36.2$'
+expect "the newer of ConfigMap and static pod" '^kubernetesVersion: v1.34.3$'
 expect "the names of the ConfigMap" '^ *- api.example.org$'
 expect "and its arguments" 'audit-log-maxage'
 join host7 --worker /var/lib/triarch/join/config.yaml
-expect "a worker: the same version" '^kubernetesVersion: v1.36.2$'
+expect "a worker: the same version" '^kubernetesVersion: v1.34.3$'
 [[ $out != *audit-log-maxage* ]] && ok "and nothing of the control plane" || bad "a worker" "$out"
 exit $failed

@@ -38,8 +38,7 @@ if(TRIARCH_UNIT)
 endif()
 
 # tests/fuzz/fuzz_X.c is a fuzz target with its corpus in tests/fuzz/corpus/X, which every run of the tests replays:
-# through libFuzzer, or where it is missing through replay.c. The linker's map says which objects are in a target, and so
-# after which changes tests/run searches with it (tests/changed).
+# through libFuzzer, or where it is missing through replay.c.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS fuzz/fuzz_*.c)
 foreach(source ${fuzz_targets})
   get_filename_component(name ${source} NAME_WE)
@@ -48,7 +47,7 @@ foreach(source ${fuzz_targets})
   target_link_libraries(${name} PRIVATE triarch-agent-cli)
   set(replay ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${short})
   if(TRIARCH_FUZZ)
-    target_link_options(${name} PRIVATE -fsanitize=fuzzer -Wl,-Map=${CMAKE_CURRENT_BINARY_DIR}/${name}.map)
+    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     list(PREPEND replay -runs=0)
   else()
     target_sources(${name} PRIVATE fuzz/replay.c)

@@ -1,7 +1,12 @@
-# Sourced by tests/run: a line for each test, its output in $TRIARCH_LOG/NAME.log, and at the end what failed and how long
-# each step took. Tests run beside one another and in subshells, hence the file of results.
+# Sourced by tests/run: runs tests, prints a line for each, and prints the summary.
+# A test's output goes to $TRIARCH_LOG/NAME.log. Tests run concurrently in subshells, so results are collected in files.
 
-results=$TRIARCH_LOG/results
+results=$TRIARCH_LOG/results timings=$TRIARCH_LOG/timings
+
+# A prefix for commands that may use only the processor time that nothing else wants. With sched_autogroup the kernel shares time
+# between sessions and applies a process's policy only within its session, so the command gets a session of the lowest weight.
+# shellcheck disable=SC2016,SC2034
+idle=(setsid --wait sh -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"' idle)
 
 report() { # STATUS SECONDS NAME
 	local word=passed
@@ -13,48 +18,79 @@ report() { # STATUS SECONDS NAME
 	printf '%-8s %5s s  %s\n' $word "$2" "$3" | tee -a "$results"
 }
 
-# A test that hangs is ended after half an hour, with --long after six. What it leaves running must not hold the log's
-# reader: there is none.
+# Reports a program that ran many tests, but only if its exit status is not explained by a failure of one of them.
+report_driver() { # STATUS SECONDS NAME PREFIX
+	[ "$1" = 0 ] || grep -q "^FAILED .* $4/" "$results" || report "$1" "$2" "$3"
+}
+
+# Runs one test and returns its status. A program that hangs is killed after 30 minutes, with --long after 6 hours.
 one() { # NAME COMMAND...
-	local name=$1 log=$TRIARCH_LOG/$1.log begin=$SECONDS
+	local name=$1 log=$TRIARCH_LOG/$1.log begin=$SECONDS status
 	shift
 	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 $((${TEST_LONG:-0} ? 21600 : 1800)) "$@"
 	mkdir -p "${log%/*}"
 	"$@" >"$log" 2>&1 </dev/null
-	report $? $((SECONDS - begin)) "$name"
+	status=$?
+	report $status $((SECONDS - begin)) "$name"
+	return $status
 }
 
-each() ( # LANES FUNCTION ITEM...: so many beside one another
-	lanes=$1 function=$2 running=0
+# Calls FUNCTION for each item, at most JOBS at a time.
+each() ( # JOBS FUNCTION ITEM...
+	most=$1 function=$2 running=0
 	shift 2
 	for item; do
-		[ $running -lt "$lanes" ] || { wait -n; running=$((running - 1)); }
+		[ $running -lt "$most" ] || { wait -n; running=$((running - 1)); }
 		"$function" "$item" &
 		running=$((running + 1))
 	done
 	wait
 )
 
-step() { # NAME COMMAND...
-	local begin=$SECONDS
-	printf '\n=== %s\n' "$1"
-	"${@:2}"
-	steps+=("$(printf '%5d s  %s' $((SECONDS - begin)) "$1")")
+# Announces a step, runs it, and records its start and duration.
+step() { # NAME DESCRIPTION COMMAND...
+	local begin=$SECONDS status
+	printf '=== %s%s\n' "$1" "${2:+: $2}"
+	"${@:3}"
+	status=$?
+	printf '%6d s %6d s  %s\n' $begin $((SECONDS - begin)) "$1" >>"$timings"
+	return $status
 }
 
 count() { grep -c "^$1" "$results"; }
 
-# 0: all passed. The last lines of a long log tell what to look at.
-summary() {
-	local name skipped
+# Prints the end of each failed test's log, the timings, the output of COMMAND, and the counts. Returns 0 if the run passed.
+summary() { # COMMAND...
+	local name passed failed skipped
 	while read -r _ _ _ name; do
 		printf '\n--- failed: %s; the last 60 lines of %s\n' "$name" "build/log/$name.log"
 		tail -n 60 "$TRIARCH_LOG/$name.log"
 	done < <(grep '^FAILED' "$results")
-	printf '\n=== summary\n'
-	printf '%s\n' "${steps[@]}"
-	printf '%5d s  in all: %d passed, %d skipped, %d failed\n' $SECONDS "$(count passed)" "$(count SKIPPED)" "$(count FAILED)"
+	printf '\n=== summary\n   start duration  step\n'
+	sort -sn "$timings"
+	printf '%6d s %6d s  total\n' 0 $SECONDS
+	"$@"
+	echo
 	grep -v '^passed' "$results"
-	skipped=$(count SKIPPED)
-	[ "$(count FAILED)" = 0 ] && { [ "$skipped" = 0 ] || [ "$TRIARCH_STRICT" = 0 ]; }
+	passed=$(count passed) failed=$(count FAILED) skipped=$(count SKIPPED)
+	echo "$passed passed, $failed failed, $skipped skipped"
+	[ "$failed" = 0 ] && { [ "$skipped" = 0 ] || [ "$TRIARCH_STRICT" = 0 ]; }
+}
+
+descendants() { # PID
+	local child
+	for child in $(pgrep -P "$1"); do
+		echo "$child"
+		descendants "$child"
+	done
+}
+
+# Runs COMMAND, and terminates everything it started when this script is interrupted. Ctrl-C alone does not reach background
+# jobs or other sessions.
+interruptible() { # COMMAND...
+	(trap '' INT; "$@") & # a subshell that died first would leave orphans
+	local pid=$!
+	# shellcheck disable=SC2064 # pid is local
+	trap "kill $pid \$(descendants $pid) 2>/dev/null; exit 143" INT TERM HUP
+	wait $pid
 }

@@ -4,9 +4,6 @@ set(sim_sources batch.c engine.c fate.c host.c kernel.c loop.c members.c network
 list(TRANSFORM sim_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/)
 add_executable(lease_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/lease_sim.c ${sim_sources})
 target_link_libraries(lease_sim PRIVATE triarch-vrrp-router)
-if(TRIARCH_FUZZ)
-  target_link_options(lease_sim PRIVATE -Wl,-Map=${CMAKE_CURRENT_BINARY_DIR}/lease_sim.map) # tests/changed reads it
-endif()
 
 # A short run with the unit tests; `tests/run sim` makes the long one, in a release build.
 add_test(NAME lease_sim COMMAND lease_sim --seeds 1-300 --rare-is-fine)
@@ -30,9 +27,6 @@ list(TRANSFORM turn_world PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_)
 list(TRANSFORM turn_world APPEND .c)
 add_executable(turn_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_sim.c ${turn_world})
 target_link_libraries(turn_sim PRIVATE triarch-agent-upkeep)
-if(TRIARCH_FUZZ)
-  target_link_options(turn_sim PRIVATE -Wl,-Map=${CMAKE_CURRENT_BINARY_DIR}/turn_sim.map)
-endif()
 add_test(NAME turn_sim COMMAND turn_sim --no-orders --seeds 1-200)
 set_tests_properties(turn_sim PROPERTIES LABELS unit TIMEOUT 300)
 
@@ -47,6 +41,3 @@ target_link_libraries(turn_mutants PRIVATE triarch-flags)
 add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/upkeep/due.c ../agent/upkeep/trial.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
 target_link_libraries(leaf_sim PRIVATE triarch-flags)
-if(TRIARCH_FUZZ)
-  target_link_options(leaf_sim PRIVATE -Wl,-Map=${CMAKE_CURRENT_BINARY_DIR}/leaf_sim.map)
-endif()

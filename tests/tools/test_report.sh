@@ -1,0 +1,51 @@
+#!/bin/bash
+# The results that tests/run prints and its exit status: for scripts, for CTest's tests, and for a fuzzer's finding.
+# shellcheck source=tests/package/lib.sh
+source "$(dirname "$0")/../package/lib.sh"
+
+cd "$dir"
+unset TEST_LONG
+
+# Runs CODE with the functions of tests/run, and prints the last line of the summary and the exit status.
+outcome() { # CODE
+	local status=0
+	rm -rf log
+	mkdir log
+	touch log/{results,timings}
+	TRIARCH_LOG=log TRIARCH_STRICT=${strict:-0} TEST_SEED=1 jobs=1 \
+		bash -uc ". '$top/tests/report.sh'; . '$top/tests/steps.sh'; $1; summary echo note" >output 2>&1 || status=$?
+	echo "$(tail -n 1 output): $status"
+}
+
+is "passed" "2 passed, 0 failed, 0 skipped: 0" "$(outcome 'one a true; one b true')"
+is "failed in the background" "1 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a ls missing & one b true; wait')"
+holds "the failed test's log is shown" grep -q "cannot access 'missing'" output
+is "skipped" "0 passed, 0 failed, 1 skipped: 0" "$(outcome 'one a sh -c "exit 77"')"
+is "skipped in CI" "0 passed, 0 failed, 1 skipped: 1" "$(strict=1 outcome 'one a sh -c "exit 77"')"
+# shellcheck disable=SC2016
+is "idle priority keeps the exit status" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a "${idle[@]}" sh -c "chrt -p \$\$; exit 1"')"
+holds "and sets the policy" grep -q SCHED_IDLE output
+
+mkdir -p build/{asan/tests,empty} tests/{fuzz,lab}
+cat >build/asan/CTestTestfile.cmake <<'END'
+add_test(test_good true)
+add_test(test_with_a_name_that_is_longer_than_the_others_2 true)
+add_test(test_bad sh -c "echo the reason; exit 1")
+add_test(test_crash sh -c "kill -SEGV $$")
+add_test(test_missing ./missing)
+add_test(test_skip sh -c "exit 77")
+set_tests_properties(test_skip PROPERTIES SKIP_RETURN_CODE 77)
+END
+is "each of CTest's tests is counted" "2 passed, 3 failed, 1 skipped: 1" "$(outcome 'units asan')"
+holds "and has its own log" grep -qx "the reason" log/unit/bad.log
+is "a build without tests fails" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'units empty')"
+
+echo '* 100' >tests/fuzz/runs
+printf '#!/bin/sh\nexit 77\n' | install /dev/stdin build/asan/tests/fuzz_x
+is "libFuzzer's status 77 is a failure" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'fuzz_one x')"
+
+printf '#!/bin/sh\necho "passed 1 s lab/a"\nexit 1\n' | install /dev/stdin tests/lab/run
+is "a lab that fails outside a test" "1 passed, 1 failed, 0 skipped: 1" "$(outcome step_lab)"
+printf '#!/bin/sh\necho "FAILED 1 s lab/a"\nexit 1\n' | install /dev/stdin tests/lab/run
+is "a failed lab test is counted once" "0 passed, 1 failed, 0 skipped: 1" "$(outcome step_lab)"
+exit "$failed"

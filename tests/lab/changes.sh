@@ -2,6 +2,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/upkeep.sh"
 
 quickly=(--yes --settle 1s)
+# The machines are containers, and kubeadm's check for a Job needs an image registry.
+kubeadm_overlooks=--ignore-preflight-errors=SystemVerification,CreateJob
 pods=(etcd kube-apiserver kube-controller-manager kube-scheduler)
 
 runtimes_start() { # MACHINE...
@@ -33,7 +35,14 @@ run() {
         tail -n "${shown:-2}" "$log" | cut -c1-300 | sed 's/^/    /'
 }
 
-package() { # MACHINE VERSION
+# package MACHINE VERSION: installs a kubelet as a package manager does, which restarts nothing.
+package() {
+        local minor=${2#v}
+
+        if machine_is_node "$1"; then
+                on "$1" ln -sf "/opt/kube/${minor%.*}/kubelet" /usr/bin/
+                return
+        fi
         mkdir -p "$lab_state/$1/root/etc/triarch-lab"
         echo "$2" >"$lab_state/$1/root/etc/triarch-lab/kubelet"
 }
@@ -86,6 +95,14 @@ said() { # REGEX...: each is in the log
         done
 }
 
+exited() { # STATUS [REGEX...]: of the last command that `timed` ran
+        [ "$status" = "$1" ] && said "${@:2}"
+}
+
+kubelets_are() { # VERSION NODE...
+        [ "$(k get nodes "${@:2}" -o custom-columns=:status.nodeInfo.kubeletVersion --no-headers | sort -u | grep -o '^v[0-9.]*')" = "$1" ]
+}
+
 # declared EXPRESSION: of Python, about c, which is "configuration" of `triarch status` on host3.
 declared() {
         on "${asked:-host3}" triarch status -o json | python3 -c '
@@ -107,7 +124,8 @@ processes_of() { # MACHINE...
         local name
 
         for name; do
-                on "$name" systemctl show -p InvocationID 'pod-*.service' kubelet triarch-agent
+                on "$name" systemctl show -p InvocationID kubelet triarch-agent
+                on "$name" pgrep -x 'etcd|kube-apiserver|kube-controller|kube-scheduler'
         done
 }
 
@@ -118,7 +136,7 @@ has_flag() {
         shift 2
         [ $# -gt 0 ] || set -- "${machines[@]}"
         for name; do
-                [[ $(on "$name" systemctl show -p ExecStart "pod-$pod.service") == *"$flag"* ]] || return 1
+                [[ $(on "$name" pgrep -af "^([^ ]*/)?$pod ") == *"$flag"* ]] || return 1
         done
 }
 

@@ -8,7 +8,8 @@ init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --kubernetes
 join_options=()
 loopback=127.0.0.1                      # where etcd listens; [::1] where the control plane is IPv6
 cluster_ca=$lab_state/host1/root/etc/kubernetes/pki/ca.crt
-left=$lab_state/left                    # what the test before left, when it has passed: the masters, or "bare"
+flavor=$stack                           # tests share a cluster only with tests of the same flavor
+left=$lab_state/left                    # what the test before left, when it has passed: its flavor, and the masters or "bare"
 masters=                                # what this one leaves
 failures=0
 set -E # what fails in a function is told, too
@@ -17,9 +18,15 @@ trap 'say "$test_name: line $LINENO: $BASH_COMMAND: status $?" >&2' ERR
 # For a test that injects faults into the kubelet or the runtime, or repeats something many times: its machines get the pod
 # runner (podrunner.py) in the place of both. etcd and the three servers are real there, too.
 use_podrunner() {
-        stack=podrunner
+        stack=podrunner flavor=podrunner
         init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --ignore-preflight-errors CRI)
         join_options=(--ignore-preflight-errors CRI)
+}
+
+# For a test of upgrades: its cluster starts with the minor version before the default one.
+use_old_version() {
+        kubelet_minor=$kube_old_minor flavor=old
+        init_options+=(--kubernetes-version "$(kube_version_of "$kube_old_minor")")
 }
 
 # --- saying ----------------------------------------------------------------------------------
@@ -48,7 +55,7 @@ finish() {
                 say "$test_name: $failures failed"
                 exit 1
         fi
-        echo "$masters" >"$left"
+        echo "$flavor $masters" >"$left"
         say "$test_name: passed"
         exit 0
 }
@@ -135,7 +142,7 @@ vip_holders() {
 }
 
 one_holder() {
-        [[ $(vip_holders) =~ ^host[123]$ ]]
+        [[ $(vip_holders) =~ ^host[0-9]$ ]]
 }
 
 holder_is() {
@@ -310,7 +317,7 @@ cluster_ensure() {
 }
 
 left_by() {
-        [ "$(cat "$lab_state/host1/stack" 2>/dev/null)" != "$stack" ] || cat "$left" 2>/dev/null || true
+        sed -n "s/^$flavor //p" "$left" 2>/dev/null || true
 }
 
 # What is on a machine's disk beyond what was installed: path, kind, mode, size and time of change of

@@ -23,11 +23,11 @@ lab_build=$(realpath -m "${BUILD:-$lab_source/build/release}")
 lab_programs=$lab_build/tests
 
 machines=(host1 host2 host3)
-workers=(host4)                         # booted by those tests alone that want one
-declare -A machine_address=([host1]=172.18.0.154 [host2]=172.18.0.155 [host3]=172.18.0.156 [host4]=172.18.0.157)
+workers=(host4 host5)                   # booted only by the tests that need them
+declare -A machine_address=([host1]=172.18.0.154 [host2]=172.18.0.155 [host3]=172.18.0.156 [host4]=172.18.0.157 [host5]=172.18.0.158)
 vip=172.18.0.192
 prefix=22
-declare -A machine_address6=([host1]=fd00:18::154 [host2]=fd00:18::155 [host3]=fd00:18::156 [host4]=fd00:18::157)
+declare -A machine_address6=([host1]=fd00:18::154 [host2]=fd00:18::155 [host3]=fd00:18::156 [host4]=fd00:18::157 [host5]=fd00:18::158)
 vip6=fd00:18::192
 prefix6=64
 server_address=172.18.0.1
@@ -263,6 +263,7 @@ machine_mount() {
         mountpoint -q "$dir/root" && return
         mount -t overlay "$1" -o "lowerdir=$(cat "$lab_state/lower.$stack"),upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
         echo "$stack" >"$dir/stack"
+        [ -z "${kubelet_minor:-}" ] || ln -sf "/opt/kube/$kubelet_minor/kubelet" "$dir/root/usr/bin/"
 }
 
 machine_is_node() {

@@ -4,7 +4,7 @@ source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 
 addon() {
-        timed on host1 triarch init phase addon "$@" --config /etc/triarch/config.yaml
+        timed on host1 triarch init phase addon "$@" --config /root/with-flannel.yaml
 }
 
 api() {
@@ -36,6 +36,8 @@ for path, reply in zip(sys.argv[1:], sys.stdin):
 }
 
 cluster_ensure
+# The lab has no flannel image: only its objects are checked.
+on host1 sh -c 'sed "s/^cni: .*/cni: flannel/" /etc/triarch/config.yaml >/root/with-flannel.yaml'
 addon all
 expect "applied, by init or now" [ "$status" = 0 ]
 versions >"$lab_out/addons.before"
@@ -74,4 +76,6 @@ addon coredns
 expect "one of them alone: CoreDNS, not kube-proxy" [ "$(api GET $daemonset 2>&1 | grep -c 'HTTP 404')" = 1 ]
 addon kube-proxy
 expect "kube-proxy alone" api GET $daemonset
+api DELETE /apis/apps/v1/namespaces/kube-flannel/daemonsets/kube-flannel-ds >/dev/null
+api PATCH "$deployment?fieldManager=operator" '{"spec": {"replicas": 2}}' >/dev/null
 finish

@@ -3,6 +3,7 @@
 # The masters' files are kubeadm's as `init` and `join` make them (a stand-in for a cluster of kubeadm's own); systemd and keepalived are real.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 kubeadm=/root/kubeadm.yaml
 # What adopt says last before it is killed.

@@ -4,6 +4,7 @@
 # machines are off until every certificate has ended: switched on again, the cluster serves without a person.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
+use_podrunner
 
 life=60
 [ "${TEST_LONG:-0}" = 0 ] || life=600
@@ -88,17 +89,14 @@ machine_boot "${machines[@]}"
 cluster_settle
 say "  all off until every certificate had ended: whole again in $((($(now_ns) - from) / 1000000000)) s after the power came"
 
-# Where KUBE_BIN_DIR has it, kubeadm itself.
-if [ -x "${KUBE_BIN_DIR:-/nowhere}/kubeadm" ]; then
-        on host1 systemctl stop triarch-certs.timer triarch-certs.service
-        timed on host1 /opt/kube-bin/kubeadm certs check-expiration
-        expect "kubeadm reads what triarch has signed" [ "$status" = 0 ]
-        before=$(ends host1)
-        timed on host1 /opt/kube-bin/kubeadm certs renew all
-        expect "and renews it" [ "$status" = 0 ]
-        on host1 triarch certs check-expiration | sed 's/^/  /'
-        expect "triarch finds it renewed" [ "$(join <(sort <<<"$before") <(ends host1 | sort) | awk '$3 > $2' | wc -l)" = 10 ]
-fi
+on host1 systemctl stop triarch-certs.timer triarch-certs.service
+timed on host1 kubeadm certs check-expiration
+expect "kubeadm reads what triarch has signed" [ "$status" = 0 ]
+before=$(ends host1)
+timed on host1 kubeadm certs renew all
+expect "and renews it" [ "$status" = 0 ]
+on host1 triarch certs check-expiration | sed 's/^/  /'
+expect "triarch finds it renewed" [ "$(join <(sort <<<"$before") <(ends host1 | sort) | awk '$3 > $2' | wc -l)" = 10 ]
 rm -f "$left" # nobody else wants these certificates
 if [ "$failures" -gt 0 ]; then exit 1; fi
 say "$test_name: passed"

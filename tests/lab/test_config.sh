@@ -15,7 +15,6 @@ PYTHON
 }
 
 cluster_ensure
-runtimes_start "${machines[@]}"
 files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
 
 edit host1 'cluster["networking"]["serviceSubnet"] = "10.97.0.0/16"'

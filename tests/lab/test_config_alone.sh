@@ -3,6 +3,7 @@
 # `adopt` may not take in, and an etcd that ends after the point of no return.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+use_podrunner
 
 old=v1.33.4 next=v1.34.3 asked=host1
 manifests=/etc/kubernetes/manifests

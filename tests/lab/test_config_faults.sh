@@ -3,6 +3,7 @@
 # the second master, changes by hand and by kubeadm, a master that is off, and an address that is taken away.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+use_podrunner
 
 new=172.18.0.193
 manifests=/etc/kubernetes/manifests

@@ -3,6 +3,7 @@
 # after a join, after one that was killed and repeated, and after --undo. A first start that fails does not fail the join.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 join_options=(--ignore-preflight-errors ImagePull)
 

@@ -2,6 +2,7 @@
 # The phases host and runtime on a bare machine with containerd, twice; reset gives the bytes back.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 extras=/var/cache/triarch-lab
 config=/root/cluster.yaml

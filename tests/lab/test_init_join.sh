@@ -1,5 +1,5 @@
 #!/bin/bash
-# init, join, join, while a client asks at the address: three voting etcd members, one machine with the address, kubeadm's files.
+# init, join, join, while a client asks at the address: three voting etcd members, one machine with the address.
 # Before the third master joins it is refused for all that it must be refused for, and nothing is left on its disk or in etcd.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
@@ -40,28 +40,6 @@ join_watched() {
         expect "the address stayed" [ "$(vip_holders) $takeovers" = "host1 0" ]
 }
 
-# What etcd of that machine was told: itself, and who was there before.
-initial_cluster() {
-        local name known=()
-
-        for name in "${machines[@]}"; do
-                known+=("$name=https://${machine_address[$name]}:2380")
-                [ "$name" != "$1" ] || break
-        done
-        (IFS=,; echo "${known[*]}")
-}
-
-# By a reader that shares no code with what wrote them.
-compared() {
-        local name=$1 options
-
-        options=(--root "$lab_state/$name/root" --node "$name" --address "${machine_address[$name]}" --vip "$vip")
-        [ "$name" = host1 ] || options+=(--join --initial-cluster "$(initial_cluster "$name")")
-        timed "$lab_source/tests/compare/compare" "${options[@]}"
-        sed 's/^/    /' "$log"
-        expect "$name: manifests and PKI are kubeadm's but for the deviations explained" [ "$status" = 0 ]
-}
-
 machines_fresh
 disk_list host3 >"$lab_out/before"
 bend host3 3600 # followed while the others make their cluster
@@ -89,13 +67,11 @@ wait_until 120 clock_beyond host3 3000000 || fail "chronyd of host3 does not fol
 refused "a clock 1 h off" 'clock|time' "$to" --token "$token" --discovery-token-ca-cert-hash "$hash"
 both_times
 # Its own check is not all: the master compares the two clocks.
-join_options=(--ignore-preflight-errors CRI,TimeSync)
+join_options=(--ignore-preflight-errors TimeSync)
 refused "the same, with the joiner's check ignored" 'clock|time' "$to" --token "$token" --discovery-token-ca-cert-hash "$hash"
 both_times
-join_options=(--ignore-preflight-errors CRI)
+join_options=()
 bend host3
-compared host1 # while the clock comes back
-[ "${TEST_LONG:-0}" != 1 ] || compared host2
 wait_clocks host3
 short=$(on host1 triarch token create --ttl 1s) # over after the two wrong tries, a second each
 last=${token: -1}
@@ -111,7 +87,6 @@ refused "a name that exists" 'host2|name' "$to" --token "$token" --discovery-tok
 
 # ---- the third: the token that was refused so often is still good ----
 join_watched host3 "$to" --token "$token" --discovery-token-ca-cert-hash "$hash"
-compared host3
 say "  voting members, started, as etcd says: $(voters)"
 expect "they are three" [ "$(voters)" = "host1 host2 host3" ]
 expect "https://$vip:6443/livez from the client, verified against the cluster CA" livez

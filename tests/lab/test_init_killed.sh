@@ -2,6 +2,7 @@
 # init is killed at several moments and repeated: it completes, and reset takes the machine back.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 # What init says last before it is killed.
 moments=('made .*/etcd/ca\.crt' 'starting kubelet' 'made ClusterRole ')

@@ -2,6 +2,7 @@
 # A control plane of IPv6 alone: init, join, join; /livez at the address; the machine that has it loses its power.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 vip=$vip6 loopback='[::1]'
 init_options=(--vip "$vip6/$prefix6" --apiserver-advertise-address "${machine_address6[host1]}"

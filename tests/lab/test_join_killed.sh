@@ -3,6 +3,29 @@
 # lab/join_undo shows that for every step.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
+use_podrunner
+
+# What etcd of that machine was told: itself, and who was there before.
+initial_cluster() {
+        local name known=()
+
+        for name in "${machines[@]}"; do
+                known+=("$name=https://${machine_address[$name]}:2380")
+                [ "$name" != "$1" ] || break
+        done
+        (IFS=,; echo "${known[*]}")
+}
+
+# By a reader that shares no code with what wrote them.
+compared() {
+        local name=$1 options
+
+        options=(--root "$lab_state/$name/root" --node "$name" --address "${machine_address[$name]}" --vip "$vip")
+        [ "$name" = host1 ] || options+=(--join --initial-cluster "$(initial_cluster "$name")")
+        timed "$lab_source/tests/compare/compare" "${options[@]}"
+        sed 's/^/    /' "$log"
+        expect "$name: manifests and PKI are kubeadm's but for the deviations explained" [ "$status" = 0 ]
+}
 
 cluster_ensure host1 host2
 note_traces host3
@@ -36,5 +59,6 @@ ends 0 'has joined already' host3 triarch join "${line[@]}"
 ends 1 'has finished its join.*nothing was changed' host3 triarch join --undo
 cluster_settle
 say "  ok: killed before and after the journal had each of $(steps | wc -l) steps: voters $(voters)"
+for name in "${machines[@]}"; do compared "$name"; done
 masters="host1 host2 host3"
 finish

@@ -2,6 +2,7 @@
 # Two machines want etcd's one place for a learner: at the same moment, behind one that is stuck, behind one that is being promoted.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
+use_podrunner
 
 # Two joins, at the step that adds the learner, go on at the same moment.
 together() { # MACHINE MASTER MACHINE MASTER

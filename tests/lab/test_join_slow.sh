@@ -2,6 +2,7 @@
 # A learner that is only slow is told so, goes on beyond its time-outs, and keeps its place.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
+use_podrunner
 
 cluster_ensure host1
 # 100 MB at 20 Mbit/s take four times the patience of either machine.

@@ -2,6 +2,7 @@
 # A learner that cannot catch up is told the cause, and so is the machine behind it.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
+use_podrunner
 
 told() { # PATTERN
         ends 1 "gave up.*$1" host2 triarch join

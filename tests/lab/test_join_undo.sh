@@ -3,6 +3,7 @@
 # master: it would lose its quorum by a second voter that just went away.
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
+use_podrunner
 
 cluster_ensure host1
 on host2 sh -c 'mkdir -p /var/lib/triarch/snapshots /var/lib/etcd /etc/kubernetes/manifests && chmod 700 /var/lib/etcd &&

@@ -4,6 +4,7 @@
 # Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6. test_real_upgrade.sh has the real 3.6, and asks kubeadm.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+use_podrunner
 
 old=v1.33.4 next=v1.34.3
 default=/api/v1/namespaces/default

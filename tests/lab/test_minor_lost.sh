@@ -4,6 +4,7 @@
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/joins.sh"
 lab_enter "$@"
+use_podrunner
 
 old=v1.33.4 next=v1.34.3 asked=host1
 

@@ -3,6 +3,7 @@
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/external.sh"
 lab_enter "$@"
+use_podrunner
 
 old=v1.34.3 next=v1.35.0 asked=host1
 coredns=/api/v1/namespaces/kube-system/configmaps/coredns

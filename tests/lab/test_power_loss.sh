@@ -1,7 +1,8 @@
 #!/bin/bash
 # `triarch drill` walks the address over all three and home. Then the active machine loses its power: the address answers from
-# another and stays there when it is back; while it is down a drill is refused.
-source "$(dirname "$0")/cluster.sh"
+# another and stays there when it is back; while it is down a drill is refused. DNS in pods survives that, and a stopped agent
+# does not disturb it.
+source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
 moved() {
@@ -14,7 +15,10 @@ third() {
 }
 
 power_loss() {
-        active=$(vip_holders)
+        machine_running "$active" || comes_back # the measurement is repeated
+        poll 120 dns_is_spread || fail "CoreDNS runs only on $(dns_nodes)"
+        vip_to_dns_master
+        sleep 1 # the control's second
         mark
         machine_kill "$active"
         wait_until 60 moved || fail "no other machine took the address"
@@ -22,6 +26,20 @@ power_loss() {
         sleep 0.5
         measure
         say "  power loss: $active -> $next, gap $gap_ms ms (with nothing happening $calm_ms ms), two MACs $overlap_ms ms"
+}
+
+dns_survives() {
+        poll 120 node_is_lost "$active" || fail "Kubernetes does not mark $active NotReady"
+        clients_report
+        experienced dns
+        expect "no lookup failed" [ "$failed" = 0 ]
+        expect "no query was lost after 25 s" [ "$last_lost_ms" -lt 25000 ]
+        experienced application
+        expect "no request to the application failed" [ "$failed" = 0 ]
+}
+
+dns_endpoints() {
+        k -n kube-system get endpointslices -l k8s-app=kube-dns -o custom-columns=:metadata.resourceVersion,:endpoints[*].conditions.ready
 }
 
 comes_back() {
@@ -46,7 +64,7 @@ drill_refused() {
         expect "the address did not move" holder_is "$next"
 }
 
-cluster_ensure
+workload_ensure
 active=$(vip_holders)
 asked=host2
 [ "$active" != host2 ] || asked=host3
@@ -58,9 +76,20 @@ expect "the drill on $asked succeeds" [ "$status" = 0 ]
 expect "three moves" [ "$(grep -c ' -> .*answer' "$log")" = 3 ]
 expect "the address is at home at $active" holder_is "$active"
 
+vip_to_dns_master
+before=$(dns_endpoints)
+on "$active" systemctl stop triarch-agent
+sleep 8 # twice as long as triarch may take to remove a dead endpoint
+expect "a stopped agent leaves the DNS endpoints alone" [ "$(dns_endpoints)" = "$before" ]
+on "$active" systemctl start triarch-agent
+cluster_settle
+
 for trial in $(few 1 5); do
-        power_loss
+        within 700 power_loss
+        expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
         [ "$trial" -gt 1 ] || drill_refused
+        dns_survives
         comes_back
 done
+expect "CoreDNS runs on two nodes again" poll 120 dns_is_spread
 finish

@@ -2,6 +2,7 @@
 # init is refused for what it would run into, by kubeadm's names where kubeadm has them; nothing is left on disk.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 # refused NAME WHAT [OPTION...]: init on host1 is refused with status 2 and that check's name.
 refused() {

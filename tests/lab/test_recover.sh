@@ -3,6 +3,7 @@
 # are switched on together, and a new master joins. TEST_LONG=1: also from the living member, and on a bare machine.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 # What recover says when it begins each step.
 moments=('made the new data' 'giving up' 'stopping the control plane' 'starting etcd' 'writing members' 'starting the control plane'

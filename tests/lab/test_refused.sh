@@ -4,8 +4,9 @@
 # TEST_LONG=1: nobody mends it. In its last two weeks the server is restarted in its turn, and serves the new one.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
+use_podrunner
 
-pki=/etc/kubernetes/pki
+pki=/etc/kubernetes/pki wrapper=/usr/lib/triarch-lab/bin/kube-apiserver
 
 in_file() { # MACHINE
         on "$1" openssl x509 -in $pki/apiserver.crt
@@ -27,11 +28,18 @@ age() { # MACHINE DAYS
         wait_until 90 serves_file "$1" || die "$1 does not serve the aged certificate"
 }
 
-server_with() { # MACHINE ENVIRONMENT
+# server_with MACHINE copy|file: with "copy" the API server serves a copy of its certificate, and so never reloads it.
+server_with() {
         local before
 
         before=$(container "$1" kube-apiserver)
-        on "$1" sh -c "mkdir -p /etc/triarch-lab; echo $2 >/etc/triarch-lab/environment; systemctl kill pod-kube-apiserver"
+        on "$1" rm -f $wrapper
+        [ "$2" = file ] || on "$1" install /dev/stdin $wrapper <<END
+#!/bin/sh
+cp $pki/apiserver.crt $pki/apiserver.key /tmp
+exec /opt/kube/default/kube-apiserver "\$@" --tls-cert-file=/tmp/apiserver.crt --tls-private-key-file=/tmp/apiserver.key
+END
+        on "$1" systemctl kill --signal KILL pod-kube-apiserver
         wait_until 60 restarted "$1" kube-apiserver "$before" && wait_until 60 livez "${machine_address[$1]}" ||
                 die "the API server of $1 does not come back"
 }
@@ -48,12 +56,11 @@ kubelet_settled() { # MACHINE
 }
 
 cluster_ensure
-[ ! -x "${KUBE_BIN_DIR:-/nowhere}/kube-apiserver" ] || { say "  a real API server takes its certificate"; finish; }
 for name in host1 host2; do
         on $name systemctl stop triarch-certs.timer
         age $name 60
 done
-server_with host1 STANDIN_KEEPS_CERTIFICATE=1
+server_with host1 copy
 old1=$(in_file host1) old2=$(in_file host2)
 
 on host1 systemctl start triarch-certs
@@ -72,7 +79,7 @@ expect "and says why" logged host2 "is due, and waits until .* on host1"
 expect "also to the others" wait_until 60 told 'host2["certificates"]["held"][0]["by"] == "host1"'
 upkeep_show
 
-server_with host1 ""
+server_with host1 file
 expect "mended, host1 takes a new one" on host1 triarch certs renew apiserver
 expect "the refusal is over" wait_until 60 told 'not host1["certificates"]["refused"]'
 unit_run host2 triarch-certs
@@ -98,7 +105,7 @@ expect "and the one after it does not" [ "$(kubelet_settled host2)" = "$kubelet"
 
 if [ "${TEST_LONG:-0}" = 1 ]; then
         age host1 5
-        server_with host1 STANDIN_KEEPS_CERTIFICATE=1
+        server_with host1 copy
         runtime_start host1
         server=$(container host1 kube-apiserver) old1=$(in_file host1)
         on host1 systemctl start triarch-certs

@@ -3,6 +3,7 @@
 # With TEST_LONG=1 two living ones are removed, and the last is replaced.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 requests=/apis/certificates.k8s.io/v1/certificatesigningrequests
 

@@ -3,6 +3,7 @@
 source "$(dirname "$0")/cluster.sh"
 source "$lab_dir/external.sh"
 lab_enter "$@"
+use_podrunner
 
 masters_are() {
         [ "$(on host2 triarch master list -o json | python3 -c '

@@ -4,6 +4,7 @@
 # through the address all the time notices no more than a planned move.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
+use_podrunner
 
 cluster_ensure
 owner=$(vip_holders)

@@ -3,6 +3,7 @@
 # So do masters that are removed while they run.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
+use_podrunner
 
 removed() { # ID
         [ "$(members host2)" = "host2 host3" ] || etcd host2 member remove "$1"

@@ -6,6 +6,7 @@ lab_inside || for suite in trixie forky; do # out here, where the mirror is
         "$lab_dir/../containerd" $suite >/dev/null
 done
 lab_enter "$@"
+use_podrunner
 
 config=/etc/containerd/config.toml
 options=(--ignore-preflight-errors ImagePull)

@@ -4,6 +4,7 @@
 # by a higher quota, and beside CORRUPT.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
+use_podrunner
 
 quota=$((16 << 20))
 

@@ -5,7 +5,6 @@ source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
 cluster_ensure
-runtime_start host2
 scheduler=$(container host2 kube-scheduler)
 expect "paused on host1" on host1 triarch upkeep pause
 expect "host2 renews all the same" on host2 triarch certs renew scheduler.conf
@@ -19,7 +18,7 @@ expect "no maintenance while the address needs host1" wait_until 60 told '"no ma
 on host3 systemctl start triarch-agent
 expect "then a command goes before the pause" wait $begin
 expect "host1 has the turn" grep '^turn: host1 .* maintenance' <(on host3 triarch maintenance status)
-expect "and not the address" [ "$(vip_holders)" != host1 ]
+expect "and another master has the address" wait_until 10 eval '[[ $(vip_holders) =~ ^host[23]$ ]]'
 expect "resumed on host2" on host2 triarch upkeep resume
 expect "now it waits for host1" wait_until 90 told 'not s["paused"] and "host1" in host2["why"]'
 upkeep_show
@@ -33,5 +32,6 @@ expect "dead, it still has the turn" wait_until 60 told 's["turn"]["node"] == "h
 expect "until a person takes it away" wait_until 60 on host3 triarch maintenance end --node host1
 on host2 systemctl restart triarch-upkeep # as the timer would start it
 expect "then the scheduler of host2 is restarted" wait_until 120 restarted host2 kube-scheduler "$scheduler"
-masters=
+machine_boot host1
+cluster_settle
 finish

@@ -2,8 +2,9 @@
 # Three masters of the last release get this version's package, one after the other: the address has one owner all the time and
 # is never away for longer than a planned move takes, masters of both versions tell one another their health, and what the
 # release has stored is read.
-source "$(dirname "$0")/cluster.sh"
+source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+use_old_version
 
 install() { # MACHINE PACKAGE COMMAND...
         cp "$2" "$lab_state/$1/root/root/triarch.deb"
@@ -64,13 +65,15 @@ expect "the address's key is sealed in etcd now" wait_until 60 keys_sealed
 timed on host2 triarch vip rotate-key
 expect "and can be changed" [ "$status" = 0 ]
 expect "upkeep has begun" on host1 systemctl -q is-active triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer
-timed on host1 triarch certs renew
-expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 14" ]
+expect "the release's cluster gets CoreDNS on two nodes" poll 120 dns_is_spread
+timed on host1 triarch certs renew apiserver etcd-server admin.conf # life_renewal renews all, which starts restarts
+expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 3" ]
 cluster_settle
 machine_boot host4
 wait_clocks host4
 # shellcheck disable=SC2086 # words
 timed on host4 triarch join $words "${join_options[@]}"
 expect "a token of the release lets a machine in" [ "$status" = 0 ]
-machine_wipe host4
+workload_start
+masters=${machines[*]}
 finish

@@ -4,6 +4,7 @@
 # recover with the witness alone, reset.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 manifest=/etc/kubernetes/manifests/etcd.yaml
 

@@ -1,11 +1,12 @@
 # What the tests of upkeep share, sourced by them. See cluster.sh.
 source "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
+source "$lab_dir/workload.sh"
 
 # The pods' containers, as a runtime tells them (cri.py).
 runtime_start() { # MACHINE
         local file
 
-        # A stand-in may start in the second in which init wrote its kubeconfig. That counts as a file that it has not read.
+        # A pod may start in the second in which init wrote its kubeconfig. That counts as a file that it has not read.
         for file in /etc/kubernetes/{controller-manager,scheduler}.conf; do
                 on "$1" touch -r $file -d '-1 second' $file
         done
@@ -15,12 +16,16 @@ runtime_start() { # MACHINE
 }
 
 container() { # MACHINE POD
-        on "$1" systemctl show -p InvocationID --value "pod-$2.service"
+        if machine_is_node "$1"; then
+                on "$1" pgrep -f "^$2 "
+        else
+                on "$1" systemctl show -p InvocationID --value "pod-$2.service"
+        fi
 }
 
 # Another one than that, and it runs.
 restarted() { # MACHINE POD ID
-        on "$1" systemctl -q is-active "pod-$2.service" && [ "$(container "$1" "$2")" != "$3" ]
+        on "$1" pgrep -f "^([^ ]*/)?$2 " && [ "$(container "$1" "$2")" != "$3" ]
 }
 
 # told EXPRESSION: of Python, about `triarch upkeep status` on host3. s is all of it, host1 and so on are the masters.

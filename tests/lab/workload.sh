@@ -108,3 +108,46 @@ vip_to_dns_master() {
 node_is_lost() { # NODE
         k --request-timeout 5s get node "$1" --no-headers | grep -q NotReady
 }
+
+# A cluster of three masters and the worker, with the application and its clients running, and CoreDNS on two nodes.
+# It reuses what the previous test has left.
+workload_ensure() {
+        cluster_ensure
+        if ! machine_running "$worker" || [ ! -e "$client_logs/dns" ]; then
+                worker_boot
+                worker_join
+                workload_start
+        fi
+        poll 120 dns_is_spread || { workload_report; die "CoreDNS runs only on $(dns_nodes)"; }
+        wait_until 60 clients_served || { workload_report; die "the clients in the pod get no answers"; }
+}
+
+worker_join() {
+        local words
+
+        read -ra words <<<"$(join_line host1 --worker)"
+        timed on "$worker" "${words[@]}"
+        [ "$status" = 0 ] || { cat "$log"; die "join --worker exited with $status"; }
+}
+
+# Since `mark`: no DNS query was lost, and no request to the application failed.
+expect_pods_undisturbed() {
+        clients_report
+        experienced dns
+        expect "no DNS query was lost" [ "$lost" = 0 ]
+        experienced application
+        expect "no request to the application failed" [ "$failed" = 0 ]
+}
+
+# kubectl logs and exec need the API server's client certificate to be authorized at the kubelet.
+reaches_pods() { # MASTER
+        local server=https://${machine_address[$1]}:6443
+
+        k --server "$server" logs clients && [ "$(k --server "$server" exec clients -- echo hello)" = hello ]
+}
+
+# A new pod is scheduled, starts, and resolves a name.
+new_pod_works() {
+        k run "check-$RANDOM" --image lab.invalid/workload:1 --restart Never --rm --attach --quiet --pod-running-timeout 2m \
+                --command -- getent hosts web | grep -q web.default
+}

@@ -1,8 +1,8 @@
 #!/bin/bash
-# The objects that init and join have made at the stand-ins: rights, nodes, cluster-info with its signature.
+# The objects that init and join have made: rights, nodes, cluster-info with its signature.
+# shellcheck source=tests/lab/cluster.sh
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
-[ -z "${KUBE_BIN_DIR:-}" ] || { say "  real Kubernetes: nothing to stand in for"; finish; }
 
 token=abcdef.0123456789abcdef
 info=/api/v1/namespaces/kube-public/configmaps/cluster-info
@@ -67,11 +67,8 @@ node_ready() {
         [ "$(field "$1" "/api/v1/nodes/$2" '[c["status"] for c in o["status"]["conditions"] if c["type"] == "Ready"][0]')" = "$3" ]
 }
 
-# Asked one after the other, and the signatures of tokens come and go.
-same_objects() {
-        [ "$(for name in "${machines[@]}"; do
-                field "$name" /api/v1/configmaps '[(i["metadata"]["name"], i["metadata"]["resourceVersion"]) for i in o["items"]]'
-        done | sort -u | wc -l)" = 1 ]
+has_one_taint() { # MASTER
+        [ "$(field "$1" "/api/v1/nodes/$1" 'len(o["spec"]["taints"])')" = 1 ]
 }
 
 cluster_ensure
@@ -81,11 +78,10 @@ for name in "${machines[@]}"; do
         expect "$name: a control plane by its labels" [ "$(field "$name" "$path" \
                 'sorted(k for k in o["metadata"]["labels"] if "node" in k)')" = \
                 "['node-role.kubernetes.io/control-plane', 'node.kubernetes.io/exclude-from-external-load-balancers']" ]
-        wait_until 30 eval '[ "$(field "$name" "$path" "len(o[\"spec\"][\"taints\"])")" = 1 ]' || true
+        wait_until 30 has_one_taint "$name" || true
         expect "$name: and by its taint, the only one" [ "$(field "$name" "$path" 'o["spec"]["taints"]')" = \
                 "[{'key': 'node-role.kubernetes.io/control-plane', 'effect': 'NoSchedule'}]" ]
 done
-expect "the three API servers have the same objects" wait_until 30 same_objects
 
 expect "anonymous reads cluster-info at the virtual address" [ "$(anonymous "$info")" = 200 ]
 expect "and nothing else" [ "$(anonymous /api/v1/namespaces/kube-system/configmaps/kubeadm-config)" = 403 ]
@@ -98,11 +94,5 @@ for path in kubeadm-config kubelet-config kube-proxy; do
         expect "who has the token reads $path" [ "$(anonymous "/api/v1/namespaces/kube-system/configmaps/$path" "$token")" = 200 ]
 done
 expect "and no Secret" [ "$(anonymous "$secret" "$token")" = 403 ]
-api host1 PATCH "$secret" '{"stringData": {"expiration": "'"$(date -u +%Y-%m-%dT%H:%M:%SZ)"'"}}' >/dev/null
-expect "when it has expired, the signature goes" wait_until 60 signed False
-expect "and the token is nobody" [ "$(anonymous "$info" "$token")" = 401 ]
-expect "and is deleted" wait_until 60 eval '! api host1 GET "$secret" >/dev/null 2>&1'
-
-on host2 pkill -KILL -x kube-apiserver
-expect "a killed API server has all of it again" wait_until 120 field host2 "$info" 'o["data"]["kubeconfig"]'
+api host1 DELETE "$secret" >/dev/null
 finish

@@ -1,0 +1,29 @@
+#!/bin/bash
+# A configuration change that is rolled back and one that reaches all masters, while clients in a pod keep working.
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+lab_enter "$@"
+
+workload_ensure
+files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
+capture_start
+probe_start 50
+mark
+
+edit host1 'argument("apiServer", "no-such-flag", "1")'
+shown=0 run host1 config diff -f /root/F
+expect "config diff shows the change on each master" [ "$(grep -Ec '^ .*\+ .*--no-such-flag=1' "$log")" = 3 ]
+shown=4 run host1 config apply -f /root/F "${quickly[@]}"
+expect "an unknown flag fails with the API server's message" exited 1 "on host1: .*unknown flag.* --no-such-flag"
+expect "all files are rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
+expect "the old API server is live again" livez "${machine_address[host1]}"
+expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+
+edit host2 'argument("apiServer", "event-ttl", "2h")'
+shown=4 run host2 config apply -f /root/F "${quickly[@]}"
+expect "a valid flag is applied" exited 0
+expect "each API server runs with it" has_flag kube-apiserver --event-ttl=2h
+expect "kubeadm-config has it" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
+no_gap
+expect_pods_undisturbed
+finish

@@ -1,0 +1,47 @@
+#!/bin/bash
+# `maintenance run --drain -- systemctl reboot` on the master that holds the VIP and runs CoreDNS and an application pod.
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+lab_enter "$@"
+
+# One more pod behind the application's Service, which prefers that master.
+deploy_on() { # MASTER
+        k get deployment web -o json | python3 -c '
+import json, sys
+spec = json.load(sys.stdin)["spec"]
+spec["replicas"] = 1
+spec["selector"]["matchLabels"]["place"] = spec["template"]["metadata"]["labels"]["place"] = "master"
+spec["template"]["spec"].update(
+    tolerations=[{"key": "node-role.kubernetes.io/control-plane"}],
+    affinity={"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": {
+        "matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [sys.argv[1]]}]}}]}})
+json.dump({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "on-master"}, "spec": spec}, sys.stdout)' "$1" |
+                k create -f - >/dev/null
+        k rollout status deployment on-master --timeout 60s >/dev/null
+}
+
+runs_elsewhere() { # MASTER
+        local nodes
+
+        nodes=$(nodes_of default place=master)
+        [ -n "$nodes" ] && [ "$nodes" != "$1" ]
+}
+
+workload_ensure
+vip_to_dns_master
+deploy_on "$active"
+expect "an application pod runs on $active" [ "$(nodes_of default place=master)" = "$active" ]
+: >"$lab_state/reboots"
+capture_start
+probe_start 50
+mark
+shown=8 run "$active" maintenance run --drain -- systemctl reboot
+expect "$active reboots" wait_until 120 grep -qx "$active" "$lab_state/reboots"
+cluster_settle
+expect "the application pod was moved" poll 30 runs_elsewhere "$active"
+expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
+no_gap
+expect_pods_undisturbed
+k delete deployment on-master --wait=false >/dev/null
+expect "$active is Ready and uncordoned" poll 240 nodes_ready "${machines[@]}" "$worker"
+finish

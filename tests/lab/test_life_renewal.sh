@@ -1,0 +1,46 @@
+#!/bin/bash
+# All certificates of all masters are renewed while clients keep working. Then the commands that only read or export.
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+lab_enter "$@"
+
+serves_its_file() { # MASTER
+        [ "$(on_client openssl s_client -connect "${machine_address[$1]}:6443" </dev/null | openssl x509)" = \
+                "$(on "$1" openssl x509 -in /etc/kubernetes/pki/apiserver.crt)" ]
+}
+
+workload_ensure
+capture_start
+probe_start 50
+mark
+for name in "${machines[@]}"; do
+        before=$(on "$name" cat /etc/kubernetes/pki/apiserver.crt)
+        shown=0 run "$name" certs renew
+        expect "$name: 14 certificates or more are renewed" [ "$((status == 0 && $(grep -c ^renewed "$log") >= 14))" = 1 ]
+        expect "$name: the API server's is new" [ "$(on "$name" cat /etc/kubernetes/pki/apiserver.crt)" != "$before" ]
+        expect "$name: the API server serves it" wait_until 90 serves_its_file "$name"
+done
+cluster_settle
+no_gap
+expect_pods_undisturbed
+expect "kubectl logs and exec work with the new certificates" poll 30 reaches_pods host2
+expect "kubeadm accepts them" on host1 kubeadm certs check-expiration
+
+while IFS='|' read -r command pattern; do
+        read -ra words <<<"$command"
+        timed on host1 triarch "${words[@]}"
+        expect "triarch $command" exited 0 "$pattern"
+done <<END
+certs check-expiration|apiserver-kubelet-client
+master list|3 of 3
+vip status|$vip
+upkeep status|host3
+config validate /etc/triarch/config.yaml|
+config images list|kube-apiserver:$kube_version
+config images save /root/pause.tar registry.k8s.io/pause:3.10|
+config images load /root/pause.tar registry.k8s.io/pause:3.10|
+token create --ttl 5m|^[a-z0-9]{6}\.
+token list|[a-z0-9]{6}
+report --output /root/report.tar.gz|report.tar.gz
+END
+finish

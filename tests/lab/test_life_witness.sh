@@ -1,0 +1,37 @@
+#!/bin/bash
+# A master is removed, reset and joined again as a witness. The two masters and the witness then survive the loss of a master.
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+lab_enter "$@"
+
+workload_ensure
+masters= # no other test starts with a witness
+mark
+run host1 master remove host3
+expect "host3 is removed" exited 0
+expect "it stops its control plane" wait_until 120 on host3 test ! -e /etc/kubernetes/manifests/etcd.yaml
+run host3 reset --force
+expect "it is reset" exited 0
+read -ra words <<<"$(join_words)"
+run host3 join --witness "${words[@]}"
+expect "it joins as a witness" exited 0 'is a witness now'
+cluster_settle
+expect "etcd is its only static pod" [ "$(on host3 ls /etc/kubernetes/manifests)" = etcd.yaml ]
+expect "all nodes are Ready" poll 60 nodes_ready "${machines[@]}" "$worker"
+expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
+expect "the witness runs no pod but etcd and kube-proxy" \
+        [ "$(k get pods -A --no-headers --field-selector spec.nodeName=host3 | grep -cEv ' (etcd|kube-proxy)-')" = 0 ]
+expect_pods_undisturbed
+
+capture_start
+probe_start 50
+active=$(vip_holders)
+mark
+machine_kill "$active"
+expect "without $active, the API accepts a write" poll 60 k --request-timeout 2s create configmap witnessed
+expect "the VIP is on the other master" [ "$(vip_holders)" = "host$((3 - ${active#host}))" ]
+measure
+say "  longest gap at the VIP: $gap_ms ms"
+expect "a new pod starts" poll 120 k run witnessed --image lab.invalid/workload:1 -- serve
+expect "and becomes ready" k wait --for condition=Ready pod/witnessed --timeout 90s
+finish

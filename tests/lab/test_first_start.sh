@@ -7,10 +7,10 @@ use_podrunner
 
 join_options=(--ignore-preflight-errors ImagePull)
 
-# load DIRECTORY: the images on host2, with the etcd that is there.
+# load NAME: the images on host2, with the etcd in /opt/kube/NAME.
 load() {
         # shellcheck disable=SC2046 # names
-        ETCD_BIN_DIR=$1 "$lab_dir/images.py" /dev/stdout $(on host1 triarch config images list --config /etc/triarch/config.yaml |
+        "$lab_dir/images.py" /dev/stdout "$1" $(on host1 triarch config images list --config /etc/triarch/config.yaml |
                 grep -E '/(etcd|pause):') | on host2 ctr -n k8s.io images import - >/dev/null
 }
 
@@ -49,10 +49,10 @@ etcd: {local: {imageTag: 3.5.24-0, extraArgs: [{name: snapshot-count, value: "3"
 END
 timed on host1 triarch init --config /root/cluster.yaml "${init_options[@]}"
 [ "$status" = 0 ] || die "init: $(cat "$log")"
-install "$lab_dir/files/runc" "$lab_state/host2/root/usr/local/sbin/runc"
+install "$lab_dir/node/runc" "$lab_state/host2/root/usr/local/sbin/runc"
 on host2 bash -ec 'touch /etc/resolv.conf; mount -m -t tmpfs tmpfs /var/lib/containerd
         dpkg -i /var/cache/triarch-lab/{runc,containerd}_*.deb' </dev/null >"$lab_out/$test_name.dpkg" 2>&1
-load "$lab_state/host2/root/usr/bin"
+load default
 
 say "killed, and taken back"
 join_killed
@@ -69,8 +69,8 @@ expect "the kubelet's etcd has needed no snapshot" test "$(snapshots_received)" 
 
 say "an image whose etcd ends at once"
 expect "reset" on host2 triarch reset --force
-install -D /bin/false "$lab_state/false/etcd"
-load "$lab_state/false"
+on host2 install -D /bin/false /opt/kube/false/etcd
+load false
 cluster_join host2
 has_joined
 expect "the join says so" grep 'leaving the first start to the kubelet' "$log"

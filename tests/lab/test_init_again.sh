@@ -2,6 +2,7 @@
 # A second init changes nothing; with a generated file deleted it makes just that file again. So does a join.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
+use_podrunner
 
 # Keys that cannot be made again: what they signed would be worth nothing. Refused, with nothing changed.
 lost_for_good='/pki/(ca|sa)\.key$'

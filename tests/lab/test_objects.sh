@@ -72,6 +72,8 @@ has_one_taint() { # MASTER
 }
 
 cluster_ensure
+timed on host1 triarch init "${init_options[@]}"
+expect "a second init changes nothing" grep -q "nothing was changed" "$log"
 for name in "${machines[@]}"; do
         path=/api/v1/nodes/$name
         expect "$name: ready, by its own API server" wait_until 60 node_ready "$name" "$name" True

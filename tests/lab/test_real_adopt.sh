@@ -4,7 +4,7 @@ source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
 kubeadm() { # MACHINE WORD...
-        timed on "$1" /opt/kube-next-bin/kubeadm upgrade "${@:2}" "$kubeadm_overlooks"
+        timed on "$1" kubeadm upgrade "${@:2}" "$kubeadm_overlooks"
         [ "$status" = 0 ] || { cat "$log"; die "kubeadm upgrade $2 ended with $status"; }
         say "  kubeadm upgrade $2 on $1: $seconds s"
 }
@@ -16,9 +16,6 @@ containers() {
 }
 
 real_cluster
-for name in "${machines[@]}"; do
-        on "$name" ctr -n k8s.io images import - <"$lab_state/next.tar" >/dev/null
-done
 kubeadm host1 apply "$next" --yes --force
 kubeadm host2 node
 for name in host1 host2; do

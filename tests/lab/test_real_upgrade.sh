@@ -16,11 +16,9 @@ proxies_serve() { # VERSION NUMBER
 END
 }
 
-real_cluster proxy
-machine_boot host4
-wait_clocks host4
-kubelets_prepare "$images" host4
-real_join host4 --worker
+real_cluster
+worker_boot
+worker_join
 proxies_serve "$old" 100 || die "kube-proxy does not serve"
 
 say "  what does not work"
@@ -48,7 +46,7 @@ expect "so does its kube-proxy" proxies_serve "$old" 101
 
 say "  $old to $next, from an archive"
 # It tolerates a cordon, too: its successor comes back to the node that is drained.
-k create deployment stubborn --image "$(grep /pause: <<<"$images")" --dry-run=client -o json | python3 -c '
+k create deployment stubborn --image registry.k8s.io/pause:3.6 --dry-run=client -o json | python3 -c '
 import json, sys
 d = json.load(sys.stdin)
 d["spec"]["template"]["spec"].update(hostNetwork=True, tolerations=[{"operator": "Exists"}], nodeSelector={"kubernetes.io/hostname": "host1"})
@@ -56,15 +54,12 @@ print(json.dumps(d))' | k create -f - >/dev/null
 k rollout status deployment stubborn --timeout 60s >/dev/null
 pod=$(k get pods -o name)
 shown=14 run host1 upgrade plan "$next"
-etcd_bridge=$(sed -n 's/.*etcd .* -> \(.*\): etcd.s bridge.*/\1/p' "$log" | head -n 1)
-"$lab_dir/images.py" "$lab_state/bridge.tar" "registry.k8s.io/etcd:$etcd_bridge"
-for archive in next bridge; do
-        on host4 sh -c 'cat >/root/in.tar && ctr -n k8s.io images import /root/in.tar' <"$lab_state/$archive.tar" >/dev/null
-done
-# shellcheck disable=SC2046 # names
-on host4 triarch config images save /root/next.tar $(grep -E 'apiserver|manager|scheduler|proxy|etcd|pause' <<<"$next_images") "registry.k8s.io/etcd:$etcd_bridge"
+# shellcheck disable=SC2086 # names
+on host4 triarch config images save /root/next.tar $next_images
 for name in "${machines[@]}"; do
         cp "$lab_state/host4/root/root/next.tar" "$lab_state/$name/root/srv/"
+        # shellcheck disable=SC2046 # names
+        on "$name" ctr -n k8s.io images rm $(grep "$next" <<<"$next_images") >/dev/null
 done
 vip=$new
 capture_start
@@ -79,7 +74,7 @@ expect "masters and witness have the new kubelet" kubelets_are "$next" "${machin
 expect "the worker is named, and not touched" eval 'said "host4 \($old" && kubelets_are $old host4'
 expect "all members have etcd $next_etcd, and the data" eval 'wait_until 60 etcd_is $next_etcd && k get configmap before >/dev/null'
 expect "the pod was evicted, and no node is cordoned" eval '! k get $pod 2>/dev/null && ! k get nodes | grep SchedulingDisabled'
-timed on host1 /opt/kube-next-bin/kubeadm upgrade plan "$next" "$kubeadm_overlooks"
+timed on host1 kubeadm upgrade plan "$next" "$kubeadm_overlooks"
 grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
 expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
 masters=

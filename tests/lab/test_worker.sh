@@ -11,11 +11,15 @@ worker_ready() {
 sys.exit(not any(c["type"] == "Ready" and c["status"] == "True" for c in json.load(sys.stdin)["status"]["conditions"]))'
 }
 
-# beaten_since MACHINE TIME: Ready, by what its kubelet said after that. (Silent it is called Ready for 50 s more.)
+# beaten_since MACHINE TIME: Ready, and its kubelet has renewed its Lease after that. (Silent it is called Ready for 50 s more.)
 beaten_since() {
-        on "$1" /usr/lib/triarch-lab/api.py GET "/api/v1/nodes/$worker" | python3 -c 'import json, sys
-sys.exit(not any(c["type"] == "Ready" and c["status"] == "True" and c["lastHeartbeatTime"] > sys.argv[1]
-                 for c in json.load(sys.stdin)["status"]["conditions"]))' "$2"
+        worker_ready "$1" && on "$1" /usr/lib/triarch-lab/api.py GET "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/$worker" |
+                python3 -c 'import json, sys; sys.exit(json.load(sys.stdin)["spec"]["renewTime"] <= sys.argv[1])' "$2"
+}
+
+# Path, kind, mode and size from a list of disk_list, without the state that the kubelet keeps for itself.
+of_triarch() { # FILE
+        awk '$1 !~ "^/var/lib/kubelet" || $1 ~ /config\.yaml|kubeadm-flags|kubelet-client/ { print $1, $2, $3, $4 }' "$1"
 }
 
 # stays_ready MACHINE SECONDS: asked at that machine every two seconds.
@@ -109,7 +113,7 @@ expect "reset takes it back" [ "$status" = 0 ]
 expect "and names the node to delete" grep -q "kubectl delete node $worker" "$log"
 expect "and that the name is free" grep -q "$worker is not Ready any more" "$log"
 disk_list "$worker" >"$lab_out/worker.after"
-expect "nothing of triarch's is left on its disk" cmp "$lab_out/worker.before" "$lab_out/worker.after"
+expect "nothing of triarch's is left on its disk" cmp <(of_triarch "$lab_out/worker.before") <(of_triarch "$lab_out/worker.after")
 # shellcheck disable=SC2046 # words
 join_worker $(worker_words)
 say "  join under the same name, at once: $seconds s, status $status"

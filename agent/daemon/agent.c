@@ -232,6 +232,7 @@ static void agent_done(struct agent *a) {
         agent_probes_close(a);
         worker_free(a->worker);
         agent_balance_done(a);
+        agent_clients_done(a);
         agent_move_done(a);
         agent_members_done(a);
         agent_groups_done(a);
@@ -259,7 +260,7 @@ static int start(struct agent *a, struct error *e) {
                                                  .reason = "started, version " TRIARCH_VERSION });
         if ((r = agent_groups_init(a)) < 0 || (r = agent_keys_init(a)) < 0 ||
             (r = agent_health_init(a)) < 0 || (r = agent_disk_init(a)) < 0 || (r = agent_certs_init(a)) < 0 ||
-            (r = agent_balance_init(a)) < 0)
+            (r = agent_balance_init(a)) < 0 || (r = agent_clients_init(a)) < 0)
                 return error_set(e, EXIT_FAILED, "the agent cannot start: %s", strerror(-r));
         /* Tells whether another agent is at work here, whose address must not be taken for stale. */
         if ((r = agent_pages_open(a, e)) < 0)

@@ -106,6 +106,7 @@ struct agent {
         size_t n_moves;
         sd_event_source *move_timer;
         struct agent_balance *balance; /* apiServerLoadBalancing; NULL: off */
+        struct agent_clients *clients; /* of the API server on the VIP; NULL without a cluster */
         uint64_t started_us, class_changes;
 };
 
@@ -119,6 +120,12 @@ void agent_balance_changed(struct agent *a); /* the role, or somebody's health *
 /* What is in force; NULL: off, or not known now. *ret_problem: why it cannot be, "" when it can. */
 const struct balance *agent_balance_now(const struct agent *a, const char **ret_problem);
 void agent_balance_done(struct agent *a);
+
+/* clients.c: a new holder of the VIP resets the connections of the previous one */
+int agent_clients_init(struct agent *a);
+void agent_clients_receive(struct agent *a, const uint8_t *body, size_t size); /* any health message */
+void agent_clients_role_changed(struct agent_group *g);
+void agent_clients_done(struct agent *a); /* after the worker has stopped */
 
 /* control.c: what changes something, by the control socket */
 struct agent_wish {

@@ -56,6 +56,7 @@ static void on_state(void *userdata, enum vrrp_state from, enum vrrp_state to, c
                                            .reason = reason ? reason : "" });
         agent_exchange_changed(a);
         agent_balance_changed(a);
+        agent_clients_role_changed(g);
         agent_notify_status(a);
 }
 

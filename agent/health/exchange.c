@@ -203,6 +203,8 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
                 p->space = m.space;
                 p->space_us = now.us;
                 break;
+        case EXCHANGE_CLIENTS: /* not decoded here */
+                break;
         case EXCHANGE_UPKEEP:
                 p->upkeep_us = now.us;
                 break;

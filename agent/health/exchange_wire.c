@@ -88,6 +88,8 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
                 break;
         case EXCHANGE_UPKEEP:
                 break;
+        case EXCHANGE_CLIENTS:
+                return 0;
         }
         return w.bad ? 0 : size - w.left;
 }

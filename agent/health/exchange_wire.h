@@ -11,6 +11,7 @@
  *   MOVE     give the address of this group to that member; MOVED answers
  *   UPKEEP   with each report to all, as long as this master is in the middle of a step of upkeep
  *   SPACE    with each report to all, where the size of this master's etcd is known
+ *   CLIENTS  the connections to the VIP; agent/daemon/clients_wire.h encodes and decodes it
  *
  * What a later release adds (docs/hacking.md) is passed over. A class beyond its range counts as failed, an
  * outcome and a state of chronyd as unknown, a result of MOVED as unfit. A message of another version is
@@ -83,6 +84,7 @@ enum exchange_type {
         EXCHANGE_MOVED,
         EXCHANGE_UPKEEP,
         EXCHANGE_SPACE,
+        EXCHANGE_CLIENTS,
 };
 enum exchange_moved {
         EXCHANGE_MOVED_DONE,       /* it has been given up, naming the member */

@@ -62,29 +62,36 @@ static struct nlmsghdr *request(void *buf, uint16_t type, uint16_t flags, uint32
         return h;
 }
 
-/* One condition: the local address; met, the end is reached exactly, else jumped beyond, which refuses. */
-static size_t source_is(const struct vrrp_ip *local, uint8_t code[64]) {
-        struct inet_diag_hostcond cond = { .family = local->family,
-                                           .prefix_len = vrrp_ip_bits(local),
-                                           .port = -1 };
-        uint8_t size = (uint8_t)(sizeof(struct inet_diag_bc_op) + sizeof cond + vrrp_ip_size(local));
-        struct inet_diag_bc_op op = { .code = INET_DIAG_BC_S_COND, .yes = size, .no = (uint16_t)(size + 4) };
+/* One condition: the local or the remote address; met, the end is reached exactly, else jumped beyond, which
+ * refuses. */
+static size_t address_is(uint8_t which, const struct vrrp_ip *ip, uint8_t code[64]) {
+        struct inet_diag_hostcond cond = { .family = ip->family, .prefix_len = vrrp_ip_bits(ip), .port = -1 };
+        uint8_t size = (uint8_t)(sizeof(struct inet_diag_bc_op) + sizeof cond + vrrp_ip_size(ip));
+        struct inet_diag_bc_op op = { .code = which, .yes = size, .no = (uint16_t)(size + 4) };
 
         memcpy(code, &op, sizeof op);
         memcpy(code + sizeof op, &cond, sizeof cond);
-        memcpy(code + sizeof op + sizeof cond, local->b, vrrp_ip_size(local));
+        memcpy(code + sizeof op + sizeof cond, ip->b, vrrp_ip_size(ip));
         return size;
 }
 
-size_t vrrp_diag_dump(void *buf, uint32_t seq, uint8_t family, const struct vrrp_ip *local) {
+static size_t dump(void *buf, uint32_t seq, uint8_t family, uint8_t which, const struct vrrp_ip *ip) {
         struct inet_diag_req_v2 q = { .sdiag_family = family,
                                       .sdiag_protocol = IPPROTO_TCP,
                                       .idiag_states = CONNECTED };
         struct nlmsghdr *h = request(buf, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, seq, &q);
         uint8_t code[64];
 
-        mnl_attr_put(h, INET_DIAG_REQ_BYTECODE, source_is(local, code), code);
+        mnl_attr_put(h, INET_DIAG_REQ_BYTECODE, address_is(which, ip, code), code);
         return h->nlmsg_len;
+}
+
+size_t vrrp_diag_dump(void *buf, uint32_t seq, uint8_t family, const struct vrrp_ip *local) {
+        return dump(buf, seq, family, INET_DIAG_BC_S_COND, local);
+}
+
+size_t vrrp_diag_dump_clients(void *buf, uint32_t seq, const struct vrrp_ip *remote) {
+        return dump(buf, seq, remote->family, INET_DIAG_BC_D_COND, remote);
 }
 
 size_t vrrp_diag_destroy(void *buf, uint32_t seq, const struct vrrp_diag *socket) {

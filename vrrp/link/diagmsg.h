@@ -25,6 +25,8 @@ int vrrp_diag_parse(const void *buf, size_t size, vrrp_diag_fn *fn, void *userda
  * sockets of `family` that are connected (or being so) with `local` as their own address: the kernel filters.
  */
 size_t vrrp_diag_dump(void *buf, uint32_t seq, uint8_t family, const struct vrrp_ip *local);
+/* Dumps the sockets of the same family that are connected to `remote`. */
+size_t vrrp_diag_dump_clients(void *buf, uint32_t seq, const struct vrrp_ip *remote);
 size_t vrrp_diag_destroy(void *buf, uint32_t seq, const struct vrrp_diag *socket);
 
 #endif

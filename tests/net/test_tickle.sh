@@ -1,0 +1,77 @@
+#!/bin/bash
+# When the holder of the VIP loses power, its successor resets the idle connections to the API server's port. This must
+# work for IPv4 and IPv6, for a list of several pages, for a client on a master, and through firewalls that drop
+# packets which conntrack calls invalid.
+# shellcheck disable=SC2154,SC2317 # the sourced files set dir, owner and agent; wait_for calls functions
+set -u
+here=$(dirname "$0")
+# shellcheck source=/dev/null
+for library in hosts agents; do . "$here/$library.sh"; done
+needs openssl python3 nft
+own_namespaces "$@"
+trap 'remove_hosts 2>/dev/null; umount /etc "$dir/over"; rm -rf "$dir"' EXIT
+export KEEP=1 # until nothing is mounted below $dir
+build_hosts 4 # the fourth is a worker
+hosts="1 2 3"
+failed=0
+
+make_key "$dir/vip.key"
+# The agents of a cluster read their members from /etc/triarch. The overlay exists in this mount namespace only.
+mkdir "$dir/over" && mount -t tmpfs over "$dir/over" && mkdir "$dir/over/up" "$dir/over/work" &&
+	mount -t overlay -o "lowerdir=/etc,upperdir=$dir/over/up,workdir=$dir/over/work" over /etc || exit 1
+mkdir -p /etc/triarch
+printf '{"gen": 1, "members": [%s]}\n' "$(for i in $hosts; do
+	printf '{"id": "%016x", "name": "n%s", "address": "10.77.0.%s", "witness": false}\n' "$i" "$i" "$i"
+done | paste -sd,)" >/etc/triarch/members.json
+
+for i in $hosts 4; do
+	in_ns "$i" nft -f - <<-END || exit 1
+		table inet firewall {
+			chain input { type filter hook input priority 0; meta l4proto tcp ct state invalid drop; }
+		}
+	END
+done
+for i in $hosts; do
+	configure_default "$i" <<-END
+		health: { apiServer: { enabled: false }, etcd: { enabled: false }, kubelet: { enabled: false }, clock: { enabled: false } }
+		stateDir: $dir/a$i
+	END
+	cat >>"$dir/a$i/config.yaml" <<-END
+		---
+		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.34.3 }
+		---
+		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: { advertiseAddress: 10.77.0.$i } }
+	END
+	ip netns exec "h$i" python3 "$here/idle_clients.py" serve 6443 >"$dir/server$i" &
+	start_agent "$i"
+done
+for i in $hosts; do wait_for 60 grep -qs listening "$dir/server$i" || bad "server $i" "it does not listen"; done
+wait_for 30 one_owner || { bad start "$(cat "$dir"/a?/log)"; exit 1; }
+read -r owner _ <<<"$(owners)"
+
+clients=$(tr ' ' '\n' <<<"$hosts 4" | grep -vx "$owner")
+for i in $clients; do
+	ip netns exec "h$i" python3 "$here/idle_clients.py" connect 6443 50 10.77.0.100 fd77::100 >"$dir/client$i" 2>&1 &
+done
+for i in $clients; do wait_for 60 grep -qs connected "$dir/client$i" || bad "client $i" "$(cat "$dir/client$i")"; done
+
+# Counts the last of the six pages (three for each family) as it arrives at the backups. Its index, the number of pages
+# and its number of clients are at bytes 10, 11 and 31 of the body, which follows 8 bytes of UDP and 64 of the header.
+backups=$(grep -vx 4 <<<"$clients")
+for i in $backups; do
+	in_ns "$i" nft add rule inet firewall input udp dport 7644 @th,584,8 8 @th,656,16 0x0506 @th,824,8 30 counter
+done
+has_list() { in_ns "$1" nft list table inet firewall | grep -Eq 'counter packets ([2-9]|[1-9][0-9])'; }
+for i in $backups; do wait_for 30 has_list "$i" || bad "list on n$i" "$(in_ns "$i" nft list table inet firewall)"; done
+if grep -q reset "$dir"/client?; then bad "before the failure" "$(cat "$dir"/client?)"; else ok "the connections stay while the holder lives"; fi
+
+begun=$(now)
+ip -n h0 link set "port$owner" down
+for i in $clients; do
+	if wait_for 20 grep -qx 'reset 100' "$dir/client$i"; then
+		ok "all 100 idle connections of host $i are reset" "within $(since "$begun") ms"
+	else
+		bad "clients on host $i" "$(cat "$dir/client$i" "$dir"/a?/log)"
+	fi
+done
+exit $failed

@@ -13,3 +13,9 @@ const char *time_text(struct timespec t, char out[TIME_TEXT_SIZE]) {
         snprintf(out + n, TIME_TEXT_SIZE - n, ".%03uZ", (unsigned)(t.tv_nsec / 1000000) % 1000);
         return out;
 }
+
+time_t time_text_seconds(const char *text) {
+        struct tm tm = { 0 };
+
+        return strptime(text, "%Y-%m-%dT%H:%M:%S", &tm) ? timegm(&tm) : 0;
+}

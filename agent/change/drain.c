@@ -1,29 +1,31 @@
 #include "agent/change/drain.h"
 #include "agent/base/jread.h"
 #include "agent/base/time_text.h"
+#include "agent/dns/move.h"
 #include <errno.h>
 
 static const char *mark_of(const json_t *object, const char *name) {
         return kube_string(object, "metadata", "annotations", name, NULL);
 }
 
-/* Only over the node as it was read: a person may cordon it at the same time. since: NULL takes all away. */
-static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t *node, bool our_cordon,
+/* Only over the node as it was read: a person may cordon it at the same time. since: NULL takes all away.
+ * reason: NULL if the cordon is the operator's. */
+static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t *node, const char *reason,
                        const char *since, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = NULL;
 
         patch = json_pack("{s:{s:s, s:{s:s?, s:s?}}}", "metadata", "resourceVersion",
                           json_text(json_object_get(node, "metadata"), "resourceVersion"), "annotations",
-                          DRAIN_MARK, since && our_cordon ? "upgrade" : NULL, DRAIN_SINCE, since);
-        if (!patch || (our_cordon && json_object_set_new(patch, "spec",
-                                                         json_pack("{s:o}", "unschedulable",
-                                                                   since ? json_true() : json_null())) < 0))
+                          DRAIN_MARK, since ? reason : NULL, DRAIN_SINCE, since);
+        if (!patch || (reason && json_object_set_new(patch, "spec",
+                                                     json_pack("{s:o}", "unschedulable",
+                                                               since ? json_true() : json_null())) < 0))
                 return error_memory(e);
         return kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e);
 }
 
-static int cordon(struct kube *k, const char *name, char since[TIME_TEXT_SIZE], struct error *e) {
-        const struct kube_ref ref = { "v1", "Node", NULL, name };
+static int cordon(struct kube *k, const struct drain *d, char since[TIME_TEXT_SIZE], struct error *e) {
+        const struct kube_ref ref = { "v1", "Node", NULL, d->node };
         CLEANUP(jread_decref) json_t *node = NULL;
         struct timespec now;
         bool cordoned;
@@ -35,9 +37,16 @@ static int cordon(struct kube *k, const char *name, char since[TIME_TEXT_SIZE], 
                 return r == -ENOENT ? 0 : r;
         cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulable"));
         if (!cordoned || !mark_of(node, DRAIN_SINCE))
-                return write_marks(k, &ref, node, !cordoned || mark_of(node, DRAIN_MARK), since, e);
+                return write_marks(k, &ref, node, !cordoned || mark_of(node, DRAIN_MARK) ? d->reason : NULL,
+                                   since, e);
         snprintf(since, TIME_TEXT_SIZE, "%s", mark_of(node, DRAIN_SINCE));
         return 0;
+}
+
+int drain_cordon(struct kube *k, const struct drain *d, struct error *e) {
+        char since[TIME_TEXT_SIZE];
+
+        return cordon(k, d, since, e);
 }
 
 /* The kind of what makes it again; "": nothing does. */
@@ -92,23 +101,40 @@ static bool send_away(struct kube *k, const json_t *pod, bool no_eviction, struc
         return false;
 }
 
-int drain_node(struct kube *k, const char *node, bool no_eviction, struct error *e) {
+static bool is_movable_dns(const json_t *object) {
+        struct dns_pod pod;
+
+        return dns_pod_parse(object, &pod) && *pod.replica_set;
+}
+
+/* Returns true, with the reason in *e, while the drain has to wait for CoreDNS. */
+static bool waits_for_dns(struct kube *k, const struct drain *d, const char *since, struct error *e) {
+        int r;
+
+        if (!d->moves_dns || time(NULL) - time_text_seconds(since) > DNS_EVACUATE_S)
+                return false;
+        r = dns_evacuate_step(k, d->node, e);
+        return r != DNS_DONE && r != DNS_STAYS;
+}
+
+int drain_node(struct kube *k, const struct drain *d, struct error *e) {
         CLEANUP(jread_decref) json_t *pods = NULL;
         char since[TIME_TEXT_SIZE];
-        bool held = false, left = false;
+        bool held = false, left;
         const json_t *pod;
         size_t i;
         int r;
 
-        if ((r = cordon(k, node, since, e)) < 0 || (r = kube_list_pods(k, node, &pods, e)) < 0)
+        if ((r = cordon(k, d, since, e)) < 0 || (r = kube_list_pods(k, d->node, &pods, e)) < 0)
                 return r;
+        left = waits_for_dns(k, d, since, e);
         json_array_foreach(pods, i, pod) {
                 struct error why;
                 bool goes;
 
-                if (stays(pod, since))
+                if (stays(pod, since) || (d->moves_dns && is_movable_dns(pod)))
                         continue;
-                goes = send_away(k, pod, no_eviction, &why);
+                goes = send_away(k, pod, d->no_eviction, &why);
                 if (!held)
                         *e = why;
                 held |= !goes;

@@ -1,17 +1,26 @@
-/* The pods of this master go elsewhere before its kubelet gets another minor version. Each call does what can
- * be done now, and returns within seconds. */
+/* Draining of this master's node, before its kubelet gets another minor version or for `maintenance --drain`.
+ * Each call does what is possible now, and returns within seconds. Errors are as in kube.h. */
 #ifndef AGENT_CHANGE_DRAIN_H
 #define AGENT_CHANGE_DRAIN_H
 
 #include "agent/clients/kube.h"
 
-#define DRAIN_MARK  "triarch.dev/cordoned"      /* annotation: the cordon is ours, and goes again */
-#define DRAIN_SINCE "triarch.dev/drained-since" /* pods that are made later stay */
+#define DRAIN_MARK  "triarch.dev/cordoned"      /* annotation: triarch set the cordon, and removes it */
+#define DRAIN_SINCE "triarch.dev/drained-since" /* pods that are created later stay */
 
-/* 1: no pod is left that has to go; 0: *e says which one is waited for; negative: as kube.h. no_eviction:
- * pods are deleted, also those that no controller makes again. */
-int drain_node(struct kube *k, const char *node, bool no_eviction, struct error *e);
-/* A cordon of somebody else stays. */
+struct drain {
+        const char *node;
+        const char *reason; /* value of DRAIN_MARK: "upgrade" or "maintenance" */
+        bool no_eviction;   /* delete the pods, including those without a controller */
+        bool moves_dns;     /* move CoreDNS by agent/dns/move.h instead of evicting it */
+};
+
+/* Cordons the node without evicting anything. */
+int drain_cordon(struct kube *k, const struct drain *d, struct error *e);
+/* Cordons the node and evicts its pods. Returns 1 when no pod has to go any more, or 0 with the pod that it
+ * waits for in *e. CoreDNS pods that cannot move stay on the node. */
+int drain_node(struct kube *k, const struct drain *d, struct error *e);
+/* Uncordons the node, unless the operator cordoned it. */
 int drain_end(struct kube *k, const char *name, struct error *e);
 
 #endif

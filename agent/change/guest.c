@@ -1,6 +1,7 @@
 #include "agent/change/guest.h"
 #include "agent/change/stage.h"
 #include "agent/change/step.h"
+#include "agent/change/vacate.h"
 
 enum { MOVES = 16 }; /* of the record, in one look */
 
@@ -119,6 +120,7 @@ static void look(struct runner_guest *base, const struct upkeep_etcd *etcd, cons
         if (f->read == TURN_READ && f->n_masters > 0 && !f->full)
                 follow(g, etcd, j, may_plan, f);
         base->active |= is_ours(j);
+        base->active |= !vacate_release(g->config, j, f->well);
         /* The list of masters is in the etcd that the step may have broken. This one is down, then. */
         if (is_ours(j) && j->phase >= TURN_PROVING && f->read == TURN_UNREAD && f->n_masters == 0)
                 f->masters[f->n_masters++] = (struct turn_master){ .self = true };

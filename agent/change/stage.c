@@ -134,6 +134,10 @@ static bool ends_way_back(const struct stage *x) {
 }
 
 static bool is_drained(struct stage *x) {
+        const struct drain drain = { .node = x->config->node_name,
+                                     .reason = "upgrade",
+                                     .no_eviction = x->declared->options.no_eviction,
+                                     .moves_dns = !x->config->dns_disabled };
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error why;
         int r;
@@ -143,7 +147,7 @@ static bool is_drained(struct stage *x) {
         if (json_array_size(x->listed) > 1)
                 aside_relieve(x->config, x->config->node_name);
         if ((r = side_kube(x->config, &k, &why)) == 0)
-                r = drain_node(k, x->config->node_name, x->declared->options.no_eviction, &why);
+                r = drain_node(k, &drain, &why);
         if (r <= 0)
                 error_set(&x->why, EXIT_FAILED, "draining: %s", why.message);
         return r > 0;

@@ -1,6 +1,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
 #include "agent/base/wait.h"
+#include "agent/change/vacate.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_status.h"
@@ -10,35 +11,43 @@
 #include "agent/upkeep/state.h"
 #include <errno.h>
 
-static const char usage[] = "Usage: triarch maintenance run [--again] -- COMMAND [ARGUMENT...]\n"
-                            "       triarch maintenance begin [--again]\n"
-                            "       triarch maintenance end [--node NAME]\n"
-                            "       triarch maintenance status [-o text|json]\n\n"
-                            "One master at a time: for whatever stops this machine or what runs on it, as a "
-                            "reboot or an upgrade\n"
-                            "of its packages. run waits until no other master is in maintenance or being "
-                            "restarted, and all others\n"
-                            "are well; says meanwhile whom it waits for; gives the virtual address away; and "
-                            "runs COMMAND, whose exit\n"
-                            "status is its own. The next master follows when this one has been well for two "
-                            "minutes, after a reboot,\n"
-                            "too. Interrupted before COMMAND has begun, it leaves nothing. begin and end do "
-                            "the same for tools that\n"
-                            "need two calls. A master that died in its turn has it until it is back, or "
-                            "until somebody has looked and\n"
-                            "says `end --node` on another one.";
+static const char usage[] =
+        "Usage: triarch maintenance run [--drain [--disable-eviction]] [--again] -- COMMAND [ARGUMENT...]\n"
+        "       triarch maintenance begin [--drain [--disable-eviction]] [--again]\n"
+        "       triarch maintenance end [--node NAME]\n"
+        "       triarch maintenance status [-o text|json]\n\n"
+        "Runs disruptive work, such as a reboot or a package upgrade, on one master at a time. run waits "
+        "for\n"
+        "the maintenance lock and until all other masters are healthy. It then moves the VIP and CoreDNS to\n"
+        "other nodes, runs COMMAND, and exits with its status. The lock is released when this master has\n"
+        "been healthy for two minutes, also after a reboot. If run is interrupted before COMMAND starts, it\n"
+        "releases the lock. begin and end do the same for tools that need two calls. A master that dies\n"
+        "keeps the lock until it returns, or until you run `end --node` on another master.";
 
 enum { LOCK_PAUSE_MS = 500, LOCK_MS = 30000 };
 
 struct maintenance {
         const char *node;
-        bool again, json;
+        bool again, json, drain, no_eviction;
         char **command; /* behind "--"; NULL: there is none */
 };
 
+struct work {
+        struct vacate vacate;
+        struct command *command;
+};
+
+/* The runner calls this with the lock held, and calls it again after TURN_FAILS. */
+static enum turn_result begin_work(void *userdata, const struct turn_journal *j, uint64_t until_us,
+                                   struct error *e) {
+        struct work *w = userdata;
+
+        return vacate_step(&w->vacate, e) ? command_begin(w->command, j, until_us, e) : TURN_FAILS;
+}
+
 static int has_begun(struct runner *r, const struct turn_action *a, enum turn_result result,
                      struct error *e) {
-        const struct command *c = r->userdata;
+        const struct command *c = ((const struct work *)r->userdata)->command;
 
         (void)a, (void)result, (void)e;
         return c->refused ? -EIO : c->begun;
@@ -58,13 +67,14 @@ static void name_change(const struct command *c, char out[TURN_CHANGE]) {
 
 static int begin(const struct maintenance *m, struct command *c, struct error *e) {
         CLEANUP(config_freep) struct config *config = NULL;
-        CLEANUP(runner_done) struct runner r = { .lock = -1, .begin = command_begin, .userdata = c };
+        struct work work = { .vacate = { .drain = m->drain, .no_eviction = m->no_eviction }, .command = c };
+        CLEANUP(runner_done) struct runner r = { .lock = -1, .begin = begin_work, .userdata = &work };
         struct error later;
         int k = upkeep_config(&config, e);
 
         if (k < 0)
                 return k;
-        r.config = config;
+        r.config = work.vacate.config = config;
         r.wish = (struct turn_due){ .step = c->argv ? TURN_STEP_COMMAND : TURN_STEP_MAINTENANCE,
                                     .by_command = true,
                                     .again = m->again };
@@ -169,7 +179,7 @@ static int status(const struct maintenance *m, struct error *e) {
 static const struct verb {
         const char *name;
         int (*run)(const struct maintenance *m, struct error *e); /* the exit status, or negative with *e */
-        bool node, again, command, json;
+        bool node, begins, command, json;
 } verbs[] = {
         { "run", run, false, true, true, false },
         { "begin", begin_alone, false, true, false, false },
@@ -182,9 +192,11 @@ static int dispatch(const struct common *common, const struct maintenance *m, st
 
         if (r < 0)
                 return r;
+        if (m->no_eviction && !m->drain)
+                return error_set(e, EXIT_INPUT, "maintenance: --disable-eviction needs --drain");
         for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
                 if (common->n_args == 1 && !strcmp(common->args[0], verbs[i].name) &&
-                    (verbs[i].node || !m->node) && (verbs[i].again || !m->again) &&
+                    (verbs[i].node || !m->node) && (verbs[i].begins || !(m->again || m->drain)) &&
                     (verbs[i].command || !m->command) && (verbs[i].json || !m->json))
                         return verbs[i].run(m, e);
         return error_set(e, EXIT_INPUT,
@@ -199,6 +211,10 @@ int cmd_maintenance(int argc, char **argv) {
         int own = argc, r;
         const struct opt table[] = {
                 { "again", 0, OPT_FLAG, &m.again, NULL, "also what another master found to be bad" },
+                { "drain", 0, OPT_FLAG, &m.drain, NULL,
+                  "evict this node's pods first, and uncordon it afterwards" },
+                { "disable-eviction", 0, OPT_FLAG, &m.no_eviction, NULL,
+                  "with --drain: delete the pods, ignoring disruption budgets" },
                 { "node", 0, OPT_STRING, &m.node, "NAME",
                   "end: the turn of that master, which is dead or was looked at" },
                 { 0 },

@@ -6,6 +6,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/clients/unit.h"
+#include "agent/dns/move.h"
 #include "agent/setup/phase.h"
 #include <errno.h>
 
@@ -43,8 +44,11 @@ static int confirm(const struct reset *r, struct error *e) {
  * ends their pods; the data goes when etcd has ended. */
 static int reset_live(struct reset *r, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        const struct config *c = r->config;
         int k;
 
+        if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master)
+                dns_evacuate_leaver(c->node_name, "[reset]");
         reset_vip_member(r);
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;

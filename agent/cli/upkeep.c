@@ -7,6 +7,7 @@
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/upkeep/dns_service.h"
 #include "agent/upkeep/news.h"
 #include <errno.h>
 #include <jansson.h>
@@ -15,7 +16,7 @@
 static const char usage[] =
         "Usage: triarch upkeep status [-o text|json]\n"
         "       triarch upkeep defragment [--force]\n"
-        "       triarch upkeep pause | resume | run | watch\n\n"
+        "       triarch upkeep pause | resume | run | watch | dns\n\n"
         "Restarts that have to be come by themselves, one master after the other: controller-manager and\n"
         "scheduler when their kubeconfig was renewed, the API server each year, and a server that does not\n"
         "take up its new certificate. So does the defragmentation of etcd.\n\n"
@@ -26,7 +27,8 @@ static const char usage[] =
         "  pause    none of these steps begins, on any master. Certificates are still renewed\n"
         "  resume   ends the pause\n"
         "  run      what triarch-upkeep.service does: whatever is open or due on this machine\n"
-        "  watch    what triarch-watch.service does: waits for a change that concerns this machine";
+        "  watch    what triarch-watch.service does: waits for a change that concerns this machine\n"
+        "  dns      run by triarch-dns.service: keeps CoreDNS on two nodes, and fails over when one is down";
 
 enum { BUSY_MS = 2000, FAILED_MS = 5000 };
 
@@ -169,6 +171,8 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
                 return error_set(e, EXIT_INPUT, "upkeep: only defragment has --force");
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "watch"))
                 return watch_run(e);
+        if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "dns"))
+                return dns_service_run(e);
         if (r == 0 && status)
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
@@ -179,8 +183,9 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
                         return r < 0 ? r : verbs[i].run(c, e);
                 }
         return r < 0 ? r
-                     : error_set(e, EXIT_INPUT,
-                                 "upkeep: want status [-o json], defragment, pause, resume, run or watch");
+                     : error_set(
+                               e, EXIT_INPUT,
+                               "upkeep: want status [-o json], defragment, pause, resume, run, watch or dns");
 }
 
 int cmd_upkeep(int argc, char **argv) {

@@ -66,6 +66,10 @@ int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e)
 int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 /* The pods of one node, likewise. */
 int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e);
+/* Lists the objects with one label from the API server's cache, which may lag behind but needs no etcd
+ * quorum. The label and its value must need no URL escaping. */
+int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,
+                     json_t **ret, struct error *e);
 /* Evicts a pod. Returns -EAGAIN at once if a disruption budget does not allow it. */
 int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
 

@@ -169,6 +169,14 @@ int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error 
         return list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Pod" }, filter, ret, e);
 }
 
+int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,
+                     json_t **ret, struct error *e) {
+        char filter[320];
+
+        snprintf(filter, sizeof filter, "&resourceVersion=0&labelSelector=%s%%3D%s", label, value);
+        return list(k, ref, filter, ret, e);
+}
+
 int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
         CLEANUP(jread_decref)
         json_t *body = json_pack("{s:s, s:s, s:{s:s, s:s}}", "apiVersion", "policy/v1", "kind", "Eviction",

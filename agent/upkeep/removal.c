@@ -5,6 +5,7 @@
 #include "agent/clients/etcd_care.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/dns/move.h"
 #include "agent/members/gone.h"
 #include "agent/members/keyfile.h"
 #include "agent/members/masters.h"
@@ -140,7 +141,7 @@ static int try_out(struct removal *r, const struct leaver *old, struct error *e)
 
 int removal_take_out(struct removal *r, const struct leaver *old, struct error *e) {
         const struct roster_master *m = roster_by_id(&r->roster, old->id);
-        struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        struct waiting w;
         int k;
 
         if (!m)
@@ -148,7 +149,10 @@ int removal_take_out(struct removal *r, const struct leaver *old, struct error *
         if ((k = take_turn(r, old, e)) < 0 || (k = mark(r, old, e)) < 0)
                 return k;
         say("%s is on its way out; no other master stops anything meanwhile", old->name);
+        if (m->answers && !r->x.config->dns_disabled)
+                dns_evacuate_leaver(old->name, "[remove]");
         relieve(r, m);
+        w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         w.told_us = w.begun_us;
         while ((k = try_out(r, old, e)) == 0 && wait_more(&w))
                 if (wait_tells(&w))

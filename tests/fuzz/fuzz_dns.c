@@ -1,0 +1,35 @@
+/* Reads any JSON as the pods, nodes, ReplicaSet and EndpointSlices of CoreDNS, and plans with them. No plan
+ * may evict the last ready pod. */
+#include "agent/base/jread.h"
+#include "agent/dns/failover.h"
+#include "agent/dns/monitor.h"
+#include "agent/dns/move.h"
+#include "tests/fuzz/exact.h"
+
+enum { NOW = 1800000000 };
+
+static void check(const struct dns_pods *pods, struct dns_plan plan, const json_t *replica_set) {
+        bool other = false;
+
+        if (plan.action == DNS_SURGE)
+                json_decref(dns_surge_pod(pods, &plan, replica_set));
+        for (size_t i = 0; i < pods->n; i++)
+                other |= pods->v[i].ready && &pods->v[i] != plan.pod;
+        if ((plan.action == DNS_EVICT && !other) || (plan.action != DNS_DONE && !plan.pod))
+                abort();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+        CLEANUP(jread_decref) json_t *input = jread_parse(data, size), *patch = NULL;
+        CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
+        const json_t *nodes = json_object_get(input, "nodes"), *slices = json_object_get(input, "slices");
+        struct dns_monitor monitor = { 0 };
+
+        if (!input || dns_pods_parse(json_object_get(input, "pods"), &pods) < 0)
+                return 0;
+        check(&pods, dns_plan_spread(&pods, nodes, "", NOW), json_object_get(input, "replicaSet"));
+        check(&pods, dns_plan_evacuate(&pods, nodes, "a", NOW), json_object_get(input, "replicaSet"));
+        dns_monitor_update(&monitor, &pods);
+        dns_slice_patch(slices, json_array_get(slices, 0), "a", &patch);
+        return 0;
+}

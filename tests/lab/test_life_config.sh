@@ -24,6 +24,6 @@ shown=4 run host2 config apply -f /root/F "${quickly[@]}"
 expect "a valid flag is applied" exited 0
 expect "each API server runs with it" has_flag kube-apiserver --event-ttl=2h
 expect "kubeadm-config has it" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
-no_gap
+no_gap 500
 expect_pods_undisturbed
 finish

@@ -21,7 +21,7 @@ for name in "${machines[@]}"; do
         expect "$name: the API server serves it" wait_until 90 serves_its_file "$name"
 done
 cluster_settle
-no_gap
+no_gap 500
 expect_pods_undisturbed
 expect "kubectl logs and exec work with the new certificates" poll 30 reaches_pods host2
 expect "kubeadm accepts them" on host1 kubeadm certs check-expiration

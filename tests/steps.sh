@@ -185,5 +185,6 @@ bench_all() {
 step_bench() {
 	one bench bench_all
 	one failover tests/bench/failover
-	[ -z "${ETCD_BIN_DIR:-}" ] || one bootstrap tests/bench/bootstrap
+	one bootstrap tests/bench/bootstrap
+	one outage tests/bench/outage
 }

@@ -34,6 +34,7 @@ dns_survives() {
         experienced dns
         expect "no lookup failed" [ "$failed" = 0 ]
         expect "no query was lost after 25 s" [ "$last_lost_ms" -lt 25000 ]
+        [ "$failed" = 0 ] || dns_report
         experienced application
         expect "no request to the application failed" [ "$failed" = 0 ]
 }

@@ -130,11 +130,24 @@ worker_join() {
         [ "$status" = 0 ] || { cat "$log"; die "join --worker exited with $status"; }
 }
 
+# Prints when queries were lost since `mark`, and what triarch and Kubernetes did about CoreDNS.
+dns_report() {
+        local name
+
+        say "    lost queries by second since $(date -u -d "@$mark_wall" +%T): $(awk -v from="$mark_ns" '
+                $2 >= from && ($4 != "ok" || $3 - $2 > 4.5e9) { print int(($2 - from) / 1e9) }' "$client_logs/dns" | sort -nu | xargs)"
+        for name in "${machines[@]}"; do
+                on "$name" journalctl -q --since "@${mark_wall%.*}" -u 'triarch-*' --grep 'DNS|coredns' || true
+        done
+        k get events -A -o custom-columns=:lastTimestamp,:reason,:involvedObject.name,:message | grep -E 'coredns|NodeNotReady' | sort | tail -n 30 || true
+}
+
 # Since `mark`: no DNS query was lost, and no request to the application failed.
 expect_pods_undisturbed() {
         clients_report
         experienced dns
         expect "no DNS query was lost" [ "$lost" = 0 ]
+        [ "$lost" = 0 ] || dns_report
         experienced application
         expect "no request to the application failed" [ "$failed" = 0 ]
 }

@@ -18,6 +18,7 @@ static const struct journal_unit {
         { UNIT_CERTS, false },
         { "triarch-snapshot.service", false },
         { "triarch-time.service", false },
+        { "triarch-dns.service", false },
         { UNIT_KUBELET, false },
         { "containerd.service", false },
         { "crio.service", true },

@@ -136,7 +136,7 @@ step_suites() { each 1 suite_one trixie sid; }
 net_group_of() { # NAME
 	if [[ $1 = hostile_ip || $1 = hostile_sealed ]]; then
 		echo floods
-	elif grep -qE '/hosts\.sh|triarch" agent' "tests/net/test_$1.sh"; then
+	elif grep -qE '/hosts\.sh|build_hosts|triarch" agent' "tests/net/test_$1.sh"; then
 		echo timed
 	else
 		echo untimed

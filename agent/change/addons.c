@@ -1,5 +1,6 @@
 #include "agent/change/addons.h"
 #include "agent/base/diff.h"
+#include "agent/dns/move.h"
 #include "agent/render/addon.h"
 #include "agent/runtime/containerd_config.h"
 #include <errno.h>
@@ -249,7 +250,12 @@ static int change(struct run *x, struct error *e) {
                 r = plan_texts(x, part, &changes, e);
         for (size_t i = 0; r == 0 && changes && (part = addon_part(x->addon, i)); i++)
                 r = plan_texts(x, part, NULL, e);
-        return r < 0 || !changes || coredns_stays(x) ? r : write_all(x, e);
+        if (r < 0 || !changes || coredns_stays(x) || (r = write_all(x, e)) < 0)
+                return r;
+        /* A kube-proxy that restarted now would keep sending queries to pods that have stopped. */
+        if (!x->shown && !strcmp(x->addon, "coredns"))
+                dns_await_rollout(x->kube);
+        return 0;
 }
 
 static int make(const struct run *x, struct error *e) {

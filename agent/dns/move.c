@@ -230,3 +230,20 @@ void dns_evacuate_leaver(const char *node, const char *prefix) {
         if (evacuate(k, node, prefix, &e) != DNS_DONE)
                 clean_line(stdout, "%s CoreDNS is still on %s: %s", prefix, node, e.message);
 }
+
+static bool is_rolling(struct kube *k) {
+        const struct kube_ref ref = { "apps/v1", "Deployment", DNS_NAMESPACE, "coredns" };
+        CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
+        CLEANUP(jread_decref) json_t *deployment = NULL;
+        struct error e;
+
+        return kube_get(k, &ref, &deployment, &e) == 0 && dns_pods_load(k, &pods, &e) == 0 &&
+               dns_is_rolling(&pods, deployment);
+}
+
+void dns_await_rollout(struct kube *k) {
+        struct waiting w = wait_begin(DNS_START_S * UINT64_C(1000000), PAUSE_MS);
+
+        while (is_rolling(k) && wait_more(&w))
+                ;
+}

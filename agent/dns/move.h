@@ -30,4 +30,7 @@ int dns_evacuate_step(struct kube *k, const char *node, struct error *e);
  * only a warning, because it must not prevent the removal. */
 void dns_evacuate_leaver(const char *node, const char *prefix);
 
+/* Waits until a rolling update of CoreDNS has finished, for DNS_START_S at most. An error ends the wait. */
+void dns_await_rollout(struct kube *k);
+
 #endif

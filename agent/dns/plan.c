@@ -148,3 +148,17 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
                 return step(DNS_STAYS, p);
         return step(self.cordoned ? DNS_EVICT : DNS_CORDON, p);
 }
+
+bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment) {
+        const json_t *status = json_object_get(deployment, "status");
+        bool rolling = json_integer_value(json_object_get(status, "observedGeneration")) <
+                               json_integer_value(json_object_get(json_object_get(deployment, "metadata"),
+                                                                  "generation")) ||
+                       json_integer_value(json_object_get(status, "updatedReplicas")) <
+                               json_integer_value(json_object_get(status, "replicas"));
+
+        FOREACH_POD(p, pods) {
+                rolling |= p->terminating;
+        }
+        return rolling && ready_pod(pods, "");
+}

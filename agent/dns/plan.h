@@ -41,4 +41,7 @@ struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
 
+/* Checks whether a rolling update of the Deployment has still to stop pods that may answer queries. */
+bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment);
+
 #endif

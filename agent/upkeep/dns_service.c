@@ -84,9 +84,14 @@ static int spread(struct service *s, struct error *e) {
         int r;
 
         kube_limits(s->kube, MOVE_MS, 0);
-        if ((r = kube_list(s->kube, &all_nodes, &nodes, e)) < 0 || (r = lock_holder(s->config, &lock, e)) < 0)
+        if ((r = kube_list(s->kube, &all_nodes, &nodes, e)) < 0)
                 return r;
-        plan = dns_plan_spread(&s->pods, nodes, lock.node, time(NULL));
+        plan = dns_plan_spread(&s->pods, nodes, "", time(NULL));
+        if (plan.action == DNS_SURGE) {
+                if ((r = lock_holder(s->config, &lock, e)) < 0)
+                        return r;
+                plan = dns_plan_spread(&s->pods, nodes, lock.node, time(NULL));
+        }
         /* The list of nodes is large in a large cluster. */
         s->next_spread = plan.action == DNS_DONE && json_array_size(nodes) > 8 ? NODES_ROUNDS : 0;
         return dns_perform(s->kube, &s->pods, &plan, e);

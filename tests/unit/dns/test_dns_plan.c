@@ -153,6 +153,32 @@ static void test_evacuate(void **state) {
         check(evacuate_rows, ARRAY_SIZE(evacuate_rows), dns_plan_evacuate);
 }
 
+static void test_rollout(void **state) {
+        static const struct {
+                struct cluster cluster;
+                int observed, updated;
+                bool rolling;
+        } rows[] = {
+                { { .pods = { SPREAD } }, 2, 2, false },
+                { { .pods = { SPREAD } }, 1, 2, true },
+                { { .pods = { SPREAD } }, 2, 1, true },
+                { { .pods = { SPREAD, POD("p3", "a", .terminating = true) } }, 2, 2, true },
+                { { .pods = { POD("p1", NULL, .unready = true) } }, 1, 0, false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
+                CLEANUP(jread_decref)
+                json_t *deployment = json_pack("{s:{s:i}, s:{s:i, s:i, s:i}}", "metadata", "generation", 2,
+                                               "status", "observedGeneration", rows[i].observed, "replicas",
+                                               2, "updatedReplicas", rows[i].updated);
+
+                json_decref(load(&rows[i].cluster, &pods));
+                assert_int_equal(dns_is_rolling(&pods, deployment), rows[i].rolling);
+        }
+}
+
 static json_t *surge_pod_of(const struct cluster *c, const char *spec) {
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
         CLEANUP(jread_decref) json_t *nodes = load(c, &pods);
@@ -217,6 +243,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_spread),
                 cmocka_unit_test(test_evacuate),
+                cmocka_unit_test(test_rollout),
                 cmocka_unit_test(test_surge_pod_keeps_the_operators_affinity),
                 cmocka_unit_test(test_masters_agree_on_the_surge_pods_name),
         };

@@ -189,6 +189,7 @@ static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
         CLEANUP(freep) char *url = NULL;
         curl_off_t after = 0;
         CURLcode code;
+        long sent = 0;
 
         *ret_pause = 0;
         if (asprintf(&url, "%s%s", x->k->server, x->q->path) < 0)
@@ -197,6 +198,8 @@ static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
                 return out_of_memory(x->q, e);
         set_request(x, url, headers);
         code = curl_easy_perform(x->k->easy);
+        curl_easy_getinfo(x->k->easy, CURLINFO_REQUEST_SIZE, &sent);
+        x->k->too_slow = code == CURLE_OPERATION_TIMEDOUT && sent > 0;
         if (code != CURLE_OK)
                 return failed(x, code, e);
         curl_easy_getinfo(x->k->easy, CURLINFO_RESPONSE_CODE, &x->reply->status);

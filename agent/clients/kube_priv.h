@@ -13,6 +13,7 @@ struct kube {
         char *authorization; /* a whole header line, or NULL */
         unsigned timeout_ms, patience_ms;
         unsigned extra_tries; /* retries beyond the patience since the last final reply */
+        bool too_slow;        /* the last try was sent, but timed out */
 };
 struct kube_request {
         const char *method, *path; /* "PATCH", "/api/v1/nodes/n1?..." */

@@ -94,7 +94,8 @@ struct listing {
         unsigned limit; /* items per page */
 };
 
-/* Reads the page that the continue token names ("": the first), with fewer items if it is too large. */
+/* Reads the page that the continue token names ("": the first), with fewer items if it is too large or too
+ * slow. */
 static int read_page(struct kube *k, struct listing *l, const char *token, json_t **ret, struct error *e) {
         char *from = curl_easy_escape(k->easy, token, 0);
         struct target to = { .method = "GET" };
@@ -108,7 +109,7 @@ static int read_page(struct kube *k, struct listing *l, const char *token, json_
                          *from ? "&continue=" : "", from);
                 if ((r = address(l->ref, true, query, &to, e)) == 0)
                         r = send_to(k, &to, NULL, NULL, ret, e);
-        } while (r == -EMSGSIZE && (l->limit /= PAGE_SHRINK) > 0);
+        } while ((r == -EMSGSIZE || (r == -EAGAIN && k->too_slow)) && (l->limit /= PAGE_SHRINK) > 0);
         curl_free(from);
         return r;
 }

@@ -217,6 +217,23 @@ static void test_list_survives_overload_size_and_compaction(void **state) {
         assert_int_equal(json_object_size(json_object_get(json_array_get(pods, 1), "spec")), 0);
 }
 
+static void test_slow_page_is_made_smaller(void **state) {
+        const char *const replies[] = { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", PAGE("a", ""),
+                                        NULL };
+        CLEANUP(jread_decref) json_t *pods = NULL;
+        struct kube_server s;
+        struct error e = { 0 };
+
+        server_make_pki(*state);
+        server_start(&s, *state, replies);
+        CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
+
+        kube_limits(k, 5000, 0);
+        assert_int_equal(kube_list_pods(k, "n1", &pods, &e), 0);
+        server_stop(&s);
+        assert_string_equal(s.asked, PODS("100", "") PODS("25", ""));
+}
+
 /* Each call that retried would consume the next call's reply. */
 static void test_disruption_budget_is_not_retried(void **state) {
         const char *const replies[] = {
@@ -395,6 +412,7 @@ int main(void) {
                 tmp_test(test_too_much_is_not_taken),
                 tmp_test(test_patience_ends),
                 tmp_test(test_list_survives_overload_size_and_compaction),
+                tmp_test(test_slow_page_is_made_smaller),
                 tmp_test(test_disruption_budget_is_not_retried),
                 tmp_test(test_any_string_of_a_workload_is_read),
                 tmp_test(test_a_stranger_is_not_spoken_to),

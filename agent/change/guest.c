@@ -132,7 +132,8 @@ static enum turn_result act(struct runner_guest *base, const struct turn_journal
         struct step s = g->next;
 
         *g->watch.container = '\0';
-        return take_back ? step_take_back(g->plan, j, until_us, e) : step_act(g->plan, &s, j, until_us, e);
+        return take_back ? step_take_back(g->plan, j, until_us, e)
+                         : step_act(g->config, g->plan, &s, j, until_us, e);
 }
 
 struct runner_guest *guest_new(const struct config *c) {

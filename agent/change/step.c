@@ -4,10 +4,12 @@
 #include "agent/change/host.h"
 #include "agent/change/kubelet.h"
 #include "agent/change/no_return.h"
+#include "agent/change/readiness.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/unit.h"
 #include "agent/runtime/cri_container.h"
 #include "agent/setup/last_words.h"
+#include "agent/setup/pod_reason.h"
 #include "agent/upkeep/facts.h"
 #include <errno.h>
 #include <sys/stat.h>
@@ -15,7 +17,9 @@
 
 #define STEP_FILE "new-step.json"
 
-enum { RESTART_S = 90, SLOW_S = 60 }; /* from then on the kubelet is asked why a pod does not start */
+enum { RESTART_S = 90 };
+enum { STUCK_S = 60 };         /* a pod that the kubelet cannot set up for this long has failed */
+enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this long */
 /* After a boot the API server may end for want of its etcd, which says nothing of its manifest. */
 #define BOOT_US INT64_C(120000000)
 
@@ -47,20 +51,32 @@ void step_load(struct step *ret) {
                         "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done", &done,
                         "takenBack", &taken_back, "unitUs", &unit, "why", &why) < 0)
                 return;
-        *ret = (struct step){ (uint64_t)turn, id,         round, settle, new ? PLAN_NEW : PLAN_OLD, began,
-                              done,           taken_back, unit,  0,      plan_flag(o, "risen"),     "" };
+        *ret = (struct step){ (uint64_t)turn,
+                              id,
+                              round,
+                              settle,
+                              new ? PLAN_NEW : PLAN_OLD,
+                              began,
+                              done,
+                              taken_back,
+                              unit,
+                              0,
+                              plan_flag(o, "risen"),
+                              "",
+                              0 };
+        ret->baseline = (unsigned)json_integer_value(json_object_get(o, "baseline"));
         ret->failures = (int)json_integer_value(json_object_get(o, "failures"));
         snprintf(ret->why, sizeof ret->why, "%s", why);
 }
 
 static int store(const struct step *s, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:o}", "turn",
+        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
                               (json_int_t)s->turn, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
                               "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
                               (json_int_t)s->began_us, "done", s->done, "takenBack", s->taken_back, "unitUs",
-                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "why",
-                              finding_string(s->why));
+                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "baseline",
+                              (int)s->baseline, "why", finding_string(s->why));
         int r = upkeep_json_store("", STEP_FILE, o);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "cannot be written") : 0;
@@ -163,12 +179,13 @@ static bool in_time(uint64_t until_us, struct error *e) {
         return upkeep_now_us() < until_us;
 }
 
-enum turn_result step_act(json_t *plan, struct step *s, const struct turn_journal *j, uint64_t until_us,
-                          struct error *e) {
+enum turn_result step_act(const struct config *c, json_t *plan, struct step *s, const struct turn_journal *j,
+                          uint64_t until_us, struct error *e) {
         enum plan_part p = part_of(j);
         int r;
 
         s->turn = j->id;
+        s->baseline = plan_part_is_pod(p) ? readiness_baseline(c, plan_part_name(p)) : 0;
         s->began_us = wall_us();
         if (store(s, e) < 0 || !in_time(until_us, e))
                 return TURN_FAILS;
@@ -247,21 +264,64 @@ static bool end_counts(const struct judging *x, const struct cri_ended *ended) {
                (!x->booted || ended->created_us > boot_us + BOOT_US);
 }
 
-static enum turn_proof judge_absent(struct judging *x, struct cri *cri) {
+static time_t written_s(const struct judging *x) {
+        return (time_t)(written_us(x) / 1000000);
+}
+
+/* Fails the step if a container of the new manifest has exited. Returns whether it did. */
+static bool refute_if_exited(struct judging *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
-        time_t since = (time_t)(written_us(x) / 1000000);
         char words[LAST_WORDS_SIZE];
         struct cri_ended ended;
 
-        if (cri_container_ended(cri, name, x->config->node_name, &ended, &x->watch->lacks) > 0 &&
-            end_counts(x, &ended)) {
-                last_words_of_pod("", name, since, words);
-                return refute(x, "%s ends with status %d%s%s", name, ended.status, *words ? ": " : "", words);
-        }
-        *words = '\0';
-        if (time(NULL) - SLOW_S > since)
-                last_words_of_kubelet(name, since, words);
-        return not_yet(x, "has not started with its file yet", words);
+        if (cri_container_ended(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
+            !end_counts(x, &ended))
+                return false;
+        last_words_of_pod("", name, written_s(x), words);
+        refute(x, "%s ends with status %d%s%s", name, ended.status, *words ? ": " : "", words);
+        return true;
+}
+
+static enum turn_proof judge_absent(struct judging *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        char reason[LAST_WORDS_SIZE];
+
+        if (refute_if_exited(x, cri))
+                return TURN_IS_REFUTED;
+        if (pod_reason_find(name, written_s(x), reason) == POD_REASON_PERMANENT && !x->back && !x->booted &&
+            time(NULL) - STUCK_S > written_s(x))
+                return refute(x, "the kubelet cannot start %s: %s", name, reason);
+        return not_yet(x, "has not started with its file yet", reason);
+}
+
+/* The components delegate authorization to the API server, and it needs etcd. So a probe says nothing about
+ * the manifest unless the API server is up, and a closed port only if the component answers elsewhere. */
+static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome outcome) {
+        const struct turn_facts *f = x->facts;
+
+        for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
+                if (f->masters[i].self)
+                        return f->masters[i].answers || f->masters[i].witness;
+        return outcome == KUBELET_PROBE_UNREACHABLE && f->well;
+}
+
+/* A rollback restores what ran before, whatever its probes say. */
+static enum turn_proof judge_probes(struct judging *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        struct step_watch *w = x->watch;
+        uint64_t now_us = upkeep_now_us();
+        struct readiness r;
+
+        if (x->back || x->step.way == PLAN_OLD)
+                return TURN_IS_PROVEN;
+        readiness_check(x->config, cri, name, x->step.baseline, &r);
+        if (!is_misconfigured(x, r.probe.outcome))
+                w->failing_us = 0;
+        else if (w->failing_us == 0)
+                w->failing_us = now_us;
+        else if (now_us - w->failing_us > (MISCONFIGURED_S + r.delay_s) * UINT64_C(1000000))
+                return refute(x, "%s does not become ready: %s", name, r.probe.why);
+        return r.probe.outcome == KUBELET_PROBE_OK ? TURN_IS_PROVEN : not_yet(x, "is not ready", r.probe.why);
 }
 
 static enum turn_proof judge_pod(struct judging *x) {
@@ -279,8 +339,13 @@ static enum turn_proof judge_pod(struct judging *x) {
         if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
                 return judge_absent(x, cri);
         same = !*w->container || !strcmp(w->container, runs.id);
+        if (!*w->container || !same)
+                w->failing_us = 0;
         memcpy(w->container, runs.id, sizeof w->container);
-        return same ? TURN_IS_PROVEN : not_yet(x, "has started anew", "");
+        if (same)
+                return judge_probes(x, cri);
+        /* The kubelet's first restart has no back-off, so it can fall between two checks. */
+        return refute_if_exited(x, cri) ? TURN_IS_REFUTED : not_yet(x, "has started anew", "");
 }
 
 /* The old flags may be too old for the program that was installed meanwhile. */
@@ -302,7 +367,7 @@ static enum turn_proof judge_unit(struct judging *x, const char *unit) {
                 return TURN_NO_PROOF;
         if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
                 if (x->part == PLAN_KUBELET)
-                        last_words_of_kubelet("", (time_t)(x->step.began_us / 1000000), words);
+                        last_words_of_kubelet((time_t)(x->step.began_us / 1000000), words);
                 return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "",
                               words);
         }

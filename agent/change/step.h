@@ -22,12 +22,13 @@ struct step {
         int failures;           /* of that unit, by then */
         bool risen;             /* all members of etcd have the new minor: its old file would not start */
         char why[DECLARED_WHY]; /* it was refuted; "" */
+        unsigned baseline;      /* of a pod: its probes that failed before the step (readiness.h) */
 };
 void step_load(struct step *ret);
 
 /* *s has id, round, settle_us and way. */
-enum turn_result step_act(json_t *plan, struct step *s, const struct turn_journal *j, uint64_t until_us,
-                          struct error *e);
+enum turn_result step_act(const struct config *c, json_t *plan, struct step *s, const struct turn_journal *j,
+                          uint64_t until_us, struct error *e);
 enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint64_t until_us,
                                 struct error *e);
 /* A part that restarts nothing and needs no proof, without the turn. */
@@ -36,7 +37,8 @@ int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e);
 /* Between two looks. */
 struct step_watch {
         char container[128];
-        struct error lacks; /* what proof still waits for; its message may be "" */
+        uint64_t failing_us; /* since when a probe of that container is misconfigured; 0: none is */
+        struct error lacks;  /* what proof still waits for; its message may be "" */
 };
 /* Sets effect, proof, foreign and settle_us. A part that a person has mended counts as not done from then on.
  */

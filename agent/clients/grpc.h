@@ -10,6 +10,7 @@
 
 enum grpc_code { /* the codes of gRPC that are told apart here */
                  GRPC_OK = 0,
+                 GRPC_UNKNOWN = 2,
                  GRPC_NOT_FOUND = 5,
                  GRPC_ALREADY_EXISTS = 6,
                  GRPC_PERMISSION_DENIED = 7,

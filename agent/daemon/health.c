@@ -73,11 +73,16 @@ static void tell_withheld(struct agent *a, uint64_t now_us) {
 
 static void on_report(void *userdata, enum health_check c, const struct health_result *r) {
         struct health_when now = agent_health_now();
+        struct health_result result = *r;
         struct agent *a = userdata;
 
+        if (c == HEALTH_API_SERVER && r->outcome == HEALTH_OK && *a->probe_fault) {
+                result.outcome = HEALTH_ERROR;
+                result.detail = a->probe_fault;
+        }
         if (c == HEALTH_CLOCK)
                 health_node_clock(&a->node, clock_probe_state(a->clock));
-        health_node_result(&a->node, c, r, now);
+        health_node_result(&a->node, c, &result, now);
         tell_withheld(a, now.us);
         agent_health_arm(a);
 }
@@ -171,7 +176,8 @@ static int open_api_server(struct agent *a, const struct probe_env *env, struct 
 
         if (!h->enabled || a->config->witness)
                 return 0;
-        if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0)
+        if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0 ||
+            (r = agent_probe_fault_init(a)) < 0)
                 return r;
         return http_probe_new(env, HEALTH_API_SERVER, &q, h->interval_us, true, &a->api_server);
 }
@@ -231,5 +237,6 @@ void agent_probes_close(struct agent *a) {
         etcd_probe_free(a->etcd);
         clock_probe_free(a->clock);
         http_free(a->http);
+        a->probe_fault_timer = sd_event_source_disable_unref(a->probe_fault_timer);
         a->health_timer = sd_event_source_disable_unref(a->health_timer);
 }

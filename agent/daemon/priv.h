@@ -69,6 +69,8 @@ struct agent {
         struct http *http;
         struct http_probe *api_server, *kubelet;
         struct etcd_probe *etcd;
+        char probe_fault[HEALTH_REASON]; /* why the kubelet's probes of the API server fail; "" */
+        sd_event_source *probe_fault_timer;
         struct clock_probe *clock;
         bool probing;
         bool keep; /* agent_run() */
@@ -157,6 +159,7 @@ void agent_move_done(struct agent *a);
 /* health.c: checks to class, class to routers */
 int agent_health_init(struct agent *a);
 int agent_probes_open(struct agent *a, struct error *e);
+int agent_probe_fault_init(struct agent *a);
 void agent_probes_close(struct agent *a);
 /* The links of the groups' interfaces: the check fails when all are down. */
 void agent_health_link(struct agent *a);

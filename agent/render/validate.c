@@ -1,6 +1,7 @@
 /* What can be known to be wrong before the first byte is written: everything is rendered, and what the files
  * say in the end must fit what else is made from the configuration. */
 #include "agent/config/in_force.h"
+#include "agent/render/anonymous.h"
 #include "agent/render/values.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
@@ -101,6 +102,8 @@ static int check_pod(const struct phase_ctx *ctx, size_t i, const char *text, si
         }
         if (r == 0 && pods[i].part == PART_ETCD)
                 r = check_metrics(ctx, &pod, e);
+        if (r == 0 && pods[i].part == PART_API_SERVER)
+                r = anonymous_check(ctx->root, &pod, e);
         return r < 0 || ctx->join ? r : check_probes(pods[i].name, &pod, e);
 }
 

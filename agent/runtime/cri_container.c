@@ -95,13 +95,13 @@ static int read_ended(void *target, struct pb_in *in) {
 }
 
 /* 1; 0: there is none, or it has gone since it was listed. */
-static int find(struct cri *c, const char *name, const char *node, struct search *found,
+static int find(struct cri *c, const char *pod, const char *name, const char *node, struct search *found,
                 const struct cri_answer *status, struct error *e) {
         struct pb_out list = { 0 }, one = { 0 };
         struct grpc_status s;
         int r;
 
-        snprintf(found->pod, sizeof found->pod, "%s-%s", name, node);
+        snprintf(found->pod, sizeof found->pod, "%s-%s", pod, node);
         put_filter(&list, name, found->state);
         r = cri_call(c, "/runtime.v1.RuntimeService/ListContainers", &list,
                      &(struct cri_answer){ read_list, found }, ASK_TIMEOUT_S, &s);
@@ -118,9 +118,14 @@ static int find(struct cri *c, const char *name, const char *node, struct search
 
 int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
                        struct error *e) {
+        return cri_container_find_in(c, name, name, node, ret, e);
+}
+
+int cri_container_find_in(struct cri *c, const char *pod, const char *name, const char *node,
+                          struct cri_container *ret, struct error *e) {
         struct search found = { .state = STATE_RUNNING };
         uint64_t ns = 0;
-        int r = find(c, name, node, &found, &(struct cri_answer){ read_started, &ns }, e);
+        int r = find(c, pod, name, node, &found, &(struct cri_answer){ read_started, &ns }, e);
 
         *ret = (struct cri_container){ .started_us = (int64_t)(ns / 1000) };
         memcpy(ret->id, found.id, sizeof ret->id);
@@ -133,7 +138,7 @@ int cri_container_ended(struct cri *c, const char *name, const char *node, struc
         int r;
 
         *ret = (struct cri_ended){ 0 };
-        r = find(c, name, node, &found, &(struct cri_answer){ read_ended, ret }, e);
+        r = find(c, name, name, node, &found, &(struct cri_answer){ read_ended, ret }, e);
         ret->created_us = (int64_t)(found.created / 1000);
         return r;
 }
@@ -150,4 +155,32 @@ int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct e
         if (r == -EREMOTEIO && s.code == GRPC_NOT_FOUND)
                 return 0;
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
+}
+
+/* ExecSyncResponse.exit_code */
+static int read_exit_code(void *target, struct pb_in *in) {
+        struct pb_value code;
+        int r = pb_find(*in, 3, &code);
+
+        if (r > 0)
+                *(int32_t *)target = (int32_t)code.number;
+        return r;
+}
+
+int cri_container_exec(struct cri *c, const char *id, const char *const *argv, unsigned timeout_s,
+                       int32_t *ret_status, struct error *e) {
+        struct pb_out q = { 0 };
+        struct grpc_status s;
+        int r;
+
+        *ret_status = 0;
+        pb_text(&q, 1, id);
+        for (; *argv; argv++)
+                pb_bytes(&q, 2, *argv, strlen(*argv));
+        pb_number(&q, 3, timeout_s);
+        r = cri_call(c, "/runtime.v1.RuntimeService/ExecSync", &q,
+                     &(struct cri_answer){ read_exit_code, ret_status }, timeout_s + 1, &s);
+        if (r < 0)
+                cri_failed(c, r, &s, e);
+        return r == -EREMOTEIO && s.code == GRPC_UNKNOWN ? -ENOEXEC : r < 0 ? r : 0;
 }

@@ -14,6 +14,12 @@ struct cri_container {
  * newest. 1: *ret has it; 0: none runs; negative errno with *e. */
 int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
                        struct error *e);
+/* Does the same for the container `name` of the static pod `pod`, such as a sidecar. */
+int cri_container_find_in(struct cri *c, const char *pod, const char *name, const char *node,
+                          struct cri_container *ret, struct error *e);
+/* Runs a command in the container and waits for its exit status. -ENOEXEC: the command could not start. */
+int cri_container_exec(struct cri *c, const char *id, const char *const *argv, unsigned timeout_s,
+                       int32_t *ret_status, struct error *e);
 
 struct cri_ended {
         int64_t created_us; /* as started_us */

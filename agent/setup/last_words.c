@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <systemd/sd-journal.h>
 
-enum { TAIL = 128 * 1024, JOURNAL_LINES = 2000, STACK_LINES = 60 };
+enum { TAIL = 128 * 1024, STACK_LINES = 60 };
 
 struct line {
         const char *text;
@@ -93,7 +93,7 @@ void last_words_of_pod(const char *root, const char *name, time_t since, char ou
         globfree(&g);
 }
 
-void last_words_of_kubelet(const char *word, time_t since, char out[LAST_WORDS_SIZE]) {
+void last_words_of_kubelet(time_t since, char out[LAST_WORDS_SIZE]) {
         CLEANUP(sd_journal_closep) sd_journal *j = NULL;
         const size_t head = strlen("MESSAGE=");
         const void *data;
@@ -104,17 +104,17 @@ void last_words_of_kubelet(const char *word, time_t since, char out[LAST_WORDS_S
         if (sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY) < 0 ||
             sd_journal_add_match(j, "_SYSTEMD_UNIT=" UNIT_KUBELET, 0) < 0 || sd_journal_seek_tail(j) < 0)
                 return;
-        for (unsigned i = 0; i < (*word ? JOURNAL_LINES : STACK_LINES) && sd_journal_previous(j) > 0; i++) {
+        for (unsigned i = 0; i < STACK_LINES && sd_journal_previous(j) > 0; i++) {
                 struct line l;
 
                 if (sd_journal_get_realtime_usec(j, &us) < 0 || (time_t)(us / 1000000) < since)
                         return;
-                if (sd_journal_get_data(j, "MESSAGE", &data, &n) < 0 || !memmem(data, n, word, strlen(word)))
+                if (sd_journal_get_data(j, "MESSAGE", &data, &n) < 0)
                         continue;
                 l = (struct line){ (const char *)data + head, n - head };
                 if (!*out || is_fatal(l))
                         put(l, out);
-                if (*word || is_fatal(l))
+                if (is_fatal(l))
                         return;
         }
 }

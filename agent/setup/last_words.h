@@ -13,8 +13,7 @@ enum { LAST_WORDS_SIZE = 400 };
 void last_words_pick(const char *log, size_t size, char out[LAST_WORDS_SIZE]);
 /* Of the newest log of the static pod `name`, unless that is older than `since`. */
 void last_words_of_pod(const char *root, const char *name, time_t since, char out[LAST_WORDS_SIZE]);
-/* The kubelet's last line since then that has `word` in it. With "": its last line, or the panic before a
- * stack. */
-void last_words_of_kubelet(const char *word, time_t since, char out[LAST_WORDS_SIZE]);
+/* Returns the kubelet's last line since then, or the panic before a stack trace. */
+void last_words_of_kubelet(time_t since, char out[LAST_WORDS_SIZE]);
 
 #endif

@@ -5,6 +5,7 @@
 #include "agent/clients/unit.h"
 #include "agent/config/fields.h"
 #include "agent/enroll/client.h"
+#include "agent/setup/pod_reason.h"
 #include <dirent.h>
 #include <inttypes.h>
 #include <netinet/tcp.h>
@@ -92,10 +93,13 @@ static void look_at_pod(const char *root, struct learner_facts *f) {
         if (root_path(manifest, root, KUBE_ETCD_MANIFEST) < 0 || stat(manifest, &st) < 0)
                 return;
         last_words_of_pod(root, "etcd", st.st_mtime, f->etcd_said);
-        if (!*root && !f->listens && unit_bus_open(&b, NULL) == 0 &&
-            unit_state(b, UNIT_KUBELET, f->kubelet, NULL) == 0)
-                last_words_of_kubelet(strcmp(f->kubelet, "active") ? "" : "etcd", st.st_mtime,
-                                      f->kubelet_said);
+        if (*root || f->listens || unit_bus_open(&b, NULL) < 0 ||
+            unit_state(b, UNIT_KUBELET, f->kubelet, NULL) < 0)
+                return;
+        if (strcmp(f->kubelet, "active") != 0)
+                last_words_of_kubelet(st.st_mtime, f->kubelet_said);
+        else
+                pod_reason_find("etcd", st.st_mtime, f->kubelet_said);
 }
 
 void learner_look(const char *root, const struct config *c, const struct etcd_client *voter,

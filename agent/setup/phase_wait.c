@@ -7,7 +7,9 @@
 #include "agent/clients/curl.h"
 #include "agent/render/component.h"
 #include "agent/setup/phase.h"
+#include "agent/setup/pod_reason.h"
 #include <errno.h>
+#include <sys/stat.h>
 
 enum { TRY_TIMEOUT_MS = 2000, PAUSE_MS = 100, REPORT_S = 10, POLL_MS = 1000 };
 
@@ -87,6 +89,7 @@ static int api_server_open(const struct phase_ctx *ctx, struct probe *p) {
         return 0;
 }
 
+enum { CAUSE_SIZE = LAST_WORDS_SIZE + 64 };
 enum { MAX_PROBES = 1 + COMPONENTS }; /* beside the API server, as kubeadm waits for them */
 
 /* 1: *p is open; 0: this machine has no such pod, or it listens nowhere. */
@@ -108,6 +111,7 @@ struct wait {
         struct probe v[MAX_PROBES], kubelet; /* the API server first */
         size_t n;
         CURLM *multi;
+        char cause[CAUSE_SIZE]; /* why the pod that is waited for does not start; "": unknown */
 };
 
 static void wait_done(struct wait *w) {
@@ -165,6 +169,39 @@ static void progress(const struct probe *p, double elapsed, unsigned limit_s, do
         fflush(stdout);
 }
 
+/* Sets `out` only if the kubelet reports a problem with the pod. */
+static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
+        char manifest[PATH_MAX], reason[LAST_WORDS_SIZE], log[LAST_WORDS_SIZE] = "";
+        enum pod_reason kind;
+        struct stat st;
+
+        snprintf(manifest, sizeof manifest, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if (stat(manifest, &st) < 0 || (kind = pod_reason_find(name, st.st_mtime, reason)) < POD_REASON_CRASH)
+                return false;
+        if (kind == POD_REASON_CRASH)
+                last_words_of_pod("", name, st.st_mtime, log);
+        if (*log)
+                snprintf(out, CAUSE_SIZE, "%s keeps exiting: %s", name, log);
+        else
+                snprintf(out, CAUSE_SIZE, "the kubelet cannot start %s: %s", name, reason);
+        return true;
+}
+
+/* Prints each new cause once. The API server exits without etcd, so etcd's cause comes first. */
+static void report_cause(struct wait *w, const struct probe *p, const char *clear) {
+        char cause[CAUSE_SIZE];
+
+        if (!(!p->name && find_cause("etcd", cause)) &&
+            !find_cause(p->name ? p->name : "kube-apiserver", cause))
+                *cause = '\0';
+        if (*cause && strcmp(cause, w->cause) != 0) {
+                fputs(clear, stdout);
+                clean_line(stdout, "[wait-control-plane] %s", cause);
+                fflush(stdout);
+        }
+        memcpy(w->cause, cause, sizeof cause);
+}
+
 /* The kubelet starts them all: without it there is nothing to wait for. */
 static bool is_over(const struct timeouts *limits, double elapsed, struct probe *kubelet) {
         if (elapsed * 1e6 >= limits->control_plane_us) {
@@ -175,7 +212,11 @@ static bool is_over(const struct timeouts *limits, double elapsed, struct probe 
 }
 
 static int give_up(const struct wait *w, const struct probe *p, double elapsed, struct error *e) {
-        if (p->name)
+        if (*w->cause)
+                error_set(e, EXIT_FAILED,
+                          "%s does not answer after %.0f s: %s. Fix the cause, then run this again", p->url,
+                          elapsed, w->cause);
+        else if (p->name)
                 error_set(
                         e, EXIT_FAILED,
                         "%s does not answer at %s, %.0f s were waited for it: %s; the kubelet (%s): %s. Its "
@@ -193,14 +234,19 @@ static int give_up(const struct wait *w, const struct probe *p, double elapsed, 
 static int wait_loop(struct wait *w, struct error *e) {
         const struct timeouts *limits = &w->ctx->config->timeouts;
         struct waiting waiting = wait_begin(limits->control_plane_us, PAUSE_MS);
-        double next = 1, elapsed;
+        double next = 1, next_cause = REPORT_S, elapsed;
         const char *clear = isatty(STDOUT_FILENO) ? "\r\033[K" : "";
         const struct probe *p;
 
         for (ask_silent(w); (p = first_silent(w)); ask_silent(w)) {
                 if (is_over(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
+                        report_cause(w, p, clear);
                         fputs(clear, stdout);
                         return give_up(w, p, elapsed, e);
+                }
+                if (elapsed >= next_cause) {
+                        next_cause = elapsed + REPORT_S;
+                        report_cause(w, p, clear);
                 }
                 progress(p, elapsed, limits->control_plane_us / 1000000, &next);
                 wait_pause(PAUSE_MS);

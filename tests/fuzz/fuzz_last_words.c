@@ -1,5 +1,6 @@
 /* Whatever a container wrote, one line comes of it, and nothing that a terminal obeys. */
 #include "agent/setup/last_words.h"
+#include "agent/setup/pod_reason.h"
 #include "pki/util.h"
 #include <stdint.h>
 
@@ -10,6 +11,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
         last_words_pick((const char *)data, size, out);
         if (strpbrk(out, "\n\r\033"))
+                abort();
+        if (pod_reason_of_line("etcd", (const char *)data, size, out) != POD_REASON_NONE &&
+            strpbrk(out, "\n\r\033"))
                 abort();
         return 0;
 }

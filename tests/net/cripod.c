@@ -3,6 +3,7 @@
  *
  * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id
  * cripod SOCKET find NAME NODE                    "ID MICROSECONDS", or "none"
+ * cripod SOCKET exec ID COMMAND...                "status N"
  * cripod SOCKET stop ID SECONDS */
 #include "agent/runtime/cri_container.h"
 #include "agent/runtime/cri_priv.h"
@@ -85,6 +86,17 @@ static int find(struct cri *c, char **args, struct error *e) {
         return r;
 }
 
+static int exec(struct cri *c, char **args, struct error *e) {
+        int32_t status;
+        int r = cri_container_exec(c, args[0], (const char *const *)args + 1, TIMEOUT_S, &status, e);
+
+        if (r == 0)
+                printf("status %d\n", status);
+        else if (r == -ENOEXEC)
+                puts("cannot start");
+        return r;
+}
+
 int main(int argc, char **argv) {
         CLEANUP(cri_freep) struct cri *c = NULL;
         struct error e = { .message = "usage" };
@@ -93,6 +105,7 @@ int main(int argc, char **argv) {
         if (argc >= 5 && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = !strcmp(argv[2], "run") && argc > 6 ? run(c, argv + 3, &e)
                     : !strcmp(argv[2], "find")          ? find(c, argv + 3, &e)
+                    : !strcmp(argv[2], "exec")          ? exec(c, argv + 3, &e)
                     : !strcmp(argv[2], "stop") ? cri_container_stop(c, argv[3], (unsigned)atoi(argv[4]), &e)
                                                : -EINVAL;
         if (r < 0)

@@ -26,3 +26,7 @@ target_link_libraries(flood PRIVATE triarch-flags)
 # A full etcd, through agent/clients/etcd_care.h.
 add_executable(etcdcare net/etcdcare.c)
 target_link_libraries(etcdcare PRIVATE triarch-agent-upkeep)
+
+# Probes and a drain against a real API server, through agent/change.
+add_executable(podcheck net/podcheck.c)
+target_link_libraries(podcheck PRIVATE triarch-agent-cli)

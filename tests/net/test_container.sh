@@ -11,7 +11,7 @@ cat >"$dir/wait.c" <<-END
 	#include <signal.h>
 	#include <unistd.h>
 	static void end(int s) { (void)s; _exit(0); }
-	int main(int argc, char **argv) { (void)argv; if (argc == 1) signal(SIGTERM, end); for (;;) pause(); }
+	int main(int argc, char **argv) { if (argc == 2) return *argv[1] - '0'; if (argc == 1) signal(SIGTERM, end); for (;;) pause(); }
 END
 mkdir "$dir/image" && gcc -static -o "$dir/image/wait" "$dir/wait.c" || exit 1
 python3 - "$dir" <<-'END' || exit 1
@@ -61,6 +61,12 @@ out=$(pod find kube-apiserver host1 2>&1)
 expect "it is found among its neighbours" "^$first [0-9]+$"
 started=${out#* }
 [ "$started" -ge "$before" ] && [ "$started" -le "$(date +%s%6N)" ] && ok "with the time of its start" || bad "the time of its start" "$started"
+for status in 0 3; do
+	out=$(pod exec "$first" /wait $status 2>&1)
+	expect "an exec probe that exits with $status" "^status $status$"
+done
+out=$(pod exec "$first" /bin/sh -c true 2>&1)
+expect "an exec probe whose program is not in the image" '^cannot start$'
 out=$(pod stop "$first" 20 2>&1; echo "status $?"; pod find kube-apiserver host1 2>&1)
 expect "stopped, it is not found any more" '^none$'
 out=$(pod stop "$first" 20 2>&1; echo "status $?")

@@ -1,0 +1,116 @@
+#include "agent/render/anonymous.h"
+#include "agent/base/rootpath.h"
+#include "agent/render/pod_probe.h"
+#include "pki/file.h"
+#include <strings.h>
+
+static bool is_anonymous(const struct static_pod *pod, const struct pod_probe *p) {
+        const char *port = static_pod_flag(pod, "secure-port");
+        const struct ynode *header;
+
+        for (size_t i = 0; (header = pod_item(p->headers, i)); i++)
+                if (!strcasecmp(pod_text(header, "name"), "authorization"))
+                        return false;
+        return p->type == POD_PROBE_HTTP && port && p->port == strtoul(port, NULL, 10);
+}
+
+/* A missing `enabled` means false. YAML 1.1 also spells true as "yes", "y" and "on". */
+static bool is_enabled(const struct ynode *anonymous) {
+        const char *value = pod_text(anonymous, "enabled");
+
+        return !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcasecmp(value, "y") ||
+               !strcasecmp(value, "on");
+}
+
+/* Conditions match the whole path without its query. An empty list admits every path. */
+static bool admits(const struct ynode *conditions, const char *path) {
+        const struct ynode *condition;
+        size_t n, i;
+
+        path += *path == '/';
+        n = strcspn(path, "?");
+        for (i = 0; (condition = pod_item(conditions, i)); i++) {
+                const char *allowed = pod_text(condition, "path");
+
+                if (*allowed == '/' && strlen(allowed + 1) == n && !strncmp(allowed + 1, path, n))
+                        return true;
+        }
+        return i == 0;
+}
+
+int anonymous_check_text(const struct static_pod *pod, const char *file, const char *text, size_t size,
+                         struct error *e) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        struct pod_probe probes[POD_PROBES_MAX];
+        size_t n = pod_probes(pod, "", probes);
+        const struct ynode *anonymous;
+        struct error unused;
+
+        if (ydocs_parse(text, size, file, &docs, &unused) < 0 || docs.n == 0 ||
+            !(anonymous = ynode_get(docs.items[0], "anonymous")) || anonymous->kind != YNODE_MAP)
+                return 0;
+        for (const struct pod_probe *p = probes; p < probes + n; p++) {
+                const struct ynode *conditions = ynode_get(anonymous, "conditions");
+
+                if (!is_anonymous(pod, p))
+                        continue;
+                if (!is_enabled(anonymous))
+                        return error_at(e, file, anonymous->line, anonymous->column,
+                                        "anonymous.enabled is false, so the kubelet's %s of kube-apiserver "
+                                        "(%s) would fail with HTTP 401. "
+                                        "Allow only the probes instead: `anonymous: {enabled: true, "
+                                        "conditions: [{path: /livez}, {path: /readyz}]}`",
+                                        p->field, p->path);
+                if (!admits(conditions, p->path))
+                        return error_at(e, file, conditions->line, conditions->column,
+                                        "anonymous.conditions does not list %.*s, so the kubelet's %s of "
+                                        "kube-apiserver would fail with HTTP 401. Add this path",
+                                        (int)strcspn(p->path, "?"), p->path, p->field);
+        }
+        return 0;
+}
+
+/* Returns the innermost volume mount that contains `path`, and the length of its mount path. */
+static const struct ynode *mount_of(const struct static_pod *pod, const char *path, size_t *ret_length) {
+        const struct ynode *mount, *best = NULL;
+
+        for (size_t i = 0; (mount = pod_item(ynode_get(pod->container, "volumeMounts"), i)); i++) {
+                const char *at = pod_text(mount, "mountPath");
+                size_t n = strlen(at);
+
+                while (n > 0 && at[n - 1] == '/')
+                        n--;
+                if (!strncmp(path, at, n) && (!path[n] || path[n] == '/') && (!best || n > *ret_length)) {
+                        best = mount;
+                        *ret_length = n;
+                }
+        }
+        return best;
+}
+
+static bool host_file(const struct static_pod *pod, const char *path, char ret[PATH_MAX]) {
+        const struct ynode *volumes = ynode_get(ynode_get(pod->docs.items[0], "spec"), "volumes"), *volume;
+        size_t n = 0;
+        const struct ynode *mount = mount_of(pod, path, &n);
+        const char *sub = pod_text(mount, "subPath");
+
+        for (size_t i = 0; mount && (volume = pod_item(volumes, i)); i++)
+                if (!strcmp(pod_text(volume, "name"), pod_text(mount, "name")) &&
+                    ynode_get(volume, "hostPath"))
+                        return snprintf(ret, PATH_MAX, "%s%s%s%s",
+                                        pod_text(ynode_get(volume, "hostPath"), "path"), *sub ? "/" : "", sub,
+                                        path + n) < PATH_MAX;
+        return false;
+}
+
+int anonymous_check(const char *root, const struct static_pod *pod, struct error *e) {
+        const char *path = static_pod_flag(pod, "authentication-config");
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        char file[PATH_MAX], real[PATH_MAX];
+        size_t size;
+
+        if (!path || !host_file(pod, path, file) || root_path(real, root, file) < 0 ||
+            pki_file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
+                return 0;
+        return anonymous_check_text(pod, file, text, size, e);
+}

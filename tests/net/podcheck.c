@@ -1,0 +1,45 @@
+/* The rollout's view of pods, for tests with a real API server.
+ *
+ * podcheck ready POD [BASELINE]   the outcome of readiness_check(), and its reason
+ * podcheck drain                  the result of one drain_node() on this node */
+#include "agent/base/paths.h"
+#include "agent/change/drain.h"
+#include "agent/change/readiness.h"
+#include "agent/change/side.h"
+#include <errno.h>
+
+static int ready(const struct config *c, const char *pod, unsigned baseline, struct error *e) {
+        static const char *const outcomes[] = { "ok", "not ready", "unreachable", "rejected" };
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct readiness readiness;
+        int r = cri_new(c->cri_socket, &cri, e);
+
+        if (r < 0)
+                return r;
+        readiness_check(c, cri, pod, baseline, &readiness);
+        printf("%s: %s\n", outcomes[readiness.probe.outcome], readiness.probe.why);
+        return 0;
+}
+
+static int drain(const struct config *c, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r = side_kube(c, &k, e);
+
+        if (r < 0 || (r = drain_node(k, c->node_name, false, e)) < 0)
+                return r;
+        printf("%s\n", r ? "drained" : e->message);
+        return 0;
+}
+
+int main(int argc, char **argv) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error e = { .message = "usage" };
+        int r = argc < 2 ? -EINVAL : config_load(TRIARCH_CONFIG_FILE, NULL, &c, &e);
+
+        if (r == 0)
+                r = argc > 2 ? ready(c, argv[2], argc > 3 ? (unsigned)strtoul(argv[3], NULL, 10) : 0, &e)
+                             : drain(c, &e);
+        if (r < 0)
+                fprintf(stderr, "%s\n", e.message);
+        return r < 0;
+}

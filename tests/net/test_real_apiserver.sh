@@ -3,10 +3,7 @@
 # and in the health status, and a drain of pods that are large or contain a NUL character.
 source "$(dirname "$0")/alone.sh"
 needs python3
-if [ -z "${ALONE:-}" ]; then
-	programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-	export programs
-fi
+programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
 alone "$@"
 PATH=$programs:$PATH
 export KUBECONFIG=/etc/kubernetes/admin.conf KUBECACHEDIR=$dir/kubectl

@@ -1,0 +1,8 @@
+---
+# By default a stopping API server waits for its watches until it is killed after 30 s. This saves that time at each restart.
+# The demo, the benchmarks and TEST_LONG=1 keep the default.
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+apiServer:
+  extraArgs:
+  - {name: shutdown-send-retry-after, value: "true"}

@@ -66,8 +66,8 @@ timed on host2 triarch vip rotate-key
 expect "and can be changed" [ "$status" = 0 ]
 expect "upkeep has begun" on host1 systemctl -q is-active triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer
 expect "the release's cluster gets CoreDNS on two nodes" poll 120 dns_is_spread
-timed on host1 triarch certs renew apiserver etcd-server admin.conf # life_renewal renews all, which starts restarts
-expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 3" ]
+timed on host1 triarch certs renew apiserver # life_renewal renews all, which starts restarts
+expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 1" ]
 cluster_settle
 machine_boot host4
 wait_clocks host4

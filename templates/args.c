@@ -1,9 +1,33 @@
 #include "templates/args.h"
+#include "templates/vars.h"
 #include <string.h>
+
+/* etcd 3.6 has two spellings of these default arguments, and exits if it gets both. */
+static const struct {
+        const char *ours, *name, *value; /* value: a part of the extra argument's value */
+} synonyms[] = {
+        { "--feature-gates=InitialCorruptCheck=true", "experimental-initial-corrupt-check", "" },
+        { "--experimental-initial-corrupt-check=true", "feature-gates", "InitialCorruptCheck" },
+        { "--watch-progress-notify-interval=5s", "experimental-watch-progress-notify-interval", "" },
+        { "--experimental-watch-progress-notify-interval=5s", "watch-progress-notify-interval", "" },
+};
+
+static bool has_synonym(const struct tmpl_extra *extra, const char *arg) {
+        for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
+                const char *value = tmpl_extra_arg(extra, synonyms[i].name);
+
+                if (value && !strncmp(arg, synonyms[i].ours, strlen(synonyms[i].ours)) &&
+                    strstr(value, synonyms[i].value))
+                        return true;
+        }
+        return false;
+}
 
 bool tmpl_arg_replaced(const struct tmpl_extra *extra, const char *arg) {
         if (strncmp(arg, "--", 2) != 0)
                 return false;
+        if (has_synonym(extra, arg))
+                return true;
         arg += 2;
         for (size_t i = 0; i < extra->n_args; i++) {
                 size_t size = strlen(extra->args[i].name);

@@ -153,8 +153,8 @@ int tmpl_values_check(const struct tmpl_values *v, struct tmpl_error *e) {
                 return tmpl_error_set(e, -EINVAL, "kubernetesVersion: missing");
         if (!tmpl_version_find(v->kubernetes_version))
                 return tmpl_error_set(e, -EOPNOTSUPP,
-                                      "kubernetesVersion: %s is not supported, only v1.%u.x to v1.%u.x are",
-                                      v->kubernetes_version, tmpl_minor_first(), tmpl_minor_last());
+                                      "kubernetesVersion: %s is not supported. Use a release from v1.%u.0 on",
+                                      v->kubernetes_version, tmpl_minor_first());
         if (v->bind_port < 1 || v->bind_port > 65535)
                 return tmpl_error_set(e, -EINVAL, "localAPIEndpoint.bindPort: %u is not in 1..65535",
                                       v->bind_port);

@@ -81,8 +81,12 @@ static bool is_wanted(const struct tmpl_values *v, const struct image *image) {
 }
 
 static int print(const struct tmpl_values *v, const struct image *image, char *out, size_t size) {
-        return image->print ? image->print(v, out, size)
-                            : print_image(out, size, v->image_repository, image->name, v->kubernetes_version);
+        char tag[TMPL_VERSION_SIZE];
+
+        if (image->print)
+                return image->print(v, out, size);
+        return print_image(out, size, v->image_repository, image->name,
+                           tmpl_version_to_tag(v->kubernetes_version, tag));
 }
 
 int tmpl_image(const struct tmpl_values *v, size_t i, char *out, size_t size) {

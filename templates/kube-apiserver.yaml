@@ -46,7 +46,7 @@ spec:
     - ${@proxy_envs}
     - ${@extra_envs}
     - ${@sort}
-    image: ${image_repository}/kube-apiserver:${kubernetes_version}
+    image: ${image_repository}/kube-apiserver:${kubernetes_tag}
     imagePullPolicy: IfNotPresent
     livenessProbe:
       failureThreshold: 8

@@ -34,7 +34,7 @@ spec:
     - ${@proxy_envs}
     - ${@extra_envs}
     - ${@sort}
-    image: ${image_repository}/kube-controller-manager:${kubernetes_version}
+    image: ${image_repository}/kube-controller-manager:${kubernetes_tag}
     imagePullPolicy: IfNotPresent
     livenessProbe:
       failureThreshold: 8

@@ -22,7 +22,7 @@ spec:
     - ${@proxy_envs}
     - ${@extra_envs}
     - ${@sort}
-    image: ${image_repository}/kube-scheduler:${kubernetes_version}
+    image: ${image_repository}/kube-scheduler:${kubernetes_tag}
     imagePullPolicy: IfNotPresent
     livenessProbe:
       failureThreshold: 8

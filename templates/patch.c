@@ -1,6 +1,7 @@
 #include "templates/patch.h"
 #include "templates/check.h"
 #include "templates/patch_priv.h"
+#include "templates/types.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -113,6 +114,14 @@ static int check_result(struct tmpl_patching *p, const struct ynode *tree, const
         return tmpl_patch_fail(p, patch, "leaves no %s of %s", kept->kind, kept->api_version);
 }
 
+/* Checks after each file, so that the value's line belongs to this file. */
+static int check_types(const char *file, const struct ynode *tree, struct tmpl_error *e) {
+        char why[256];
+        const struct ynode *wrong = tmpl_find_wrong_type(tree, why, sizeof why);
+
+        return wrong ? tmpl_error_set(e, -EINVAL, "%s:%u: %s", file, wrong->line, why) : 0;
+}
+
 static int apply_file(const struct tmpl_patch *patch, const struct target *target, struct ynode **tree,
                       struct tmpl_error *e) {
         struct tmpl_patching p = { .file = patch->file, .lists_by_key = target->lists_by_key, .e = e };
@@ -127,7 +136,7 @@ static int apply_file(const struct tmpl_patch *patch, const struct target *targe
                 if (r == 0)
                         r = check_result(&p, *tree, documents.items[i], &kept);
         }
-        return r;
+        return r < 0 ? r : check_types(patch->file, *tree, e);
 }
 
 static const struct target *find_target(const struct tmpl_patch *patches, size_t n, const char *name) {

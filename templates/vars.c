@@ -19,7 +19,6 @@ static const struct name {
         int computed;
         size_t offset;
 } names[] = {
-        VALUE(kubernetes_version),
         VALUE(image_repository),
         VALUE(node_name),
         VALUE(advertise_address),
@@ -33,6 +32,7 @@ static const struct name {
         VALUE(initial_cluster),
         VALUE(cri_socket),
         VALUE(resolv_conf),
+        VAR(kubernetes_tag),
         VAR(bind_port),
         VAR(etcd_image),
         VAR(etcd_members),
@@ -155,7 +155,10 @@ static int init_common(struct tmpl_vars *vars) {
         const struct tmpl_values *v = vars->v;
         unsigned timeout = v->control_plane_timeout_s ? v->control_plane_timeout_s : CONTROL_PLANE_TIMEOUT_S;
         bool ipv6 = tmpl_is_ipv6(v->advertise_address);
+        char tag[TMPL_VERSION_SIZE];
 
+        if (!(vars->kubernetes_tag = strdup(tmpl_version_to_tag(v->kubernetes_version, tag))))
+                return -ENOMEM;
         vars->loopback_host = ipv6 ? "[::1]" : "127.0.0.1";
         vars->proxy_bind_address = ipv6 ? "::" : "0.0.0.0";
         vars->etcd_livez = tmpl_vars_has(vars, TMPL_ETCD_LIVEZ) ? "" : NULL;
@@ -208,7 +211,7 @@ void tmpl_vars_done(struct tmpl_vars *vars) {
                 vars->bind_port,    vars->etcd_image,     vars->etcd_members,  vars->probe_host,
                 vars->probe_port,   vars->advertise_host, vars->etcd_servers,  vars->startup_failures,
                 vars->etcd_ca_file, vars->etcd_cert_file, vars->etcd_key_file, vars->signing_cert,
-                vars->signing_key,
+                vars->signing_key,  vars->kubernetes_tag,
         };
 
         for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)

@@ -13,6 +13,7 @@ struct tmpl_vars {
         char *bind_port, *etcd_image, *etcd_members, *probe_host, *probe_port;
         char *advertise_host, *etcd_servers, *startup_failures; /* host: with brackets where it is IPv6 */
         char *etcd_ca_file, *etcd_cert_file, *etcd_key_file, *signing_cert, *signing_key;
+        char *kubernetes_tag;
         /* Borrowed, or static. */
         const char *probe_scheme, *loopback_host, *authorization_config, *flexvolume_dir;
         const char *proxy_bind_address;

@@ -73,30 +73,82 @@ static const struct tmpl_gate_rule gates[] = {
         { "WaitForAllControlPlaneComponents", 30, 34, 34, 0 },
 };
 
-/* Digits without a leading zero, ended by `end`. */
-static bool parse_number(const char **s, char end, unsigned *ret) {
+enum { MINOR_MAX = 99 }; /* anything higher is a typing error */
+
+/* Reads digits without a leading zero. */
+static bool parse_number(const char **s, unsigned *ret) {
         size_t n = strspn(*s, "0123456789");
 
-        if (!n || n > 4 || (n > 1 && **s == '0') || (*s)[n] != end)
+        if (!n || n > 4 || (n > 1 && **s == '0'))
                 return false;
         *ret = (unsigned)strtoul(*s, NULL, 10);
-        *s += n + (end != '\0');
+        *s += n;
         return true;
+}
+
+/* Vendors use both suffixes of a semantic version. Upstream uses "-" only for its pre-releases. */
+static bool is_vendor_suffix(const char *s) {
+        static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-+";
+
+        return (*s == '+' || *s == '-') && s[1] && !s[strspn(s, allowed)] && strncmp(s, "-alpha", 6) != 0 &&
+               strncmp(s, "-beta", 5) != 0 && strncmp(s, "-rc", 3) != 0;
+}
+
+static bool parse_release(const char *s, unsigned *ret_minor, unsigned *ret_patch) {
+        if (!s || strncmp(s, "v1.", 3) != 0 || strlen(s) >= TMPL_VERSION_SIZE)
+                return false;
+        s += 3;
+        return parse_number(&s, ret_minor) && *s++ == '.' && parse_number(&s, ret_patch) &&
+               (!*s || is_vendor_suffix(s)) && *ret_minor >= tmpl_minor_first() && *ret_minor <= MINOR_MAX;
 }
 
 const struct tmpl_version *tmpl_version_find(const char *version) {
         const struct tmpl_version *found = NULL;
         unsigned minor, patch;
 
-        if (!version || strncmp(version, "v1.", 3) != 0)
-                return NULL;
-        version += 3;
-        if (!parse_number(&version, '.', &minor) || !parse_number(&version, '\0', &patch))
+        if (!parse_release(version, &minor, &patch))
                 return NULL;
         for (size_t i = 0; i < N_VERSIONS; i++)
-                if (versions[i].minor == minor && versions[i].patch <= patch)
+                if (versions[i].minor < minor || (versions[i].minor == minor && versions[i].patch <= patch))
                         found = &versions[i];
         return found;
+}
+
+unsigned tmpl_version_minor(const char *version) {
+        unsigned minor, patch;
+
+        return parse_release(version, &minor, &patch) ? minor : 0;
+}
+
+const char *tmpl_version_upstream(const char *version, char out[TMPL_VERSION_SIZE]) {
+        snprintf(out, TMPL_VERSION_SIZE, "%.*s", (int)strcspn(version, "+-"), version);
+        return out;
+}
+
+static const char *translate(const char *text, char from, char to, char out[TMPL_VERSION_SIZE]) {
+        snprintf(out, TMPL_VERSION_SIZE, "%.*s", TMPL_VERSION_SIZE - 1, text);
+        for (char *s = out; (s = strchr(s, from));)
+                *s = to;
+        return out;
+}
+
+const char *tmpl_version_to_tag(const char *version, char out[TMPL_VERSION_SIZE]) {
+        return translate(version, '+', '_', out);
+}
+
+const char *tmpl_version_from_tag(const char *tag, char out[TMPL_VERSION_SIZE]) {
+        return translate(tag, '_', '+', out);
+}
+
+bool tmpl_version_untested(const char *version, char *out, size_t size) {
+        if (tmpl_version_minor(version) <= tmpl_minor_last())
+                return false;
+        snprintf(
+                out, size,
+                "Kubernetes %s is newer than this release of triarch, which will use the manifests, etcd and "
+                "CoreDNS of 1.%u. Check the Kubernetes release notes, or update triarch",
+                version, tmpl_minor_last());
+        return true;
 }
 
 unsigned tmpl_minor_first(void) {

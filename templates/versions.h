@@ -37,8 +37,19 @@ struct tmpl_version {
         unsigned traits;                    /* of enum tmpl_trait */
 };
 
-/* The row for "v1.34.2". NULL: not such a version, or a minor version that there is no row for. */
+/* Returns the row for a release such as "v1.34.2", which may have a vendor's suffix ("+acme.1", "-eks-1-34").
+ * A minor version newer than the table gets the last row. NULL: a pre-release, too old, or not a version. */
 const struct tmpl_version *tmpl_version_find(const char *version);
+/* Returns 34 for "v1.34.2", or 0 if tmpl_version_find() refuses the version. */
+unsigned tmpl_version_minor(const char *version);
+enum { TMPL_VERSION_SIZE = 64 };
+/* Removes the vendor's suffix: "v1.34.2" for "v1.34.2+acme.1". Returns out. */
+const char *tmpl_version_upstream(const char *version, char out[TMPL_VERSION_SIZE]);
+/* Convert between a version and its image tag, which has "_" in place of "+". Both return out. */
+const char *tmpl_version_to_tag(const char *version, char out[TMPL_VERSION_SIZE]);
+const char *tmpl_version_from_tag(const char *tag, char out[TMPL_VERSION_SIZE]);
+/* Describes the risk of a minor version that is newer than the table. Returns false for any other version. */
+bool tmpl_version_untested(const char *version, char *out, size_t size);
 /* 29 for v1.29: the first and the last minor version. */
 unsigned tmpl_minor_first(void), tmpl_minor_last(void);
 /* The highest patch level of that minor version that this program has heard of. */

@@ -292,8 +292,8 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                 CLEANUP(jread_decref) json_t *writes = json_array();
                 const char *unwanted = addon_unwanted(to, addons[i]);
                 struct run x = { .kube = k,
-                                 .from = { from, a, ADDON_DNS_REPLICAS, cni },
-                                 .to = { to, b, ADDON_DNS_REPLICAS, cni },
+                                 .from = { from, a, ADDON_DNS_REPLICAS, cni, "" },
+                                 .to = { to, b, ADDON_DNS_REPLICAS, cni, "" },
                                  .shown = shown,
                                  .findings = findings,
                                  .addon = addons[i],

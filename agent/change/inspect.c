@@ -4,6 +4,7 @@
 #include "agent/render/values.h"
 #include "agent/runtime/cri.h"
 #include "agent/setup/preflight.h"
+#include "templates/gates.h"
 #include "templates/removed.h"
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -52,7 +53,9 @@ static void check_argument(const char *where, const char *component, const char 
                 char one[256];
 
                 snprintf(one, sizeof one, "%.*s", (int)strcspn(s, ","), s);
-                if (tmpl_removed_arg(component, version, name, one, why, sizeof why))
+                if (tmpl_removed_arg(component, version, name, one, why, sizeof why) ||
+                    (!strcmp(component, "kubelet") && !strcmp(name, "feature-gates") &&
+                     tmpl_locked_gate(version, one, why, sizeof why)))
                         finding_add(findings, FINDING_ERROR, "%s: %s%s", where, why, how);
         } while ((s = strchr(s, ',')) && *++s);
 }
@@ -111,7 +114,7 @@ void inspect_gates(const char *where, const char *text, const char *version, con
         if (text && ydocs_parse(text, strlen(text), "", &docs, &unused) == 0 && docs.n)
                 gates = ynode_get(docs.items[0], "featureGates");
         for (size_t i = 0; gates && gates->kind == YNODE_MAP && i < gates->n; i++)
-                if (tmpl_removed_gate(version, gates->keys[i]->value, why, sizeof why))
+                if (tmpl_gate_entry_refused(version, gates->keys[i]->value, gates->items[i], why, sizeof why))
                         finding_add(findings, FINDING_ERROR, "%sfeatureGates: %s%s", where, why, how);
 }
 

@@ -3,6 +3,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/change/side.h"
 #include "agent/render/in_force.h"
+#include "templates/versions.h"
 
 #define DPKG_STATUS "/var/lib/dpkg/status"
 
@@ -20,12 +21,15 @@ const char *kubelet_installed(char out[KUBELET_VERSION]) {
 
 /* Going back, only the skew counts. Of a new minor, package sources have the newest patch release alone. */
 bool kubelet_will_do(const char *installed, const char *other, const char *goal) {
+        char upstream[TMPL_VERSION_SIZE];
+
         if (!*installed)
                 return false;
         if (in_force_compare(goal, other) < 0)
                 return side_minor(installed) <= side_minor(goal);
         return side_minor(installed) == side_minor(goal) &&
-               (side_minor(goal) != side_minor(other) || in_force_compare(installed, goal) >= 0);
+               (side_minor(goal) != side_minor(other) ||
+                in_force_compare(installed, tmpl_version_upstream(goal, upstream)) >= 0);
 }
 
 /* A line that begins so and has the word; `after`: directly behind that line. */
@@ -52,8 +56,10 @@ bool kubelet_is_held(const char *root) {
 }
 
 const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]) {
+        char upstream[TMPL_VERSION_SIZE];
         bool held = kubelet_is_held(root);
 
+        version = tmpl_version_upstream(version, upstream);
         version += *version == 'v';
         if (root_has(root, DPKG_STATUS))
                 snprintf(out, KUBELET_TEXT, "apt-get install%s%s 'kubelet=%.32s-*'%s",

@@ -121,11 +121,10 @@ int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
                 snprintf(out + n, ROUTE_VERSION - (size_t)n, ".%u", tmpl_patch_newest(side_minor(out)));
         if (tmpl_version_find(out))
                 return 0;
-        return error_set(
-                e, EXIT_INPUT,
-                "\"%.60s\" is no version that this triarch knows: it has Kubernetes v1.%u.0 to v1.%u.x. "
-                "For a later one update triarch first",
-                given, tmpl_minor_first(), tmpl_minor_last());
+        return error_set(e, EXIT_INPUT,
+                         "\"%.60s\" is not a supported Kubernetes release. Use a version from v1.%u.0 on, "
+                         "such as v1.%u.%u",
+                         given, tmpl_minor_first(), tmpl_minor_last(), tmpl_patch_newest(tmpl_minor_last()));
 }
 
 static int check_step(const char *now, const char *goal, struct error *e) {
@@ -173,12 +172,14 @@ int route_to_version(const struct declared *d, const struct config *own, const c
         CLEANUP(jread_decref) json_t *route = json_array();
         CLEANUP(config_freep) struct config *c = NULL;
         const char *usual = tmpl_version_find(version)->etcd, *tag = NULL;
-        char now[SIDE_TAG];
+        char now[SIDE_TAG], untested[256];
         int r;
 
         if ((r = generation_config(d->proven, own, &c, e)) < 0 ||
             (r = check_step(c->kubernetes_version, version, e)) < 0)
                 return r;
+        if (tmpl_version_untested(version, untested, sizeof untested))
+                finding_add(findings, FINDING_WARNING, "%s", untested);
         if (*side_etcd_tag(c, now) && side_minor(now) == 0)
                 return error_set(e, EXIT_INPUT,
                                  "etcd.local.imageTag is \"%s\", which tells no version; apply one that does",

@@ -12,7 +12,7 @@ int route_to_config(const struct declared *d, const struct config *own, struct w
                     json_t *findings, struct error *e);
 
 /* "1.34.3" and "v1.34.3"; "1.34" is its newest patch release that is known. EXIT_INPUT. */
-enum { ROUTE_VERSION = 32 };
+enum { ROUTE_VERSION = 80 };
 int route_version(const char *given, char out[ROUTE_VERSION], struct error *e);
 /* Over etcd's bridges. bridge: NULL, or a tag in the place of the table's for that minor. */
 int route_to_version(const struct declared *d, const struct config *own, const char *version,

@@ -60,10 +60,12 @@ static json_t *command_for(const char *name, const char *kubelet, const struct c
                            const struct config *to) {
         const char *version = to->kubernetes_version;
         CLEANUP(freep) char *settings = NULL;
+        char upstream[TMPL_VERSION_SIZE];
         size_t size = 0;
         FILE *f;
 
-        if (strcmp(from->kubernetes_version, version) != 0 && in_force_compare(kubelet, version) < 0)
+        if (strcmp(from->kubernetes_version, version) != 0 &&
+            in_force_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
                 return json_sprintf(
                         "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
                         "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",

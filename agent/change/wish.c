@@ -42,7 +42,10 @@ int wish_set(char **text, const char *value) {
 }
 
 static const struct ynode *given(const struct reading *x, const char *kind, const char *path) {
-        return fields_value(fields_document(&x->given, kind), path);
+        const struct ynode *n = fields_value(fields_document(&x->given, kind), path);
+
+        /* An empty string is the same as an omitted field. */
+        return n && n->kind == YNODE_SCALAR && n->type == YTYPE_STRING && !*n->value ? NULL : n;
 }
 
 static int check_generation(const char *text, const char *name, const json_t *proven, struct error *e) {

@@ -37,9 +37,9 @@ static int load(const struct check *k, struct config **ret, struct error *e) {
 
         if (root_path(standard, k->common.root, TRIARCH_CONFIG_FILE) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        r = config_load(k->config_file                ? k->config_file
-                        : access(standard, F_OK) == 0 ? standard
-                                                      : NULL,
+        r = config_load(k->config_file                                   ? k->config_file
+                        : access(standard, F_OK) == 0 || errno == EACCES ? standard
+                                                                         : NULL,
                         &k->flags, ret, e);
         if (r == 0 && !*k->common.root)
                 (void)config_resolve(*ret, &unknown);

@@ -6,6 +6,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/render/in_force.h"
 #include "agent/runtime/oci.h"
+#include "agent/setup/preflight.h"
 #include <errno.h>
 
 static const char usage[] =
@@ -43,20 +44,49 @@ static int parse(int argc, char **argv, struct images *in, struct error *e) {
         return opt_parse(argc, argv, usage, table, &in->common, e);
 }
 
+/* Decides whether to read this machine's configuration. The default images are never a silent substitute for
+ * a configuration that only root can read. */
+static int find_own_config(struct images *in, const char **ret, struct error *e) {
+        snprintf(in->default_config, sizeof in->default_config, "%.*s%s", PATH_MAX - 64, in->common.root,
+                 TRIARCH_CONFIG_FILE);
+        if (access(in->default_config, R_OK) == 0) {
+                *ret = in->default_config;
+                return 0;
+        }
+        if (errno != EACCES)
+                return 0;
+        if (!in->flags.kubernetes_version)
+                return error_set(
+                        e, EXIT_INPUT,
+                        "cannot read %s: permission denied. Run the command as root for this cluster's "
+                        "images, or give --config or --kubernetes-version",
+                        in->default_config);
+        clean_line(stderr,
+                   "triarch: warning: cannot read %s: permission denied. This cluster's image settings are "
+                   "ignored",
+                   in->default_config);
+        return 0;
+}
+
 /* The configuration of this machine's cluster, when none is given. */
 static int load_config(struct images *in, struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
+        struct config_flags flags = in->flags;
         const char *file = in->config_file;
+        char kubelet[TMPL_VERSION_SIZE];
         int r;
 
-        snprintf(in->default_config, sizeof in->default_config, "%.*s%s", PATH_MAX - 64, in->common.root,
-                 TRIARCH_CONFIG_FILE);
-        if (!file && access(in->default_config, R_OK) == 0)
-                file = in->default_config;
-        in->flags.cluster = true;
-        in->flags.any_address = true; /* the images do not depend on the address that a cluster has to have */
-        if ((r = config_load(file, &in->flags, &c, e)) < 0)
+        if (!file && (r = find_own_config(in, &file, e)) < 0)
                 return r;
+        flags.cluster = true;
+        flags.any_address = true; /* the images do not depend on the address that a cluster has to have */
+        flags.runs = file == in->default_config;
+        if (!flags.runs && !flags.kubernetes_version &&
+            !*in->common.root) /* the version that init will use */
+                flags.kubelet_version = preflight_kubelet_fallback(kubelet);
+        if ((r = config_load(file, &flags, &c, e)) < 0)
+                return r;
+        preflight_kubelet_tell_fallback(c);
         if (file == in->default_config && !in->flags.kubernetes_version &&
             (r = in_force(c, in->common.root, false, &now, e)) < 0)
                 return r;

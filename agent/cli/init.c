@@ -7,6 +7,7 @@
 #include "agent/members/retired.h"
 #include "agent/render/in_force.h"
 #include "agent/setup/phase.h"
+#include "agent/setup/preflight.h"
 #include <errno.h>
 
 #define USAGE                                                                                                \
@@ -143,15 +144,38 @@ static int go_by_own_configuration(struct init *in, struct error *e) {
         return r;
 }
 
+/* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
+ * upgraded since the first one. A stored version above the default is found by in_force_upgraded(). */
+static const char *replace_default_version(char out[TMPL_VERSION_SIZE], bool *ret_stored) {
+        const char *kubelet = preflight_kubelet_fallback(out);
+        CLEANUP(config_freep) struct config *own = NULL;
+        struct error unused;
+
+        *ret_stored = config_load(TRIARCH_CONFIG_FILE, NULL, &own, &unused) == 0 && own->cluster;
+        if (!*ret_stored || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
+                return kubelet;
+        if (in_force_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
+                return NULL;
+        snprintf(out, TMPL_VERSION_SIZE, "%s", own->kubernetes_version);
+        return out;
+}
+
 /* Everything that can be wrong with the input is found here, before anything is written. */
 static int load(const struct init *in, bool placeless, struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct config_flags flags = in->flags;
+        char version[TMPL_VERSION_SIZE];
+        bool stored = false;
         int r;
 
         flags.any_address = placeless;
+        flags.runs = in->config_file == in->own_file;
+        if (!*in->common.root && !flags.kubernetes_version) /* a tree may be for another machine */
+                flags.kubelet_version = replace_default_version(version, &stored);
         if ((r = config_load(in->config_file, &flags, &c, e)) < 0)
                 return r;
+        if (!stored)
+                preflight_kubelet_tell_fallback(c);
         if (placeless) {
                 *ret = TAKE_PTR(c);
                 return 0;

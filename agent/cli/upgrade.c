@@ -33,7 +33,7 @@ static int propose(const struct session *s, const struct input *in, const char *
 /* "": there is none. */
 static void newest_of(unsigned minor, const char *now, char out[ROUTE_VERSION]) {
         snprintf(out, ROUTE_VERSION, "v1.%u.%u", minor, tmpl_patch_newest(minor));
-        if (!tmpl_version_find(out) || in_force_compare(out, now) <= 0)
+        if (minor > tmpl_minor_last() || !tmpl_version_find(out) || in_force_compare(out, now) <= 0)
                 *out = '\0';
 }
 

@@ -2,8 +2,6 @@
  * bootstrap tokens, registries. */
 #include "agent/base/paths.h"
 #include "agent/config/fields.h"
-#include "templates/manifest.h"
-#include "templates/removed.h"
 #include "templates/versions.h"
 
 /* ---- feature gates ---- */
@@ -19,10 +17,6 @@ static const struct {
         { "UpgradeAddonsBeforeControlPlane", false, "triarch makes no such upgrades" },
         { "WaitForAllControlPlaneComponents", true, "init always waits for all of them" },
 };
-
-static unsigned minor_of(const struct config *c) {
-        return (unsigned)strtoul(c->kubernetes_version + strlen("v1."), NULL, 10);
-}
 
 /* The machine's own file may name a gate of an older release's table: it changes nothing, and the agent has
  * to start with it. */
@@ -45,7 +39,7 @@ static int check_known(struct config_reader *r, const struct feature_gate *given
 
 static int check_gate(struct config_reader *r, const struct feature_gate *given) {
         const struct tmpl_gate_rule *g = tmpl_gate_find(given->name);
-        unsigned minor = minor_of(r->c);
+        unsigned minor = tmpl_version_find(r->c->kubernetes_version)->minor;
         int k = check_known(r, given, g, minor);
 
         if (k < 0)
@@ -117,71 +111,6 @@ static int check_external_etcd(struct config_reader *r) {
         return check_http_endpoints(r, x);
 }
 
-/* ---- arguments ---- */
-
-static int blame_arg(struct config_reader *r, const char *field, const struct name_value *arg,
-                     const char *why) {
-        return config_blame(r, BLAME(&arg->name), "%s: %s", field, why);
-}
-
-static int check_args(struct config_reader *r, const char *field, const char *component,
-                      const struct name_values *args) {
-        char why[320];
-
-        for (size_t i = 0; i < args->n; i++)
-                if (tmpl_removed_arg(component, r->c->kubernetes_version, args->items[i].name,
-                                     args->items[i].value, why, sizeof why))
-                        return blame_arg(r, field, &args->items[i], why);
-        return 0;
-}
-
-/* The same gates where the kubelet and kube-proxy have theirs. */
-static int check_own_gates(struct config_reader *r, const char *kind, char *const *text) {
-        CLEANUP(ynode_freep) struct ynode *tree = NULL;
-        struct tmpl_error unused;
-        const struct ynode *gates;
-        char why[320];
-
-        if (!*text || tmpl_doc_parse(*text, strlen(*text), kind, &tree, &unused) < 0)
-                return 0; /* told where it is used */
-        gates = ynode_get(tree, "featureGates");
-        for (size_t i = 0; gates && gates->kind == YNODE_MAP && i < gates->n; i++)
-                if (tmpl_removed_gate(r->c->kubernetes_version, gates->keys[i]->value, why, sizeof why))
-                        return config_blame(r, BLAME(text), "%s.featureGates: %s", kind, why);
-        return 0;
-}
-
-/* With an argument that it does not know a component does not start, and init would wait for it in vain. */
-static int check_removed(struct config_reader *r) {
-        const struct config *c = r->c;
-        const struct tmpl_version *version = tmpl_version_find(c->kubernetes_version);
-        const char *tag = c->etcd_image_tag ? c->etcd_image_tag : version ? version->etcd : "";
-        const struct name_values *etcd = &c->etcd.extra_args;
-        char why[320];
-        int k;
-
-        /* Of the flags that kubeadm gives itself. */
-        if (!tmpl_version_has(c->kubernetes_version, NULL, 0, TMPL_ETCD_36) &&
-            tmpl_removed_etcd_arg(tag, "experimental-initial-corrupt-check", why, sizeof why))
-                return config_blame(
-                        r, BLAME(&c->etcd_image_tag),
-                        "etcd.local.imageTag: etcd %s does not start with the flags of Kubernetes "
-                        "%s; take 3.6 at most",
-                        tag, c->kubernetes_version);
-        for (size_t i = 0; i < etcd->n; i++)
-                if (tmpl_removed_etcd_arg(tag, etcd->items[i].name, why, sizeof why))
-                        return blame_arg(r, "etcd.local.extraArgs", &etcd->items[i], why);
-        if ((k = check_args(r, "apiServer.extraArgs", "kube-apiserver", &c->api_server.extra_args)) < 0 ||
-            (k = check_args(r, "controllerManager.extraArgs", "kube-controller-manager",
-                            &c->controller_manager.extra_args)) < 0 ||
-            (k = check_args(r, "scheduler.extraArgs", "kube-scheduler", &c->scheduler.extra_args)) < 0)
-                return k;
-        if ((k = check_args(r, "nodeRegistration.kubeletExtraArgs", "kubelet", &c->kubelet_extra_args)) < 0 ||
-            (k = check_own_gates(r, "KubeletConfiguration", &c->kubelet_config_text)) < 0)
-                return k;
-        return check_own_gates(r, "KubeProxyConfiguration", &c->kube_proxy_config_text);
-}
-
 /* ---- the rest ---- */
 
 static int check_validity(struct config_reader *r) {
@@ -208,8 +137,9 @@ static int check_tokens(struct config_reader *r) {
                                             "bootstrapTokens[%zu]: groups are for tokens with the usage "
                                             "authentication",
                                             i);
-                for (size_t j = 0; j < i; j++)
-                        if (!strncmp(t->items[j].token, a->token, strcspn(a->token, ".")))
+                for (size_t j = 0; a->token && j < i; j++)
+                        if (t->items[j].token &&
+                            !strncmp(t->items[j].token, a->token, strcspn(a->token, ".")))
                                 return config_blame(r, BLAME(&a->token),
                                                     "bootstrapTokens[%zu]: has the same six letters as "
                                                     "another; they name the token",
@@ -233,8 +163,9 @@ int config_check_kubeadm(struct config_reader *r) {
         const struct config *c = r->c;
         int k;
 
-        if ((k = check_gates(r)) < 0 || (k = check_external_etcd(r)) < 0 || (k = check_removed(r)) < 0 ||
-            (k = check_validity(r)) < 0 || (k = check_tokens(r)) < 0 || (k = check_registries(r)) < 0)
+        if ((k = check_gates(r)) < 0 || (k = check_external_etcd(r)) < 0 ||
+            (k = config_check_components(r)) < 0 || (k = check_validity(r)) < 0 ||
+            (k = check_tokens(r)) < 0 || (k = check_registries(r)) < 0)
                 return k;
         if (!c->snapshot_copies != !c->snapshot_seal_to)
                 return config_blame(r, BLAME(&c->snapshot_copies, &c->snapshot_seal_to),

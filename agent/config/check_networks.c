@@ -1,6 +1,7 @@
 /* Networks of services, pods and hosts: their sizes, that they are apart, and that their families fit. */
 #include "agent/base/decimal.h"
 #include "agent/config/fields.h"
+#include "templates/command.h"
 #include <limits.h>
 
 struct networks {
@@ -44,7 +45,7 @@ static unsigned node_mask(const struct config *c, const struct vrrp_ip *a) {
 static bool allocates(const struct config *c) {
         const char *allocate = config_argument(&c->controller_manager.extra_args, "allocate-node-cidrs");
 
-        return !allocate || strcmp(allocate, "false") != 0;
+        return !allocate || !tmpl_flag_is_false(allocate);
 }
 
 unsigned config_node_networks(const struct config *c) {

@@ -173,7 +173,7 @@ static const char defaults[] =
         "apiVersion: kubeadm.k8s.io/v1beta4\n"
         "kind: ClusterConfiguration\n"
         "clusterName: kubernetes\n"
-        "# v1.29 to v1.37.\n"
+        "# v1.29 to v1.37; a newer version is accepted with a warning.\n"
         "kubernetesVersion: v1.36.2\n"
         "# HOST[:PORT] that clients use: the VIP, or a DNS name that leads to it. Default: the VIP, "
         "bindPort.\n"

@@ -1,5 +1,6 @@
 /* The documents of a file: which kinds they are, and each read into its place. */
 #include "agent/config/fields.h"
+#include "templates/types.h"
 #include <errno.h>
 
 /* ---- documents ---- */
@@ -113,6 +114,8 @@ static int check_twice(struct config_reader *r, const struct ydocs *docs,
                                 continue;
                         if (!n && !(n = ynode_get(docs->items[i], t[k].other)))
                                 continue;
+                        if (!*n->value)
+                                continue;
                         if (first && strcmp(first->value, n->value) != 0)
                                 return config_fail(r, n, "the %s is named \"%s\" here and \"%s\" in line %u",
                                                    t[k].what, n->value, first->value, first->line);
@@ -148,20 +151,23 @@ static int check_join(struct config_reader *r, const struct ynode *root) {
 }
 
 static int read_document(struct config_reader *r, const struct config_kind *kind, const struct ynode *root) {
-        const struct ynode *gates;
-        char *text = NULL;
+        const struct ynode *gates, *wrong;
+        char *text = NULL, why[256];
         size_t size;
         int k;
 
         if (kind->fields) {
+                r->empty_is_default = kind->fields != fields_agent;
                 if ((k = config_read_fields(r, kind->fields, root, r->c)) < 0)
                         return k;
                 return kind->join ? check_join(r, root) : check_etcd(r, root);
         }
+        if (r->judge && (wrong = tmpl_find_wrong_type(root, why, sizeof why)))
+                return config_fail(r, wrong, "%s: %s", kind->kind, why);
         if (ynode_render(root, &text, &size) < 0)
                 return config_no_memory(r);
         *(char **)((char *)r->c + kind->text) = text;
-        /* The one part of these documents that is judged here. */
+        /* The gates are checked later, when the version is known. */
         gates = ynode_get(root, "featureGates");
         return gates ? config_remember(r, (char *)r->c + kind->text, gates) : 0;
 }

@@ -101,7 +101,8 @@ struct config_reader {
         const char *file;
         char path[192];   /* "vip.members[1].name" of what is being read */
         bool any_address; /* config_flags */
-        bool judge;
+        bool judge, join;
+        bool empty_is_default; /* in kubeadm's kinds, an empty string is the same as an omitted field */
         struct config_place *places;
         size_t n_places;
 };
@@ -185,6 +186,8 @@ int config_check_vips(struct config_reader *r);
 int config_check_networks(struct config_reader *r);
 int config_check_kubeadm(struct config_reader *r);
 int config_check_arguments(struct config_reader *r);
+/* Refuses the flags and feature gates that would stop a component. Stored configurations are exempt. */
+int config_check_components(struct config_reader *r);
 /* How many nodes get a network of each family for their pods (at most UINT_MAX). */
 unsigned config_node_networks(const struct config *c);
 /* Why two groups cannot be on one interface, where they are or both are still to be found: what must be

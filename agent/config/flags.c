@@ -1,5 +1,6 @@
 /* Flags are read by the same fields as the file, after it: a flag wins, and is blamed by its name. */
 #include "agent/base/duration.h"
+#include "agent/config/context.h"
 #include "agent/config/fields.h"
 #include <errno.h>
 
@@ -117,6 +118,17 @@ static int read_token_ttl(struct config_reader *r, const char *value) {
         return 0;
 }
 
+/* An operator who ignores the KubeletVersion check has chosen the default despite the kubelet. */
+static int follow_kubelet(struct config_reader *r, const char *version) {
+        const struct field *f = config_find(fields_cluster, "kubernetesVersion");
+        const struct ynode n = { .kind = YNODE_SCALAR, .type = YTYPE_ANY, .value = (char *)version };
+
+        if (!version || config_place(r, &r->c->kubernetes_version) || phase_ignored(r->c, "KubeletVersion"))
+                return 0;
+        r->c->version_from_kubelet = true;
+        return config_read_version(r, f, &n, &r->c->kubernetes_version);
+}
+
 int config_read_flags(struct config_reader *r, const struct config_flags *flags) {
         const char *file = r->file;
         int k;
@@ -131,6 +143,8 @@ int config_read_flags(struct config_reader *r, const struct config_flags *flags)
                         return k;
         }
         r->file = file;
+        if ((k = follow_kubelet(r, flags->kubelet_version)) < 0)
+                return k;
         r->c->dry_run = r->c->dry_run || flags->dry_run;
         r->c->witness = r->c->witness || flags->witness;
         return flags->token_ttl ? read_token_ttl(r, flags->token_ttl) : 0;

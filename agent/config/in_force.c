@@ -3,7 +3,9 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
+#include "templates/command.h"
 #include <errno.h>
+#include <strings.h>
 
 /* ---- values that are compared ---- */
 
@@ -21,6 +23,42 @@ static bool is_everywhere(const char *address) {
         return !*address || !strcmp(address, "0.0.0.0") || !strcmp(address, "::") || !strcmp(address, "[::]");
 }
 
+/* Ignores repeated and trailing slashes. */
+static bool same_path(const char *a, const char *b) {
+        if ((*a == '/') != (*b == '/'))
+                return false;
+        while (*a || *b) {
+                size_t n;
+
+                a += strspn(a, "/");
+                b += strspn(b, "/");
+                n = strcspn(a, "/");
+                if (n != strcspn(b, "/") || strncmp(a, b, n) != 0)
+                        return false;
+                a += n;
+                b += n;
+        }
+        return true;
+}
+
+/* The kubelet accepts a path with or without "unix://", and /var/run is a link to /run. */
+static const char *socket_path(const char *endpoint) {
+        if (!strncmp(endpoint, "unix:", 5))
+                endpoint += 5;
+        while (!strncmp(endpoint, "//", 2))
+                endpoint++;
+        return endpoint + (strncmp(endpoint, "/var/run/", 9) ? 0 : strlen("/var"));
+}
+
+/* An IPv6 address has several spellings, and etcd accepts "localhost" in a listen URL. */
+static bool same_host(const char *host, const char *address) {
+        struct vrrp_ip a, b;
+
+        if (!strcmp(host, "localhost"))
+                return !strcmp(address, "127.0.0.1") || !strcmp(address, "::1");
+        return vrrp_ip_parse(host, &a) == 0 && vrrp_ip_parse(address, &b) == 0 && vrrp_ip_equal(&a, &b);
+}
+
 static bool same_networks(const char *a, const char *b) {
         struct network x[NETWORKS_MAX], y[NETWORKS_MAX];
         size_t n = networks_parse(a, x), m = b ? networks_parse(b, y) : 0;
@@ -33,24 +71,22 @@ static bool same_networks(const char *a, const char *b) {
 
 /* Does one of "https://HOST:PORT,..." listen at host:port? */
 static bool listens(const char *urls, const char *host, unsigned port) {
-        char wanted[CONFIG_HOST_PORT_SIZE], word[256], any[32];
-
-        config_host_port(host, port, wanted);
-        snprintf(any, sizeof any, ":%u", port);
         for (const char *s = urls; *s; s += *s == ',') {
                 size_t n = strcspn(s, ",");
-                char *authority, *colon;
+                char word[256], *authority, *colon;
 
                 snprintf(word, sizeof word, "%.*s", (int)n, s);
                 s += n;
                 if (!(authority = strstr(word, "://")))
                         continue;
                 authority += 3;
-                authority[strcspn(authority, "/")] = '\0';
-                if (!strcmp(authority, wanted))
-                        return true;
-                colon = strrchr(authority, ':');
-                if (colon && !strcmp(colon, any) && (*colon = '\0', is_everywhere(authority)))
+                authority[strcspn(authority, "/ ")] = '\0';
+                if (!(colon = strrchr(authority, ':')) || !is_number(colon + 1, port))
+                        continue;
+                *colon = '\0';
+                authority += *authority == '[';
+                authority[strcspn(authority, "]")] = '\0';
+                if (is_everywhere(authority) || same_host(authority, host))
                         return true;
         }
         return false;
@@ -78,7 +114,7 @@ static bool api_port(const struct config *c, const char *value) {
         return is_number(value, c->bind_port);
 }
 static bool api_address(const struct config *c, const char *value) {
-        return is_text(value, c->advertise_address);
+        return !c->advertise_address || same_host(value, c->advertise_address);
 }
 static bool api_everywhere(const struct config *c, const char *value) {
         return is_everywhere(value) || !c->vips.n || c->api_load_balancing;
@@ -90,7 +126,7 @@ static bool pod_networks(const struct config *c, const char *value) {
         return !c->pod_subnet || same_networks(value, c->pod_subnet);
 }
 static bool nodes_have_networks(const struct config *c, const char *value) {
-        return strcmp(value, "false") != 0 || c->cni != CNI_FLANNEL;
+        return !tmpl_flag_is_false(value) || c->cni != CNI_FLANNEL;
 }
 static bool manager_port(const struct config *c, const char *value) {
         return c->patches_dir ||
@@ -100,13 +136,16 @@ static bool scheduler_port(const struct config *c, const char *value) {
         return c->patches_dir || is_number(value, PORT_SCHEDULER);
 }
 static bool anonymous(const struct config *c, const char *value) {
-        return c->patches_dir || strcmp(value, "false") != 0;
+        return c->patches_dir || !tmpl_flag_is_false(value);
 }
 static bool node_name(const struct config *c, const char *value) {
         return is_text(value, c->node_name);
 }
+static bool kubelet_name(const struct config *c, const char *value) {
+        return !c->node_name || !strcasecmp(value, c->node_name); /* the kubelet converts it to lower case */
+}
 static bool etcd_data(const struct config *c, const char *value) {
-        return c->patches_dir || is_text(value, c->etcd_data_dir); /* patches may mount it */
+        return c->patches_dir || same_path(value, c->etcd_data_dir); /* patches may mount it */
 }
 static bool etcd_clients(const struct config *c, const char *value) {
         bool local = !config_argument(&c->etcd.extra_args,
@@ -131,10 +170,10 @@ static bool never(const struct config *c, const char *value) {
 }
 static bool never_true(const struct config *c, const char *value) {
         (void)c;
-        return !strcmp(value, "false");
+        return tmpl_flag_is_false(value);
 }
 static bool cri_socket(const struct config *c, const char *value) {
-        return is_text(value, c->cri_socket);
+        return !c->cri_socket || same_path(socket_path(value), socket_path(c->cri_socket));
 }
 
 /* containerd is set up by what the document says, or by kubeadm's default. */
@@ -146,7 +185,7 @@ static bool cgroup_driver(const struct config *c, const char *value) {
 }
 static bool manifests(const struct config *c, const char *value) {
         (void)c;
-        return !strcmp(value, KUBE_MANIFESTS_DIR) || !strcmp(value, KUBE_MANIFESTS_DIR "/");
+        return same_path(value, KUBE_MANIFESTS_DIR);
 }
 
 static const struct rule {
@@ -204,7 +243,7 @@ static const struct rule {
         { PART_ETCD, "initial-cluster-state", never, "triarch writes it as masters join; leave it out" },
         { PART_ETCD, "force-new-cluster", never_true,
           "at each start it would cut off all other members; leave it out" },
-        { PART_KUBELET, "hostname-override", node_name,
+        { PART_KUBELET, "hostname-override", kubelet_name,
           "certificates and etcd go by nodeRegistration.name (--node-name); give the name there" },
         { PART_KUBELET, "container-runtime-endpoint", cri_socket,
           "images and the runtime's configuration go by nodeRegistration.criSocket (--cri-socket); give the "
@@ -247,6 +286,8 @@ void config_metrics_url(const struct config *c, const char *urls, char out[METRI
         if (!(colon = strrchr(host, ':')))
                 return;
         *colon = '\0';
+        if (!strcmp(host, "localhost")) /* the agent resolves no names; Go listens on the IPv4 address */
+                snprintf(host, sizeof host, "127.0.0.1");
         snprintf(out, METRICS_URL_SIZE, "http://%s:%s",
                  !is_everywhere(host)       ? host
                  : strchr(loopback(c), ':') ? "[::1]"

@@ -115,6 +115,22 @@ int config_read_value(struct config_reader *r, const struct field *f, const stru
         return config_remember(r, target, n);
 }
 
+/* kubeadm cannot tell an empty string from an omitted field, and generated files have many of them. */
+static bool is_omitted(const struct config_reader *r, const struct field *f, const struct ynode *value) {
+        static const struct field_ops *const strings[] = {
+                &op_string,    &op_secret,   &op_choice,     &op_version, &op_endpoint, &op_join_endpoint,
+                &op_node_name, &op_networks, &op_cri_socket, &op_only,    NULL, /* a refused field */
+        };
+
+        if (!r->empty_is_default || f->required || value->kind != YNODE_SCALAR ||
+            value->type != YTYPE_STRING || *value->value)
+                return false;
+        for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+                if (f->ops == strings[i])
+                        return true;
+        return false;
+}
+
 static int read_key(struct config_reader *r, const struct field *table, const struct ynode *key,
                     const struct ynode *value, void *base) {
         const struct field *f = find(table, key->value);
@@ -123,6 +139,8 @@ static int read_key(struct config_reader *r, const struct field *table, const st
 
         if (!f)
                 return unknown_key(r, table, key);
+        if (is_omitted(r, f, value))
+                return 0;
         len = path_push(r, "%s%s", *r->path ? "." : "", f->key);
         if (!f->ops)
                 return config_fail(r, key, "is not taken: %s", f->refused);

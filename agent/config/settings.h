@@ -60,7 +60,7 @@ struct external_etcd {                        /* endpoints.n == 0: etcd runs on 
         char *ca_file, *cert_file, *key_file; /* NULL: http, or no client certificate */
 };
 struct bootstrap_token { /* a token of Kubernetes' API, not of enrolment; a secret */
-        char *token, *description /* NULL */;
+        char *token /* NULL: none is created */, *description /* NULL */;
         uint32_t ttl_s;  /* 0: never expires; default 24 h */
         int64_t expires; /* Unix time; 0: by ttl_s */
         struct str_list usages, groups;
@@ -179,7 +179,8 @@ struct config {
         bool cluster;       /* false: an agent alone, no Kubernetes */
         char *cluster_name; /* "kubernetes"; of an agent alone: "triarch" */
         char *kubernetes_version, *image_repository;
-        char *endpoint_host; /* controlPlaneEndpoint; default: the VIP and bindPort */
+        bool version_from_kubelet; /* config_flags.kubelet_version replaced the default; never written */
+        char *endpoint_host;       /* controlPlaneEndpoint; default: the VIP and bindPort */
         uint16_t endpoint_port;
         /* One network, or one of each family ("10.96.0.0/12,fd00:96::/112"): the first is the primary. As
          * flags take them. pod_subnet NULL: none; with flannel 10.244.0.0/16 by default. */
@@ -238,6 +239,8 @@ struct config {
                             when that was given to an agent alone */
 };
 
+#define CONFIG_DEFAULT_VERSION "v1.36.2" /* of Kubernetes */
+
 enum { CONFIG_TOKEN_TTL_MAX_S = 7 * 24 * 3600 }; /* of every token */
 
 /* Values given by flags: NULL or 0 means not given. Borrowed. `place` in errors is the flag's name. */
@@ -246,7 +249,8 @@ struct config_flags {
         const char *kubernetes_version, *image_repository, *pod_subnet, *service_subnet, *dns_domain;
         const char *cert_dir, *cri_socket, *cert_sans, *ignore_preflight_errors, *skip_phases, *token_ttl;
         const char *bind_port, *patches;
-        const char *cni; /* of a cluster that runs: no command has such a flag */
+        const char *kubelet_version; /* replaces the default kubernetesVersion if no version is given */
+        const char *cni;             /* of a cluster that runs: no command has such a flag */
         bool dry_run;
         bool cluster; /* a cluster is wanted, whatever documents the file has (init) */
         bool join;    /* a JoinConfiguration is applied over the rest; otherwise it is only checked */

@@ -42,7 +42,7 @@ static const struct field taint_fields[] = {
 };
 
 static const struct field token_fields[] = {
-        { "token", &op_secret, IN(bootstrap_token, token), .check = syntax_token, .required = true },
+        { "token", &op_secret, IN(bootstrap_token, token), .check = syntax_token },
         { "description", &op_string, IN(bootstrap_token, description) },
         { "ttl", &op_period, IN(bootstrap_token, ttl_s), .def = "24h", .max = UINT32_MAX },
         { "expires", &op_time, IN(bootstrap_token, expires) },
@@ -88,7 +88,7 @@ static const struct choice image_pulls[] = { { "IfNotPresent", IMAGE_PULL_IF_NOT
 
 #define CLUSTER_GENERAL                                                                                      \
         { "clusterName", &op_string, AT(cluster_name), .def = "kubernetes", .check = syntax_not_empty },     \
-                { "kubernetesVersion", &op_version, AT(kubernetes_version), .def = "v1.36.2" },              \
+                { "kubernetesVersion", &op_version, AT(kubernetes_version), .def = CONFIG_DEFAULT_VERSION }, \
                 { "controlPlaneEndpoint", &op_endpoint, AT(endpoint_host) },                                 \
                 { "imageRepository", &op_string, AT(image_repository), .def = "registry.k8s.io",             \
                   .check = syntax_repository },                                                              \

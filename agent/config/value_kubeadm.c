@@ -54,48 +54,37 @@ int config_read_join_endpoint(struct config_reader *r, const struct field *f, co
         return read_host_port(r, n, target, &r->c->join.endpoint_port);
 }
 
-/* "1.36.2" or "1.36.2-rc.0" without the v; false when it is none. */
-static bool parse_version(const char *s, uint64_t *ret_minor) {
-        char minor[8], patch[8];
-        const char *dot;
-        uint64_t number;
-        size_t len;
+static int refuse_version(struct config_reader *r, const struct ynode *n, const char *version) {
+        char upstream[TMPL_VERSION_SIZE];
+        unsigned major, minor, patch;
 
-        if (strncmp(s, "1.", 2) != 0 || !(dot = strchr(s + 2, '.')) || dot - s > 6)
-                return false;
-        snprintf(minor, sizeof minor, "%.*s", (int)(dot - s - 2), s + 2);
-        len = strspn(dot + 1, "0123456789");
-        if (len == 0 || len > 4 || (dot[1 + len] && dot[1 + len] != '-') ||
-            strspn(dot + 1 + len, "-.abcdefghijklmnopqrstuvwxyz0123456789") != strlen(dot + 1 + len))
-                return false;
-        snprintf(patch, sizeof patch, "%.*s", (int)len, dot + 1);
-        return decimal_parse(minor, 0, 9999, ret_minor) && decimal_parse(patch, 0, 9999, &number);
+        if (tmpl_version_find(tmpl_version_upstream(version, upstream)))
+                return config_bad_value(r, n,
+                                        "is a pre-release or has an invalid suffix. Use a release such as "
+                                        "v1.36.2, or v1.36.2+vendor.1 for a vendor's build");
+        if (sscanf(version, "v%4u.%4u.%4u", &major, &minor, &patch) == 3 && major == 1 &&
+            minor < tmpl_minor_first())
+                return config_fail(r, n, "\"%s\" is out of range; this triarch makes Kubernetes 1.%u to 1.%u",
+                                   n->value, tmpl_minor_first(), tmpl_minor_last());
+        return config_bad_value(r, n,
+                                "must be a version such as v1.36.2 (a label such as stable-1 would "
+                                "have to be looked up, and mean another version on every node)");
 }
 
-/* Stored as "v1.36.2", however it was written. */
+/* Stored as "v1.36.2" or "v1.36.2+vendor.1", however it was written. */
 int config_read_version(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         static const struct field text = { .key = "" };
-        const char *s = n->value;
-        char version[64];
+        char written[TMPL_VERSION_SIZE], version[TMPL_VERSION_SIZE];
         struct ynode value = { .kind = YNODE_SCALAR, .type = YTYPE_ANY, .value = version };
-        uint64_t minor;
         int k = config_want_string(r, n);
 
         (void)f;
         if (k < 0)
                 return k;
-        s += *s == 'v';
-        if (strlen(s) > 40 || !parse_version(s, &minor))
-                return config_bad_value(r, n,
-                                        "must be a version such as v1.36.2 (a label such as stable-1 would "
-                                        "have to be looked up, and mean another version on every node)");
-        if (minor < tmpl_minor_first() || minor > tmpl_minor_last())
-                return config_fail(r, n, "\"%s\" is out of range; this triarch makes Kubernetes 1.%u to 1.%u",
-                                   n->value, tmpl_minor_first(), tmpl_minor_last());
-        if (strchr(s, '-'))
-                return config_fail(r, n, "\"%s\" is no release, and this triarch makes releases alone",
-                                   n->value);
-        snprintf(version, sizeof version, "v%s", s);
+        if (snprintf(written, sizeof written, "v%s", n->value + (*n->value == 'v')) >= (int)sizeof written)
+                return config_bad_value(r, n, "is too long for a version");
+        if (!tmpl_version_find(tmpl_version_from_tag(written, version)))
+                return refuse_version(r, n, version);
         return config_read_string(r, &text, &value, target);
 }
 

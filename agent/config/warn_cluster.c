@@ -2,6 +2,9 @@
 #include "agent/config/fields.h"
 #include "agent/config/in_force.h"
 #include "agent/config/warner.h"
+#include "templates/command.h"
+#include "templates/removed.h"
+#include <strings.h>
 
 enum { MASTERS = 3 };
 
@@ -65,7 +68,7 @@ static void warn_leaders(const struct warner *w, const struct config *c) {
         for (size_t p = 0; p < ARRAY_SIZE(parts); p++)
                 for (size_t i = 0; i < parts[p].args->n; i++)
                         if (!strcmp(parts[p].args->items[i].name, "leader-elect") &&
-                            !strcmp(parts[p].args->items[i].value, "false"))
+                            tmpl_flag_is_false(parts[p].args->items[i].value))
                                 config_warn(w,
                                             "%s.extraArgs: leader-elect is false: with a second master, two "
                                             "would "
@@ -73,7 +76,54 @@ static void warn_leaders(const struct warner *w, const struct config *c) {
                                             parts[p].name);
 }
 
+static void warn_versions(const struct warner *w, const struct config *c) {
+        char text[256];
+
+        if (tmpl_version_untested(c->kubernetes_version, text, sizeof text))
+                config_warn(w, "%s", text);
+        if (c->etcd_image_tag && tmpl_version_has(c->kubernetes_version, NULL, 0, TMPL_ETCD_36_ALWAYS) &&
+            tmpl_etcd_arg_too_new(c->etcd_image_tag, "feature-gates", text, sizeof text))
+                config_warn(w,
+                            "etcd.local.imageTag: etcd %s does not start with the default flags of "
+                            "Kubernetes %s. Use "
+                            "etcd 3.6 or later",
+                            c->etcd_image_tag, c->kubernetes_version);
+}
+
+/* kubeadm would generate a token here, only to print it in its join command. */
+static void warn_tokens(const struct warner *w, const struct config *c) {
+        for (size_t i = 0; i < c->bootstrap_tokens.n; i++)
+                if (!c->bootstrap_tokens.items[i].token)
+                        config_warn(w,
+                                    "bootstrapTokens[%zu] has no token, so none is created. `triarch join` "
+                                    "does not "
+                                    "need one. For `kubeadm join`, run `kubeadm token create` after init",
+                                    i);
+}
+
+static bool has_variable(const struct name_values *envs, const char *name) {
+        for (size_t i = 0; i < envs->n; i++)
+                if (!strcasecmp(envs->items[i].name, name) && *envs->items[i].value)
+                        return true;
+        return false;
+}
+
+static void warn_proxy(const struct warner *w, const char *component, const struct name_values *envs) {
+        if (has_variable(envs, "HTTPS_PROXY") && !has_variable(envs, "NO_PROXY"))
+                config_warn(w,
+                            "%s.extraEnvs sets HTTPS_PROXY but not NO_PROXY, so connections inside the "
+                            "cluster can go "
+                            "to the proxy. Add NO_PROXY with the networks of the nodes, services and pods",
+                            component);
+}
+
 void config_warn_cluster(const struct warner *w, const struct config *c) {
+        warn_versions(w, c);
+        warn_tokens(w, c);
+        warn_proxy(w, "apiServer", &c->api_server.extra_envs);
+        warn_proxy(w, "controllerManager", &c->controller_manager.extra_envs);
+        warn_proxy(w, "scheduler", &c->scheduler.extra_envs);
+        warn_proxy(w, "etcd.local", &c->etcd.extra_envs);
         warn_pods(w, c);
         warn_endpoint(w, c);
         warn_own_addresses(w, c);

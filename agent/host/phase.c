@@ -1,7 +1,7 @@
 #include "agent/base/clean.h"
-#include "agent/base/yaml.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
+#include "templates/manifest.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -36,19 +36,18 @@ void host_warn(const char *fmt, ...) {
         fflush(stdout);
 }
 
+/* This parser gives each boolean as "true" or "false", however it is spelled. */
 static bool top_value(const char *text, const char *key, char *out, size_t size) {
-        struct ydocs d;
+        CLEANUP(ynode_freep) struct ynode *tree = NULL;
         const struct ynode *n;
-        bool found;
 
-        if (!text || ydocs_parse(text, strlen(text), "", &d, NULL) < 0)
+        if (!text || tmpl_doc_parse(text, strlen(text), "", &tree, NULL) < 0)
                 return false;
-        n = d.n > 0 && d.items[0]->kind == YNODE_MAP ? ynode_get(d.items[0], key) : NULL;
-        found = n && n->kind == YNODE_SCALAR && n->type != YTYPE_NULL;
-        if (found)
-                snprintf(out, size, "%s", n->value);
-        ydocs_done(&d);
-        return found;
+        n = ynode_get(tree, key);
+        if (!n || n->kind != YNODE_SCALAR || n->type == YTYPE_NULL)
+                return false;
+        snprintf(out, size, "%s", n->value);
+        return true;
 }
 
 bool host_kubelet_value(const struct config *c, const char *key, char *out, size_t size) {

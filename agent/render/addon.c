@@ -1,6 +1,7 @@
 #include "agent/render/addon.h"
 #include "agent/base/jread.h"
 #include "agent/base/paths.h"
+#include "agent/base/read_only.h"
 #include "templates/objects.h"
 #include <errno.h>
 
@@ -136,9 +137,12 @@ static int patch(const struct tmpl_values *v, const struct addon_part *part, cha
         return 0;
 }
 
-/* Nodes may differ: besides where this master's runtime looks, where Debian's does, and then upstream's. */
+/* Nodes may differ: besides where this master's runtime looks, where Debian's does, and then upstream's.
+ * Returns NULL for a read-only directory, which would keep flannel's pod from starting. */
 static const char *other_cni_dir(const struct addon_source *from) {
-        return !strcmp(from->cni_bin_dir, CNI_BIN_DIR_DEBIAN) ? CNI_BIN_DIR : CNI_BIN_DIR_DEBIAN;
+        const char *dir = !strcmp(from->cni_bin_dir, CNI_BIN_DIR_DEBIAN) ? CNI_BIN_DIR : CNI_BIN_DIR_DEBIAN;
+
+        return path_is_read_only(from->root ? from->root : "", dir) ? NULL : dir;
 }
 
 static int render(const struct addon_source *from, const struct addon_part *part, const struct values *x,

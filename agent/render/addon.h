@@ -26,6 +26,7 @@ struct addon_source {
         const struct phase_values *values;
         unsigned dns_replicas;   /* of CoreDNS, as many as it has */
         const char *cni_bin_dir; /* where the container runtime looks for CNI's programs */
+        const char *root;        /* of the machine's files; NULL: "" */
 };
 /* The part's text; malloc'ed. -EINVAL and others with *e. */
 int addon_render(const struct addon_source *from, const struct addon_part *part, char **ret, size_t *ret_size,

@@ -263,13 +263,15 @@ static bool is_upgraded(const char *root, const char *than, struct static_pod_im
 }
 
 static int take_version(const struct static_pod_image *image, struct config *c, struct error *e) {
-        if (!tmpl_version_find(image->tag))
+        char version[TMPL_VERSION_SIZE];
+
+        if (!tmpl_version_find(tmpl_version_from_tag(image->tag, version)))
                 return error_set(
                         e, EXIT_FAILED,
                         "this machine's control plane is %s, and this triarch knows Kubernetes 1.%u to "
                         "1.%u; install one that knows it",
                         image->tag, tmpl_minor_first(), tmpl_minor_last());
-        return replace(&c->kubernetes_version, image->tag);
+        return replace(&c->kubernetes_version, version);
 }
 
 static int take_etcd(const struct static_pod_image *image, struct config *c) {

@@ -2,7 +2,9 @@
  * say in the end must fit what else is made from the configuration. */
 #include "agent/config/in_force.h"
 #include "agent/render/anonymous.h"
+#include "agent/render/startable.h"
 #include "agent/render/values.h"
+#include "templates/command.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
 
@@ -54,7 +56,7 @@ static int check_probes(const char *name, const struct static_pod *pod, struct e
                 return error_set(e, EXIT_INPUT,
                                  "%s: --secure-port is %s, but its probes ask port %u; patch them, too", name,
                                  secure, port);
-        if (port && anonymous && !strcmp(anonymous, "false"))
+        if (port && anonymous && tmpl_flag_is_false(anonymous))
                 return error_set(
                         e, EXIT_INPUT,
                         "%s: --anonymous-auth is false, but the kubelet's probes are anonymous; patch them, "
@@ -100,6 +102,8 @@ static int check_pod(const struct phase_ctx *ctx, size_t i, const char *text, si
                 else if (starts_here(ctx) && (!strncmp(flag, "listen-", 7) || !strcmp(flag, "bind-address")))
                         r = check_listen(pods[i].name, flag, value, e);
         }
+        if (r == 0)
+                r = startable_pod(ctx->config, pods[i].name, &pod, e);
         if (r == 0 && pods[i].part == PART_ETCD)
                 r = check_metrics(ctx, &pod, e);
         if (r == 0 && pods[i].part == PART_API_SERVER)
@@ -120,6 +124,8 @@ static int check_kubelet(const struct phase_ctx *ctx, const char *text, size_t s
         int r = ydocs_parse(text, size, "KubeletConfiguration", &docs, e);
 
         if (r < 0 || ctx->worker)
+                return r;
+        if (!ctx->join && docs.n && (r = startable_kubelet(ctx->config, docs.items[0], e)) < 0)
                 return r;
         if (config_contradicts(ctx->config, PART_KUBELET, "staticPodPath", text_of(&docs, "staticPodPath"),
                                true, why))
@@ -152,5 +158,5 @@ int phase_validate(const struct phase_ctx *ctx, struct error *e) {
                 else if (i == ARRAY_SIZE(pods))
                         r = check_kubelet(ctx, text, size, e);
         }
-        return r;
+        return r < 0 || ctx->join ? r : startable_addons(ctx->config, v, e);
 }

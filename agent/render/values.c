@@ -2,6 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/config/patches.h"
 #include "agent/render/addon.h"
+#include "agent/render/no_proxy.h"
 #include "pki/file.h"
 #include <errno.h>
 #include <strings.h>
@@ -12,7 +13,8 @@ enum { MAX_CA_DIRS = 8, MAX_PROXIES = 16 };
 struct phase_values {
         struct tmpl_values v;
         const char *ca_dirs[MAX_CA_DIRS + 1];
-        struct tmpl_pair proxies[MAX_PROXIES];
+        struct tmpl_pair proxies[MAX_PROXIES + 1]; /* the environment's, and NO_PROXY */
+        struct no_proxy no_proxy;
         char *proxy_names[MAX_PROXIES]; /* owned */
         struct tmpl_gate *gates;
         char *etcd_servers, *register_taints;
@@ -75,6 +77,7 @@ void phase_values_free(struct phase_values *v) {
         free((void *)v->v.kubelet_extra_args);
         for (size_t i = 0; i < MAX_PROXIES; i++)
                 free(v->proxy_names[i]);
+        no_proxy_done(&v->no_proxy);
         free(v->gates);
         free(v->etcd_servers);
         free(v->register_taints);
@@ -292,7 +295,9 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
             (r = copy_component(&c->etcd, &v->v.etcd)) < 0 ||
             (r = copy_pairs(&c->kubelet_extra_args, &v->v.kubelet_extra_args, &v->v.n_kubelet_extra_args)) <
                     0 ||
-            (r = copy_proxies(v)) < 0 || (r = copy_gates(&c->feature_gates, v)) < 0 ||
+            (r = copy_proxies(v)) < 0 ||
+            (r = no_proxy_complete(ctx, v->proxies, &v->v.n_proxy_envs, &v->no_proxy)) < 0 ||
+            (r = copy_gates(&c->feature_gates, v)) < 0 ||
             (r = join_endpoints(&c->etcd_external.endpoints, v)) < 0 || (r = join_taints(ctx, v)) < 0)
                 return error_set(e, EXIT_FAILED, "out of memory"), r;
         if ((r = copy_patches(c, v, e)) < 0)
@@ -356,8 +361,10 @@ int phase_warnings(const struct phase_ctx *ctx, void (*warn)(void *userdata, con
 
         if (r < 0)
                 return r;
-        if (!ctx->guess)
+        if (!ctx->guess) {
                 warn_external(ctx, warn, userdata);
+                no_proxy_warn(&v->no_proxy, warn, userdata);
+        }
         for (size_t i = 0; i < v->patches.n_ignored; i++) {
                 char text[PATH_MAX + 256];
 

@@ -1,4 +1,5 @@
 #include "agent/base/paths.h"
+#include "agent/base/read_only.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
 #include "agent/host/managed.h"
@@ -355,6 +356,16 @@ static void check_cni_dir(const struct phase_ctx *ctx) {
         if (addon_unwanted(ctx->config, "flannel"))
                 return;
         runtime_cni_bin_dir(ctx, dir);
+        if (path_is_read_only(ctx->root, dir))
+                host_warn("flannel cannot install its CNI plugin: %s is read-only. Set bin_dir "
+                          "in " RUNTIME_CONFIG " to a writable directory",
+                          dir);
+        else if (ctx->join && path_is_read_only(ctx->root, CNI_BIN_DIR_DEBIAN))
+                host_warn(CNI_BIN_DIR_DEBIAN
+                          " is read-only here. Unless it was also read-only on the first master, flannel's "
+                          "pod will "
+                          "not start on this node: remove the init container install-cni-plugin-other and "
+                          "its volume from the DaemonSet kube-flannel-ds");
         if (strcmp(dir, CNI_BIN_DIR) != 0 && strcmp(dir, CNI_BIN_DIR_DEBIAN) != 0)
                 host_warn("containerd looks for CNI's plug-ins in %s; flannel's gets there only if the first "
                           "master's containerd looks there, too: otherwise set bin_dir to /opt/cni/bin or "

@@ -67,7 +67,7 @@ static int put_part(struct phase_ctx *ctx, const struct phase_values *v, struct 
         CLEANUP(jread_decref) json_t *objects = NULL;
         CLEANUP(freep) char *text = NULL;
         char cni_bin_dir[PATH_MAX] = "";
-        struct addon_source from = { ctx->config, v, ADDON_DNS_REPLICAS, cni_bin_dir };
+        struct addon_source from = { ctx->config, v, ADDON_DNS_REPLICAS, cni_bin_dir, ctx->root };
         struct kube_text t = { .name = part->name, .mode = part->mode };
         int r;
 

@@ -244,7 +244,7 @@ int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *
             (r = cluster_info(ctx, k, e)) < 0)
                 return r;
         for (size_t i = 0; i < tokens->n; i++)
-                if ((r = put_token(ctx, k, &tokens->items[i], e)) < 0)
+                if (tokens->items[i].token && (r = put_token(ctx, k, &tokens->items[i], e)) < 0)
                         return r;
         return 0;
 }

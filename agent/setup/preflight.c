@@ -46,6 +46,8 @@ static const struct preflight_check checks[] = {
         { "Service-kubelet", ALL, W, preflight_kubelet, 0, NULL },
         { "KubeletVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_kubelet_version, 0, NULL },
         { "SystemVerification", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_cgroups, 0, NULL },
+        { "HostPathWritable", PREFLIGHT_INIT | PREFLIGHT_JOINED | PREFLIGHT_ROOT, E, preflight_host_paths, 0,
+          NULL },
         { "CRI", ALL, E, preflight_cri, 0, NULL },
         { "ContainerRuntimeVersion", ALL, W, preflight_runtime_version, 0, NULL },
         /* Who joins learns from the bundle whether flannel is wanted: phase runtime. */

@@ -5,6 +5,7 @@
 
 #include "agent/clients/unit.h"
 #include "agent/setup/phase.h"
+#include "templates/versions.h"
 
 enum preflight_level { PREFLIGHT_WARNING, PREFLIGHT_ERROR };
 
@@ -42,6 +43,11 @@ bool preflight_etcd_version(const char *version, const char *kubernetes, const c
 const char *preflight_kubelet_skew(unsigned kubelet, const char *kubernetes);
 /* What `kubelet --version` printed: "Kubernetes v1.36.2". False: something else. */
 bool preflight_kubelet_minor(const char *said, unsigned *ret_minor);
+/* Returns the installed kubelet's version if it is not compatible with the default Kubernetes version, else
+ * NULL. The result is meant for config_flags.kubelet_version. */
+const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]);
+/* Tells the operator if the configuration uses that version. */
+void preflight_kubelet_tell_fallback(const struct config *c);
 /* Does this KubeletConfiguration (NULL: none) say failCgroupV1: false? */
 bool preflight_takes_cgroup_v1(const char *kubelet_config);
 
@@ -92,6 +98,7 @@ void preflight_hostname(struct preflight *p, const struct preflight_check *c);
 void preflight_kubelet(struct preflight *p, const struct preflight_check *c);
 void preflight_kubelet_version(struct preflight *p, const struct preflight_check *c);
 void preflight_cgroups(struct preflight *p, const struct preflight_check *c);
+void preflight_host_paths(struct preflight *p, const struct preflight_check *c);
 void preflight_cri(struct preflight *p, const struct preflight_check *c);
 void preflight_images(struct preflight *p, const struct preflight_check *c);
 void preflight_runtime_version(struct preflight *p, const struct preflight_check *c);

@@ -19,11 +19,11 @@ bool preflight_kubelet_minor(const char *said, unsigned *ret_minor) {
 }
 
 const char *preflight_kubelet_skew(unsigned kubelet, const char *kubernetes) {
-        const struct tmpl_version *v = tmpl_version_find(kubernetes);
+        unsigned minor = tmpl_version_minor(kubernetes);
 
-        if (v && kubelet > v->minor)
+        if (minor && kubelet > minor)
                 return "is newer than the control plane";
-        if (v && kubelet + OLDER < v->minor)
+        if (kubelet + OLDER < minor)
                 return "is more than three minor versions older than the control plane";
         return NULL;
 }
@@ -41,6 +41,26 @@ static bool ask_version(char said[256], unsigned *ret_minor) {
         return false;
 }
 
+const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]) {
+        char said[256];
+        unsigned minor;
+
+        if (!ask_version(said, &minor) || !preflight_kubelet_skew(minor, CONFIG_DEFAULT_VERSION))
+                return NULL;
+        /* The default registry has no images with the suffix of a vendor's kubelet. */
+        return tmpl_version_find(tmpl_version_upstream(strchr(said, 'v'), out)) ? out : NULL;
+}
+
+void preflight_kubelet_tell_fallback(const struct config *c) {
+        if (c->version_from_kubelet)
+                fprintf(stderr,
+                        "triarch: using Kubernetes %s, the version of the installed kubelet, which is not "
+                        "compatible with "
+                        "the default " CONFIG_DEFAULT_VERSION
+                        ". Use --kubernetes-version to choose another version\n",
+                        c->kubernetes_version);
+}
+
 /* Without an answer nothing can be judged, which is worth a word. */
 void preflight_kubelet_version(struct preflight *p, const struct preflight_check *c) {
         const char *kubernetes = p->ctx->config->kubernetes_version, *why;
@@ -56,11 +76,10 @@ void preflight_kubelet_version(struct preflight *p, const struct preflight_check
                               kubernetes, kubernetes);
 }
 
-/* A kubelet that is newer than what this program knows goes on as the last one that it does. */
 static bool needs_cgroup_v2(unsigned minor) {
         char version[32];
 
-        snprintf(version, sizeof version, "v1.%u.0", minor < tmpl_minor_last() ? minor : tmpl_minor_last());
+        snprintf(version, sizeof version, "v1.%u.0", minor);
         return tmpl_version_has(version, NULL, 0, TMPL_CGROUP_V2);
 }
 

@@ -2,6 +2,7 @@
 # wall may not have, and takes that interface's first address, which may be a virtual one: --iface names the
 # address that the node has in the cluster. The CNI plug-in goes where the runtime of the master that applies this
 # looks, and to the other of the two usual directories, Debian's and upstream's: nodes may differ.
+# The second directory is omitted if it is read-only on that master.
 # flannel is told the endpoint of the control plane: without a default route a node cannot reach a service's address
 # from its own network, for the kernel looks for a route before kube-proxy rewrites the address.
 apiVersion: apps/v1
@@ -51,16 +52,16 @@ spec:
         volumeMounts:
         - name: cni-plugin
           mountPath: /opt/cni/bin
-      - name: install-cni-plugin-other
-        image: ${flannel_cni_image}
-        imagePullPolicy: IfNotPresent
-        command:
+      - ${?cni_bin_dir_other}name: install-cni-plugin-other
+        ${?cni_bin_dir_other}image: ${flannel_cni_image}
+        ${?cni_bin_dir_other}imagePullPolicy: IfNotPresent
+        ${?cni_bin_dir_other}command:
         - cp
-        args:
+        ${?cni_bin_dir_other}args:
         - -f
         - /flannel
         - /opt/cni/bin/flannel
-        volumeMounts:
+        ${?cni_bin_dir_other}volumeMounts:
         - name: cni-plugin-other
           mountPath: /opt/cni/bin
       - name: install-cni
@@ -148,8 +149,8 @@ spec:
       - name: cni-plugin
         hostPath:
           path: ${cni_bin_dir}
-      - name: cni-plugin-other
-        hostPath:
+      - ${?cni_bin_dir_other}name: cni-plugin-other
+        ${?cni_bin_dir_other}hostPath:
           path: ${cni_bin_dir_other}
           type: DirectoryOrCreate
       - name: cni

@@ -63,7 +63,7 @@ on host2 sh -c 'echo "KUBELET_EXTRA_ARGS=--feature-gates=PodDisruptionConditions
 shown=16 run host1 upgrade plan
 expect "next patch and minor, and the bridge" said 'Next patch release: v1.33.[0-9]+. Next minor: v1.34' 'etcd 3.4.23-0 -> 3.5.32-0: etcd.s bridge'
 expect "the log of 3.4" said 'warning: etcd 3.6 does not start on the recent log of 3.4'
-expect "a gate that is gone, on each master" [ "$status $(grep -c 'error: host.: kube-apiserver: .*ElasticIndexedJob is gone' "$log")" = "2 3" ]
+expect "a gate that is gone, on each master" [ "$status $(grep -c 'error: host.: kube-apiserver: .*ElasticIndexedJob was removed' "$log")" = "2 3" ]
 expect "one in /etc/default/kubelet, a held package" said 'error: host2: /etc/default/kubelet: .*PodDisruptionConditions' 'warning: host2: .*held.*--allow-change-held'
 expect "a worker that is too old, a webhook" said 'error: .*the kubelet v1.30.2 of w1' 'warning: the webhook pods.example.org'
 run host1 upgrade apply v1.35.0 --yes

@@ -24,7 +24,9 @@ struct wrong {
 
 static inline void expect(const struct wrong *t, size_t n) {
         for (size_t i = 0; i < n; i++) {
-                const struct config_flags flags = { .node_name = "n1", .cluster = !strstr(t[i].text, AGENT) };
+                const struct config_flags flags = { .node_name = "n1",
+                                                    .cluster = !strstr(t[i].text, AGENT),
+                                                    .judge = true };
                 struct config *c = NULL;
                 struct error e = { 0 };
 

@@ -141,7 +141,8 @@ static void test_refusals(void **state) {
                   3 },
                 { CLUSTER "apiServer:\n  extraArgs: [{name: etcd-prefix, value: /x}]",
                   "etcd-prefix cannot change", 4 },
-                { CLUSTER "apiServer:\n  extraArgs: [{name: cloud-provider, value: x}]", "gone since", 4 },
+                { CLUSTER "apiServer:\n  extraArgs: [{name: cloud-provider, value: x}]", "was removed in",
+                  4 },
                 { CLUSTER "apiserver: {}", "apiserver", 3 },
                 { AGENT "vip: {address: 192.0.2.100/24, virtualRouterID: 9}", "must agree", 3 },
                 { INIT "localAPIEndpoint: {bindPort: 7443}", "port", 3 },
@@ -220,9 +221,9 @@ static void test_bridges(void **state) {
         assert_has(upgrade("v1.33.4", NULL, "v1.35.0", NULL), "no minor version is skipped");
         assert_has(upgrade("v1.33.4", NULL, "v1.33.4", NULL), "already");
         assert_has(upgrade("v1.33.4", NULL, "v1.33.2", NULL), "older");
-        assert_has(upgrade("v1.37.3", NULL, "v1.38.0", NULL), "update triarch");
+        assert_has(upgrade("v1.37.3", NULL, "v2.0.0", NULL), "not a supported Kubernetes release");
         assert_has(upgrade("v1.33.4", NULL, "v1.34.00000000000000000000000000000000000001", NULL),
-                   "no version");
+                   "not a supported");
 }
 
 static void on_deviation(void *userdata, const char *path, bool conflict) {
@@ -315,7 +316,7 @@ static void test_findings(void **state) {
                       "AppArmor=true,KMSv2=true\"\r\n",
                       "v1.35.0", found);
         assert_int_equal(json_array_size(found), 3);
-        assert_has(json_text(json_array_get(found, 2), "text"), "KMSv2 is gone");
+        assert_has(json_text(json_array_get(found, 2), "text"), "KMSv2 was removed");
 }
 
 static void test_one_line_has_all_that_a_worker_needs(void **state) {

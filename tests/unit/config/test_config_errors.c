@@ -106,7 +106,7 @@ static void test_refused_keys(void **state) {
 static void test_refused_values(void **state) {
         static const struct wrong t[] = {
                 { CLUSTER "kubernetesVersion: v1.28.15\n", 3, 20, "makes Kubernetes 1.29 to 1.37" },
-                { CLUSTER "kubernetesVersion: v1.38.0\n", 3, 20, "makes Kubernetes 1.29 to 1.37" },
+                { CLUSTER "kubernetesVersion: v1.38.0-rc.1\n", 3, 20, "is a pre-release" },
                 { CLUSTER "kubernetesVersion: stable-1\n", 3, 20, "a label such as stable-1" },
                 { CLUSTER "apiServer:\n  extraEnvs:\n  - {name: A, valueFrom: {}}\n", 5, 15,
                   "apiServer.extraEnvs[0].valueFrom: is not taken: write the value itself" },
@@ -136,7 +136,7 @@ static void test_types(void **state) {
                 { CLUSTER "clusterName: null\n", 3, 14, "must be a string, but is empty" },
                 { CLUSTER "clusterName: [a]\n", 3, 14, "must be a string, not a list" },
                 { CLUSTER "clusterName: {a: b}\n", 3, 14, "must be a string, not a map" },
-                { CLUSTER "clusterName: ''\n", 3, 14, "must not be empty" },
+                { AGENT "clusterName: ''\n", 4, 14, "must not be empty" },
                 { CLUSTER "kubernetesVersion: 1.36\n", 3, 20, "write it in quotes: \"1.36\"" },
                 { CLUSTER "networking: x\n", 3, 13, "networking: must be a map, not a string" },
                 { CLUSTER "networking: []\n", 3, 13, "networking: must be a map, not a list" },

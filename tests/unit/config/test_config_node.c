@@ -68,7 +68,6 @@ static void test_wrong_node(void **state) {
                 { INIT "nodeRegistration: {imagePullPolicy: Sometimes}\n", 3, 37,
                   "it may be: IfNotPresent, Always, Never" },
                 { INIT "bootstrapTokens: [{token: abc}]\n", 3, 27, "six letters and digits" },
-                { INIT "bootstrapTokens: [{ttl: 1h}]\n", 3, 19, "\"token\" is missing" },
                 { VIP "---\n" INIT "bootstrapTokens: [{token: " TOKEN
                       ", ttl: 1h, expires: '2027-01-01T00:00:00Z'}]\n",
                   10, 70, "ttl and expires exclude each other" },

@@ -172,20 +172,20 @@ static void test_removed_arguments(void **state) {
                       "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
                       "featureGates:\n  SidecarContainers: true\n",
                   15, 3,
-                  "KubeletConfiguration.featureGates: SidecarContainers is gone since Kubernetes 1.37" },
+                  "KubeletConfiguration.featureGates: SidecarContainers was removed in Kubernetes 1.37" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\netcd:\n  local:\n    extraArgs:\n"
                       "    - {name: experimental-max-learners, value: '2'}\n",
                   14, 14,
-                  "etcd.local.extraArgs: --experimental-max-learners is gone since etcd 3.7; use --max" },
+                  "etcd.local.extraArgs: --experimental-max-learners was removed in etcd 3.7. Use --max" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.33.0\napiServer:\n  extraArgs:\n"
                       "  - {name: cloud-provider, value: external}\n",
-                  13, 12, "apiServer.extraArgs: --cloud-provider is gone since Kubernetes 1.33" },
+                  13, 12, "apiServer.extraArgs: --cloud-provider was removed in Kubernetes 1.33" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\nscheduler:\n  extraArgs:\n"
                       "  - {name: feature-gates, value: 'SidecarContainers=true'}\n",
-                  13, 12, "scheduler.extraArgs: --feature-gates: SidecarContainers is gone since" },
+                  13, 12, "scheduler.extraArgs: --feature-gates: SidecarContainers was removed in" },
                 { VIP "---\n" INIT "nodeRegistration:\n  kubeletExtraArgs:\n"
                       "  - {name: pod-infra-container-image, value: a}\n",
-                  12, 12, "nodeRegistration.kubeletExtraArgs: --pod-infra-container-image is gone since" },
+                  12, 12, "nodeRegistration.kubeletExtraArgs: --pod-infra-container-image was removed in" },
         };
         CLEANUP(config_freep)
         struct config *c =

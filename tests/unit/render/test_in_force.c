@@ -150,10 +150,10 @@ static void test_a_version_that_is_not_known(void **state) {
         struct error e = { 0 };
 
         server_make_pki(*state);
-        assert_true(judge(*state, measured("kubeadm-config", "ClusterConfiguration", "v1.36.2", "v1.99.0"),
+        assert_true(judge(*state, measured("kubeadm-config", "ClusterConfiguration", "v1.36.2", "v2.0.0"),
                           measured("kubelet-config", "kubelet", NULL, NULL), &now, &e) < 0);
         assert_null(now);
-        assert_non_null(strstr(e.message, "v1.99.0"));
+        assert_non_null(strstr(e.message, "v2.0.0"));
         assert_string_equal(e.file, "ConfigMap kube-system/kubeadm-config");
 }
 
@@ -195,9 +195,9 @@ static void test_static_pods(void **state) {
         assert_string_equal(c->kubernetes_version, "v1.36.2");
         assert_int_equal(c->bootstrap_tokens.n, 1); /* which no file has */
 
-        put_pod(*state, "kube-apiserver", "registry.k8s.io/kube-apiserver:v1.99.0");
+        put_pod(*state, "kube-apiserver", "registry.k8s.io/kube-apiserver:v2.0.0");
         assert_true(in_force_upgraded(&ctx, &c, &e) < 0);
-        assert_non_null(strstr(e.message, "v1.99.0"));
+        assert_non_null(strstr(e.message, "v2.0.0"));
         assert_string_equal(c->kubernetes_version, "v1.36.2");
 }
 

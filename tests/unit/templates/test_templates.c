@@ -186,8 +186,8 @@ static void expect_error(const char *name, const struct tmpl_values *v, int erro
 }
 
 static void test_versions(void **state) {
-        static const char *const refused[] = { "v1.28.9", "v1.38.0", "1.36.2",      "v1.36",   "v1.36.",
-                                               "v1.36.x", "v2.36.0", "v1.36.2-rc0", "v1.360.1" };
+        static const char *const refused[] = { "v1.28.9", "v1.36.2+", "1.36.2",      "v1.36",   "v1.36.",
+                                               "v1.36.x", "v2.36.0",  "v1.36.2-rc0", "v1.360.1" };
         struct tmpl_values v = measured_values();
         char what[128];
 
@@ -195,7 +195,7 @@ static void test_versions(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
                 v.kubernetes_version = refused[i];
                 snprintf(what, sizeof what,
-                         "kubernetesVersion: %s is not supported, only v1.29.x to v1.37.x are", refused[i]);
+                         "kubernetesVersion: %s is not supported. Use a release from v1.29.0 on", refused[i]);
                 expect_error("etcd", &v, -EOPNOTSUPP, what);
         }
         v.kubernetes_version = NULL;

@@ -1,5 +1,6 @@
 /* Arguments with which a component of that version would not start, and the new names that are told. */
 #include "pki/util.h"
+#include "templates/gates.h"
 #include "templates/removed.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,35 +14,34 @@ static void test_flags(void **state) {
         } t[] = {
                 { "kubelet", "v1.34.9", "pod-infra-container-image", NULL },
                 { "kubelet", "v1.35.0", "pod-infra-container-image",
-                  "--pod-infra-container-image is gone since Kubernetes 1.35; leave it out: the container "
-                  "runtime's own setting counts" },
+                  "--pod-infra-container-image was removed in Kubernetes 1.35. Set the sandbox image in the "
+                  "container runtime instead" },
                 { "kubelet", "v1.37.0", "storage-driver-db",
-                  "--storage-driver-db is gone since Kubernetes 1.37; leave it out" },
+                  "--storage-driver-db was removed in Kubernetes 1.37. Remove the flag" },
                 { "kube-apiserver", "v1.32.13", "cloud-provider", NULL },
                 { "kube-apiserver", "v1.33.0", "cloud-provider",
-                  "--cloud-provider is gone since Kubernetes 1.33; leave it out: kubelets and the cloud's "
-                  "controller manager have it" },
+                  "--cloud-provider was removed in Kubernetes 1.33. Give it to the cloud controller manager "
+                  "instead" },
                 { "kubelet", "v1.37.0", "cloud-provider", NULL },
                 { "kube-controller-manager", "v1.36.4", "concurrent-service-syncs", NULL },
                 { "kube-controller-manager", "v1.37.0", "concurrent-service-syncs",
-                  "--concurrent-service-syncs is gone since Kubernetes 1.37; leave it out" },
+                  "--concurrent-service-syncs was removed in Kubernetes 1.37. Remove the flag" },
                 { "kubelet", "v1.29.14", "azure-container-registry-config", NULL },
                 { "kubelet", "v1.30.0", "azure-container-registry-config",
-                  "--azure-container-registry-config is gone since Kubernetes 1.30; leave it out: use "
+                  "--azure-container-registry-config was removed in Kubernetes 1.30. Use "
                   "--image-credential-provider-config and --image-credential-provider-bin-dir" },
                 { "kube-apiserver", "v1.30.14", "cloud-provider-gce-lb-src-cidrs", NULL },
                 { "kube-apiserver", "v1.31.0", "cloud-provider-gce-lb-src-cidrs",
-                  "--cloud-provider-gce-lb-src-cidrs is gone since Kubernetes 1.31; leave it out" },
+                  "--cloud-provider-gce-lb-src-cidrs was removed in Kubernetes 1.31. Remove the flag" },
                 { "kubelet", "v1.33.4", "cloud-config", NULL },
                 { "kubelet", "v1.34.0", "cloud-config",
-                  "--cloud-config is gone since Kubernetes 1.34; leave it out: the cloud's own controller "
-                  "manager has it" },
+                  "--cloud-config was removed in Kubernetes 1.34. Give it to the cloud controller manager "
+                  "instead" },
                 { "kube-controller-manager", "v1.34.0", "cloud-config", NULL },
                 { "kubelet", "v1.33.4", "register-schedulable", NULL },
                 { "kubelet", "v1.34.0", "register-schedulable",
-                  "--register-schedulable is gone since Kubernetes 1.34; leave it out: "
-                  "--register-with-taints keeps pods off a new node" },
-                { "kubelet", "v1.99.0", "pod-infra-container-image", NULL },
+                  "--register-schedulable was removed in Kubernetes 1.34. Use --register-with-taints" },
+                { "kubelet", "v2.0.0", "pod-infra-container-image", NULL },
         };
         char out[320];
 
@@ -78,7 +78,8 @@ static void test_feature_gates(void **state) {
 
                 if (gone != (t[i].name != NULL))
                         fail_msg("%s in %s", t[i].value, t[i].version);
-                snprintf(want, sizeof want, "--feature-gates: %s is gone since Kubernetes 1.%s; leave it out",
+                snprintf(want, sizeof want,
+                         "--feature-gates: %s was removed in Kubernetes 1.%s. Remove it from the list",
                          t[i].name ? t[i].name : "", i == 4 ? "32" : "37");
                 if (gone)
                         assert_string_equal(out, want);
@@ -128,7 +129,7 @@ static void test_etcd(void **state) {
 
                 if (gone != (t[i].instead != NULL))
                         fail_msg("--%s in %s", t[i].name, t[i].tag);
-                snprintf(want, sizeof want, "--%s is gone since etcd 3.7; use %s", t[i].name,
+                snprintf(want, sizeof want, "--%s was removed in etcd 3.7. Use %s", t[i].name,
                          t[i].instead ? t[i].instead : "");
                 if (gone)
                         assert_string_equal(out, want);

@@ -1,0 +1,108 @@
+#!/bin/bash
+# Settings whose effect depends on the machine or on the rendered files: the shell's proxy, a read-only /usr, the installed
+# kubelet, a configuration that only root can read, and patches.
+# shellcheck disable=SC2154 # alone.sh sets dir, triarch and failed
+set -u
+# shellcheck source=tests/net/alone.sh
+. "$(dirname "$0")/alone.sh"
+needs setpriv
+[ -n "${ALONE:-}" ] || KUBELETS=$(tests/lab/programs 1.32):$(tests/lab/programs 1.33) || exit 1
+export KUBELETS
+alone "$@"
+for variable in $(compgen -e | grep -i '_proxy$'); do unset "$variable"; done
+chmod 755 "$dir"
+manifests=etc/kubernetes/manifests
+
+init() { # TREE [OPTION...]: sets out
+	mkdir -p "$dir/$1"
+	out=$("$triarch" init --root "$dir/$1" --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --node-name n1 "${@:2}" 2>&1 |
+		grep -v '\] made '
+		echo "status ${PIPESTATUS[0]}")
+}
+cluster() { printf 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n%s\n' "$1" >"$dir/cluster.yaml"; }
+keep() { out=$(grep -E -- "$1" <<<"$out" | xargs -d '\n'); }
+
+# ---- the shell's proxy
+
+https_proxy=http://192.0.2.3:3128 no_proxy=example.org,.svc init proxy
+expect "init reports the exceptions that it adds" "NO_PROXY also gets"
+out=$(grep -A1 'name: no_proxy' "$dir/proxy/$manifests/kube-controller-manager.yaml")
+expect "the cluster's networks follow the operator's" \
+	"value: example.org,.svc,192.0.2.11,192.0.2.100,192.0.2.0/24,10.96.0.0/12,10.244.0.0/16,.cluster.local$"
+https_proxy=http://192.0.2.3:3128 no_proxy=example.org,.svc init proxy
+expect "a second init changes nothing" "nothing was changed"
+sed -i 's/\(value: example.org,.svc\),.*/\1/' "$dir/proxy/$manifests"/*.yaml
+https_proxy=http://192.0.2.3:3128 no_proxy=example.org,.svc init proxy
+expect "manifests without the exceptions are still accepted" "nothing was changed"
+HTTPS_PROXY=http://192.0.2.3:3128 init proxy-only
+out=$(grep -A1 'name: NO_PROXY' "$dir/proxy-only/$manifests/kube-apiserver.yaml")
+expect "NO_PROXY is added if the shell has none" "value: 192.0.2.11,"
+
+# ---- a read-only /usr
+
+mkdir -p "$dir/immutable/usr"
+mount -t tmpfs -o ro none "$dir/immutable/usr" || exit 1
+init immutable --dry-run
+keep 'path: /(usr|opt)/|name: (install-)?cni-plugin|^status'
+expect "flannel installs its plugin in /opt only" "^[^/]*path: /opt/cni/bin status 0$"
+init immutable --kubernetes-version v1.33.4
+expect "preflight names the controller manager's directory" "ERROR HostPathWritable.*/usr/libexec/kubernetes.*flex-volume-plugin-dir"
+cluster 'controllerManager: {extraArgs: [{name: flex-volume-plugin-dir, value: /var/lib/kubelet/volumeplugins}]}'
+init immutable --kubernetes-version v1.33.4 --config "$dir/cluster.yaml"
+expect "and its remedy works" "^status 0"
+umount "$dir/immutable/usr"
+
+# ---- versions
+
+images() { out=$("$@" 2>&1 | grep -E 'kube-apiserver|^triarch'; echo "status ${PIPESTATUS[0]}"); }
+[ ! -d /etc/triarch ] || mount -t tmpfs none /etc/triarch || exit 1
+PATH=${KUBELETS%:*}:$PATH images "$triarch" config images list
+expect "a kubelet that is too old for the default decides" "kube-apiserver:v1\.32\.[0-9]+$"
+expect "and the operator is told" "using Kubernetes v1\.32\.[0-9]+, the version of the installed kubelet"
+PATH=${KUBELETS#*:}:$PATH images "$triarch" config images list
+expect "a compatible kubelet does not" "kube-apiserver:v1.36.2$"
+init vendor --kubernetes-version v1.33.4+acme.1
+out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' | xargs)
+expect "a build suffix becomes part of the tags" "^(v1.33.4_acme.1 ?){3}$"
+init vendor --kubernetes-version v1.33.4+acme.1
+expect "and is not mistaken for an upgrade" "^This machine was initialised before"
+init newer --kubernetes-version v1.39.1
+expect "a minor version newer than the table is a warning" "warning: Kubernetes v1.39.1 is newer"
+expect "and init succeeds" "^status 0"
+
+# ---- a user without root
+
+cp "$triarch" "$dir/triarch"
+nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups "$dir/triarch" config images list --root "$dir/vendor")
+images "${nobody[@]}"
+expect "gets no images of another version" "^triarch: .*cannot read .*config.yaml: permission denied"
+expect "and a failure" "^status [1-9]"
+images "${nobody[@]}" --kubernetes-version v1.31.4
+expect "but can name a version" "kube-apiserver:v1.31.4$"
+
+# ---- what only the rendered files show
+
+cluster 'etcd: {local: {extraArgs: [{name: experimental-initial-corrupt-check, value: "true"},
+  {name: experimental-watch-progress-notify-interval, value: 9s}]}}'
+init etcd36 --kubernetes-version v1.34.3 --config "$dir/cluster.yaml"
+out=$(grep -ioE -- '--\S*(corrupt|notify)\S*' "$dir/etcd36/$manifests/etcd.yaml" | xargs)
+expect "etcd 3.6 gets one spelling of each setting" "^--experimental-initial-corrupt-check=true --experimental-watch-progress-notify-interval=9s$"
+cluster 'apiServer: {extraArgs: [{name: disable-admission-plugins, value: NodeRestriction}]}'
+init refused --config "$dir/cluster.yaml"
+expect "a conflict with a default argument" "NodeRestriction is in both"
+
+refuses_patch() { # FILE TEXT MESSAGE
+	rm -rf "$dir/patches"
+	mkdir "$dir/patches"
+	echo "$2" >"$dir/patches/$1"
+	init refused --patches "$dir/patches"
+	expect "patch $1 is refused" "$3"
+}
+refuses_patch kube-apiserver.yaml $'spec:\n  terminationGracePeriodSeconds: "60"' 'kube-apiserver.yaml:2: spec.terminationGracePeriodSeconds: "60" must be a number'
+refuses_patch etcd.yaml 'spec: {containers: [{name: etcd, env: [{name: GOMAXPROCS, value: 4}]}]}' 'env\[0\].value must be a string'
+refuses_patch corednsdeployment.yaml 'spec: {replicas: "3"}' 'spec.replicas: "3" must be a number'
+refuses_patch kubeletconfiguration.yaml 'featureGates: {NodeSwap: false}' 'NodeSwap is locked to true'
+refuses_patch kube-scheduler+json.yaml '[{op: add, path: /spec/containers/0/command/-, value: --port=0}]' 'kube-scheduler: --port was removed'
+out=$(ls -A "$dir/refused")
+expect "no refused run has written anything" '^$'
+exit "$failed"

@@ -25,7 +25,7 @@ static int drain(const struct config *c, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = side_kube(c, &k, e);
 
-        if (r < 0 || (r = drain_node(k, c->node_name, false, e)) < 0)
+        if (r < 0 || (r = drain_node(k, &(struct drain){ .node = c->node_name }, e)) < 0)
                 return r;
         printf("%s\n", r ? "drained" : e->message);
         return 0;

@@ -33,9 +33,9 @@ static struct vrrp_endpoint read_endpoint(struct vrrp_reader *r, uint8_t family)
 
 bool clients_decode(const uint8_t *body, size_t size, struct clients_page *ret) {
         struct vrrp_reader r = { .p = body, .left = size };
-        uint8_t family;
+        uint8_t version = vrrp_read_u8(&r), family;
 
-        if (vrrp_read_u8(&r) != EXCHANGE_VERSION || vrrp_read_u8(&r) != EXCHANGE_CLIENTS)
+        if (version != EXCHANGE_VERSION || vrrp_read_u8(&r) != EXCHANGE_CLIENTS)
                 return false;
         vrrp_read_zero(&r, 8);
         ret->index = vrrp_read_u8(&r);

@@ -12,7 +12,8 @@ enum { PKI_BACKDATE_S = 5 * 60, PKI_LEAF_S = 365 * 86400, PKI_CA_S = 3650 * 8640
 struct pki_spec {
         const char *cn;
         const char *o;             /* NULL: none */
-        const X509_NAME *subject;  /* in place of the two above; NULL: they count */
+        const char *former_o;      /* also accepted in an existing certificate; NULL: nothing else is */
+        const X509_NAME *subject;  /* in place of cn and o; NULL: they count */
         bool ca;                   /* self-signed; otherwise a leaf */
         bool as_old_as_ca;         /* NotBefore is the CA's, as kubeadm has it in kubeconfigs */
         unsigned eku;              /* PKI_EKU_*; 0: no such extension */

@@ -94,6 +94,32 @@ static int check_validity(const struct pki_check *c, struct pki_error *e) {
         return 0;
 }
 
+static bool has_attribute(const X509_NAME *name, int nid, const char *value) {
+        for (int i = -1; (i = X509_NAME_get_index_by_NID(name, nid, i)) >= 0;) {
+                const ASN1_STRING *s = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, i));
+
+                if ((size_t)ASN1_STRING_length(s) == strlen(value) &&
+                    memcmp(ASN1_STRING_get0_data(s), value, strlen(value)) == 0)
+                        return true;
+        }
+        return false;
+}
+
+/* Kubernetes takes the user from CN and the groups from O. A server is identified by its SANs alone. */
+static bool has_same_rights(const X509_NAME *have, const struct pki_spec *spec) {
+        if (spec->eku & PKI_EKU_SERVER)
+                return true;
+        return has_attribute(have, NID_commonName, spec->cn) &&
+               (!spec->o || has_attribute(have, NID_organizationName, spec->o) ||
+                has_attribute(have, NID_organizationName, "system:masters"));
+}
+
+static bool has_former_subject(const X509_NAME *have, const struct pki_spec *spec) {
+        return spec->former_o && X509_NAME_entry_count(have) == 2 &&
+               has_attribute(have, NID_commonName, spec->cn) &&
+               has_attribute(have, NID_organizationName, spec->former_o);
+}
+
 static int check_subject(const struct pki_check *c, struct pki_error *e) {
         CLEANUP(X509_NAME_freep) X509_NAME *want = pki_cert_subject(c->spec);
         const X509_NAME *have = X509_get_subject_name(c->crt);
@@ -101,7 +127,8 @@ static int check_subject(const struct pki_check *c, struct pki_error *e) {
 
         if (!want)
                 return pki_fail_crypto(e, c->path, "writing a name");
-        if (c->spec->ca || X509_NAME_cmp(want, have) == 0)
+        if (c->spec->ca || X509_NAME_cmp(want, have) == 0 || has_former_subject(have, c->spec) ||
+            (c->in_use && has_same_rights(have, c->spec)))
                 return 0;
         return pki_fail(e, -EINVAL, c->path, remedy_for(c), "subject is %s, wanted is %s", name_text(have, a),
                         name_text(want, b));

@@ -11,6 +11,9 @@ struct pki_check {
         X509 *ca; /* NULL for a CA: it must have signed itself */
         const char *ca_path;
         time_t now;
+        /* A cluster runs with this certificate. Its subject only has to give the same user and rights: a
+         * corporate CA adds attributes, and kubeadm's renewal keeps the groups of earlier versions. */
+        bool in_use;
 };
 
 /* 0, or -EINVAL with file, reason and remedy of the first rule that is broken. Of a CA the subject

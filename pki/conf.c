@@ -33,7 +33,7 @@ static int read_conf(struct pki_item *t, struct pki_kubeconfig *ret, struct pki_
         if (r < 0)
                 return pki_fail_errno(e, r, t->path, "read");
         t->exists = true;
-        r = pki_check_private(t->path, 0600, e);
+        r = pki_check_private(t->path, t->pair.key_mode, e);
         if (r < 0)
                 return r;
         r = pki_kubeconfig_parse(text, n, ret, why);

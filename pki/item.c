@@ -18,6 +18,7 @@ static void init_spec(const struct pki_run *x, struct pki_item *t) {
         t->spec = (struct pki_spec){
                 .cn = t->cn,
                 .o = t->row->o,
+                .former_o = t->row->flags & PKI_WAS_ADMIN ? "kubeadm:cluster-admins" : NULL,
                 .ca = is_ca(t->row),
                 .as_old_as_ca = t->row->dir == PKI_KUBE_DIR,
                 .eku = t->row->eku,
@@ -69,6 +70,7 @@ int pki_item_check(const struct pki_run *x, const struct pki_item *t, const stru
                 .ca = t->ca ? t->ca->crt : NULL,
                 .ca_path = t->ca ? t->ca->crt_path : NULL,
                 .now = x->p->now,
+                .in_use = x->p->runs,
         };
 
         return pki_cert_check(&check, e);

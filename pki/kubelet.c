@@ -1,4 +1,5 @@
 #include "pki/kubelet.h"
+#include "pki/check.h"
 #include "pki/fail.h"
 #include "pki/file.h"
 #include "pki/key.h"
@@ -74,7 +75,7 @@ int pki_kubelet_load(const struct pki_params *p, struct pki_pair *pair, struct p
                 return r;
         if (!set_path(p, pair, name))
                 return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "is too long a path");
-        pair->key_mode = 0600;
+        pair->key_mode = p->runs ? PKI_ANY_MODE : 0600;
         return pki_pair_load(pair, e);
 }
 

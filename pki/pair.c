@@ -173,3 +173,27 @@ int pki_pair_write(const struct pki_run *x, const struct pki_pair *pair, struct 
         pki_report(x, pair->new_crt, pair->crt_path);
         return pair->new_crt && pair->crt && x->p->dry_run ? show_crt(x, pair, e) : 0;
 }
+
+int pki_cert_algorithm(const char *crt_path, enum pki_alg *ret) {
+        static const struct {
+                const char *type;
+                int bits;
+        } keys[] = {
+                [PKI_ECDSA_P256] = { "EC", 256 }, [PKI_ECDSA_P384] = { "EC", 384 },
+                [PKI_RSA_2048] = { "RSA", 2048 }, [PKI_RSA_3072] = { "RSA", 3072 },
+                [PKI_RSA_4096] = { "RSA", 4096 },
+        };
+        CLEANUP(X509_freep) X509 *crt = NULL;
+        const EVP_PKEY *key;
+        int r = pki_load_cert(crt_path, &crt, NULL);
+
+        if (r < 0)
+                return r;
+        key = X509_get0_pubkey(crt);
+        for (size_t i = 0; key && i < ARRAY_SIZE(keys); i++)
+                if (EVP_PKEY_is_a(key, keys[i].type) && EVP_PKEY_get_bits(key) == keys[i].bits) {
+                        *ret = (enum pki_alg)i;
+                        return 0;
+                }
+        return pki_result(false, -EOPNOTSUPP);
+}

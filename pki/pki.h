@@ -52,7 +52,7 @@ struct pki_params {
         bool kubelet_to_endpoint; /* kubelet.conf leads to the endpoint, as kubeadm's before 1.33 */
         bool dry_run;             /* all is read, checked and made in memory, and nothing is written */
         time_t now;               /* trusted wall clock, UTC */
-        bool runs;        /* the cluster runs with these files: who else may read a key is no matter */
+        bool runs; /* the files are in use: any key mode is accepted, and any subject with the same rights */
         bool super_admin; /* also super-admin.conf: on the first master only */
 };
 
@@ -102,6 +102,9 @@ const char *pki_witness_path(const char *cert_dir, const char *kube_dir, size_t 
 int pki_triarch_ensure(const struct pki_params *p, gid_t agent_gid, pki_report_fn report, void *userdata,
                        struct pki_error *e);
 const char *pki_triarch_path(size_t i, char out[PATH_MAX]); /* its files, like pki_path() */
+
+/* Finds the algorithm of a certificate's key. -EOPNOTSUPP: it is not one of enum pki_alg. */
+int pki_cert_algorithm(const char *crt_path, enum pki_alg *ret);
 
 enum { PKI_PIN_SIZE = 72, PKI_CLUSTER_ID_SIZE = 33 };
 /* "sha256:" + 64 hex digits over the CA's SubjectPublicKeyInfo (kubeadm's discovery hash). */

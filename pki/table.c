@@ -107,7 +107,7 @@ const struct pki_row pki_rows[PKI_ROWS] = {
         { PAIR(CERT, "ca", "ca", NULL), "kubernetes", NULL, 0, 0, sans_own_name },
         { PAIR(CERT, "apiserver", "apiserver", "ca"), "kube-apiserver", NULL, S, CP, sans_apiserver },
         { PAIR(CERT, "apiserver-kubelet-client", "apiserver-kubelet-client", "ca"),
-          "kube-apiserver-kubelet-client", NULL, C, CP, NULL },
+          "kube-apiserver-kubelet-client", NULL, C, CP | PKI_WAS_ADMIN, NULL },
         { PAIR(CERT, "front-proxy-ca", "front-proxy-ca", NULL), "front-proxy-ca", NULL, 0, 0, sans_own_name },
         { PAIR(CERT, "front-proxy-client", "front-proxy-client", "front-proxy-ca"),
           "front-proxy-client", NULL, C, CP, NULL },

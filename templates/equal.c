@@ -97,6 +97,17 @@ static int find(struct compare *c, yaml_document_t *doc, const yaml_node_t *mapp
         return found;
 }
 
+/* Kubernetes reads a null as an absent field. kubeadm up to 1.33 writes `creationTimestamp: null`. */
+static bool is_null(yaml_document_t *doc, int id) {
+        const yaml_node_t *node = yaml_document_get_node(doc, id);
+        struct tmpl_scalar scalar;
+
+        if (node->type != YAML_SCALAR_NODE || node->data.scalar.length > strlen("null"))
+                return false;
+        tmpl_scalar_resolve(node, &scalar);
+        return scalar.type == YTYPE_NULL;
+}
+
 static int compare_values(struct compare *c, const yaml_node_t *key, const yaml_node_t *a,
                           const yaml_node_t *b) {
         int x = 0, y = 0, r;
@@ -104,6 +115,8 @@ static int compare_values(struct compare *c, const yaml_node_t *key, const yaml_
 
         if ((r = find(c, c->a, a, key, &x)) < 0 || (r = find(c, c->b, b, key, &y)) < 0)
                 return r;
+        if (!r && is_null(c->a, x))
+                return 1;
         if (!r)
                 return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the first",
                                       tmpl_path_text(&c->path), key->data.scalar.value);
@@ -133,7 +146,7 @@ static int compare_mappings(struct compare *c, const yaml_node_t *a, const yaml_
                         return not_scalar(c, key);
                 if ((r = find(c, c->a, a, key, &unused)) < 0)
                         return r;
-                if (!r)
+                if (!r && !is_null(c->b, p->value))
                         return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the second",
                                               tmpl_path_text(&c->path), key->data.scalar.value);
         }

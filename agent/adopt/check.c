@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <ifaddrs.h>
 
-enum { FILE_MAX = 1 << 20 };
+enum { FILE_MAX = 1 << 20, MAX_PROXIES = 16 };
 
 /* ---- files ---- */
 
@@ -81,21 +81,41 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
         return 0;
 }
 
+static int check_template(struct adopt *a, const struct tmpl_values *values, const char *name,
+                          struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        struct tmpl_error why = { 0 };
+        size_t size;
+        int r = tmpl_render(name, values, &text, &size, &why);
+
+        if (r < 0)
+                return error_set(e, EXIT_INPUT, "cannot render %s: %s", name,
+                                 *why.what ? why.what : strerror(-r)),
+                       r;
+        return check_file(a, tmpl_path(name, NULL), text, size, e);
+}
+
 static int check_files(struct adopt *a, struct error *e) {
         /* The unit's drop-in is of kubelet's package, and stays as it is. */
         static const char *const names[] = { "etcd",           "kube-apiserver", "kube-controller-manager",
                                              "kube-scheduler", "kubelet-config", "kubelet-instance-config",
                                              "kubelet-flags" };
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
-        int r = phase_values_new(&a->ctx, &v, e);
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        struct tmpl_pair proxies[MAX_PROXIES];
+        struct tmpl_values values;
+        int r;
 
-        for (size_t i = 0; r == 0 && i < ARRAY_SIZE(names); i++) {
-                CLEANUP(freep) char *text = NULL;
-                size_t size;
-
-                if (phase_wanted(v, names[i]) && (r = phase_render(v, names[i], &text, &size, e)) == 0)
-                        r = check_file(a, tmpl_path(names[i], NULL), text, size, e);
-        }
+        if ((r = phase_values_new(&a->ctx, &v, e)) < 0 ||
+            (r = static_pod_load(a->root, "kube-apiserver", &api, e)) < 0)
+                return r;
+        /* The proxy that counts is the one that kubeadm ran with, not the one of this shell. */
+        values = *phase_values_get(v);
+        values.proxy_envs = proxies;
+        values.n_proxy_envs = phase_pod_proxies(&api, a->config, proxies, MAX_PROXIES);
+        for (size_t i = 0; r == 0 && i < ARRAY_SIZE(names); i++)
+                if (phase_wanted(v, names[i]))
+                        r = check_template(a, &values, names[i], e);
         return r;
 }
 

@@ -72,6 +72,21 @@ static int kubeadm_text(struct adopt *a, char **ret, struct error *e) {
         return from_cluster(a, ret, e);
 }
 
+static bool is_given(const char *kubeadm, const char *field) {
+        CLEANUP(ydocs_done) struct ydocs d = { 0 };
+        struct error unused;
+
+        if (ydocs_parse(kubeadm, strlen(kubeadm), "", &d, &unused) < 0)
+                return false;
+        for (size_t i = 0; i < d.n; i++) {
+                const struct ynode *v = ynode_get(d.items[i], field);
+
+                if (v && v->kind == YNODE_SCALAR && !ynode_is_null(v) && *v->value)
+                        return true;
+        }
+        return false;
+}
+
 struct endpoint {
         char host[256]; /* "": not to be seen */
         unsigned port;  /* 0: none is given */
@@ -213,14 +228,52 @@ static void blame_interface(const struct adopt *a, struct error *e) {
         }
 }
 
+/* kubeadm accepts pod and service networks that overlap each other or the LAN, and a running cluster cannot
+ * change them. The configuration gets allowNetworkOverlap only where it is invalid without. */
+static int parse_running(struct adopt *a, const char *text, struct config_flags *f, struct error *e) {
+        const char *name = a->in->kubeadm_config ? a->in->kubeadm_config : "kubeadm-config";
+        struct error overlap = { 0 };
+        int r = config_parse(text, strlen(text), name, f, &a->config, &overlap);
+
+        if (r == 0)
+                return 0;
+        f->allow_network_overlap = "true";
+        if ((r = config_parse(text, strlen(text), name, f, &a->config, e)) == 0)
+                preflight_add(&a->found, PREFLIGHT_WARNING, "NetworkOverlap",
+                              "%s. A running cluster cannot change its networks, so the configuration gets "
+                              "allowNetworkOverlap: true",
+                              overlap.message);
+        return r;
+}
+
+/* kubeadm's default is RSA and triarch's is ECDSA. The API server's certificate tells what the cluster uses;
+ * the CA may be the operator's own, with another key size. */
+static void detect_algorithm(struct adopt *a) {
+        static const enum config_alg algorithms[] = {
+                [PKI_ECDSA_P256] = ALG_ECDSA_P256, [PKI_ECDSA_P384] = ALG_ECDSA_P384,
+                [PKI_RSA_2048] = ALG_RSA_2048,     [PKI_RSA_3072] = ALG_RSA_3072,
+                [PKI_RSA_4096] = ALG_RSA_4096,
+        };
+        enum pki_alg found = PKI_RSA_2048;
+        char path[PATH_MAX];
+
+        if (root_path_below(path, a->root, a->config->cert_dir, "apiserver.crt") == 0)
+                (void)pki_cert_algorithm(path, &found); /* adopt_check() reports a missing certificate */
+        if (found == PKI_ECDSA_P384 && !phase_version_has(a->config, TMPL_ECDSA_P384))
+                found = PKI_ECDSA_P256;
+        a->config->alg = algorithms[found];
+}
+
 static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
         struct config_flags f = flags_of(a);
         CLEANUP(freep) char *vip = NULL, *whole = NULL;
         char host[256] = "";
         struct endpoint endpoint;
         size_t size;
-        int n, r;
+        int r;
 
+        if (!is_given(kubeadm, "kubernetesVersion") && *a->node.version)
+                f.kubernetes_version = a->node.version;
         find_endpoint(kubeadm, &endpoint);
         gethostname(host, sizeof host - 1);
         struct adopt_vip v = { .keepalived = a->keepalived,
@@ -229,13 +282,15 @@ static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
                                .endpoint = endpoint.host,
                                .balancer_port = endpoint.port == bind_port(a) ? 0 : endpoint.port,
                                .prefix_of = *a->root ? NULL : own_prefix };
-        if (adopt_vip_text(&v, &vip, &size) < 0 || (n = asprintf(&whole, "%s\n---\n%s", kubeadm, vip)) < 0)
+        if (adopt_vip_text(&v, &vip, &size) < 0 || asprintf(&whole, "%s\n---\n%s", kubeadm, vip) < 0)
                 return error_memory(e);
-        r = config_parse(whole, (size_t)n, a->in->kubeadm_config ? a->in->kubeadm_config : "kubeadm-config",
-                         &f, &a->config, e);
-        if (r < 0)
+        if ((r = parse_running(a, whole, &f, e)) < 0) {
                 blame(a, &v, vip, lines(kubeadm) + 2, e);
-        return r;
+                return r;
+        }
+        if (!is_given(kubeadm, "encryptionAlgorithm") && !config_gate(a->config, "PublicKeysECDSA", false))
+                detect_algorithm(a);
+        return 0;
 }
 
 /* ---- keepalived's file ---- */

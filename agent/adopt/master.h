@@ -1,7 +1,7 @@
 /* `triarch adopt`: a master of kubeadm's whose address keepalived has becomes one of triarch's, while it
  * runs.
  *
- * Nothing of Kubernetes is made or changed: what runs must be what the same configuration would give here.
+ * No file of Kubernetes is made or changed: what runs must be what the same configuration would give here.
  * The router is as keepalived's was (VRID, version, interval, priority, peers), so that masters which are
  * adopted and masters which are not go on electing one owner. */
 #ifndef AGENT_ADOPT_MASTER_H
@@ -27,6 +27,7 @@ struct adopt_input {
 /* What this master says of itself in the files it runs from; "" where a file does not tell. */
 struct adopt_node {
         char name[256], advertise_address[64], bind_port[16], cri_socket[256];
+        char version[128];          /* the tag of the API server's image */
         char initial_cluster[4096]; /* "": it was the first member */
         bool socket_by_flag;        /* the kubelet has cri_socket on its command line */
 };
@@ -80,6 +81,8 @@ int adopt_check(struct adopt *a, struct error *e);
 
 /* pki.c: findings for what is missing, has ended or belongs to another cluster. Writes nothing. */
 int adopt_check_pki(struct adopt *a, struct error *e);
+/* pki.c: issues triarch's own certificates. With an external CA, writes their keys and signing requests. */
+int adopt_own_certs(struct adopt *a, struct error *e);
 
 /* state.c. load: -ENOENT no adoption was begun here. */
 bool adopt_is_pod(const char *unit); /* of a state: a manifest's path, and no service */

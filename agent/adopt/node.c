@@ -39,6 +39,7 @@ static const char *flag_of(const struct static_pod *pod, const char *flag) {
 
 static int read_api_server(const char *root, struct adopt_node *node, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod pod;
+        struct static_pod_image image;
         int r = static_pod_load(root, "kube-apiserver", &pod, e);
 
         if (r == -ENOENT)
@@ -51,6 +52,8 @@ static int read_api_server(const char *root, struct adopt_node *node, struct err
         snprintf(node->advertise_address, sizeof node->advertise_address, "%.63s",
                  flag_of(&pod, "advertise-address"));
         snprintf(node->bind_port, sizeof node->bind_port, "%.15s", flag_of(&pod, "secure-port"));
+        if (static_pod_image(&pod, &image) == 0)
+                snprintf(node->version, sizeof node->version, "%s", image.tag);
         return 0;
 }
 

@@ -152,7 +152,7 @@ static int begin_agent(struct handover *h, struct error *e) {
         struct adopt *a = h->a;
         int r;
 
-        if ((r = phase_certs(&a->ctx, "triarch", e)) < 0 || (r = put_dropin(h, e)) < 0 ||
+        if ((r = adopt_own_certs(a, e)) < 0 || (r = put_dropin(h, e)) < 0 ||
             (r = phase_agent(&a->ctx, NULL, e)) < 0)
                 return r;
         return wait_for_agent(h, e);
@@ -270,7 +270,7 @@ static int under_root(struct adopt *a, struct error *e) {
 
         a->state = (struct adopt_state){ .step = ADOPT_BEGUN, .made_config = true };
         snprintf(a->state.unit, sizeof a->state.unit, "%.255s", a->unit);
-        if ((r = adopt_state_save(a->root, &a->state, e)) < 0 || (r = phase_certs(&a->ctx, "triarch", e)) < 0)
+        if ((r = adopt_state_save(a->root, &a->state, e)) < 0 || (r = adopt_own_certs(a, e)) < 0)
                 return r;
         return phase_agent(&a->ctx, NULL, e);
 }

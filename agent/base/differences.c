@@ -36,7 +36,12 @@ static void say(struct differences *d, const char *path, const char *runs, const
         d->used += (size_t)n;
 }
 
+/* Shows a variable, volume or container by its name. */
 static const char *text_of(const struct ynode *n) {
+        const struct ynode *name = ynode_get(n, "name");
+
+        if (name && name->kind == YNODE_SCALAR)
+                return name->value;
         return !n ? NULL : n->kind == YNODE_SCALAR ? n->value : ynode_describe(n);
 }
 
@@ -120,11 +125,24 @@ static bool is_unset(const char *path, const struct ynode *n) {
         return true;
 }
 
+static bool is_filled_list(const struct ynode *n) {
+        return n && n->kind == YNODE_LIST && n->n > 0;
+}
+
 static void compare(struct differences *d, const char *path, const struct ynode *runs,
                     const struct ynode *wanted) {
+        static const struct ynode no_items = { .kind = YNODE_LIST };
+
         if (d->kubelet && (!runs || is_unset(path, runs)) && (!wanted || is_unset(path, wanted)))
                 return;
-        if (!runs || !wanted || runs->kind != wanted->kind)
+        /* Kubernetes reads a null as an absent field. kubeadm up to 1.33 writes `creationTimestamp: null`. */
+        if ((!runs || ynode_is_null(runs)) && (!wanted || ynode_is_null(wanted)))
+                return;
+        if (is_filled_list(runs) && !wanted)
+                compare_lists(d, path, runs, &no_items);
+        else if (is_filled_list(wanted) && !runs)
+                compare_lists(d, path, &no_items, wanted);
+        else if (!runs || !wanted || runs->kind != wanted->kind)
                 say(d, path, text_of(runs), text_of(wanted));
         else if (runs->kind == YNODE_MAP)
                 compare_maps(d, path, runs, wanted);

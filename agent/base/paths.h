@@ -10,6 +10,7 @@
 #define TRIARCH_ENROLL_CRT   TRIARCH_PKI_DIR "/enroll.crt"
 #define TRIARCH_ENROLL_KEY   TRIARCH_PKI_DIR "/enroll.key"
 #define TRIARCH_HEALTH_CRT   TRIARCH_PKI_DIR "/healthcheck-client.crt"
+#define TRIARCH_HEALTH_CSR   TRIARCH_PKI_DIR "/healthcheck-client.csr"
 #define TRIARCH_HEALTH_KEY   TRIARCH_PKI_DIR "/healthcheck-client.key"
 #define TRIARCH_PATCHES_DIR  "/etc/triarch/generations" /* their patches: agent/declared/generation.h */
 #define TRIARCH_STATE_DIR    "/var/lib/triarch"

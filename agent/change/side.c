@@ -6,7 +6,6 @@
 #include "agent/upkeep/state.h"
 #include <errno.h>
 #include <ftw.h>
-#include <strings.h>
 
 #define OWN_PATCHES "own-patches.json"
 
@@ -157,22 +156,6 @@ int side_open(const char *text, const json_t *patches, struct side *ret, struct 
 
 /* ---- files ---- */
 
-static size_t find_proxies(const struct static_pod *pod, const struct config *before,
-                           struct tmpl_pair out[PROXIES]) {
-        const struct ynode *list = ynode_get(pod->container, "env");
-        size_t n = 0;
-
-        for (size_t i = 0; list && list->kind == YNODE_LIST && i < list->n && n < PROXIES; i++) {
-                const char *name = field_text(ynode_get(list->items[i], "name"));
-                size_t length = strlen(name);
-
-                if (length >= 6 && !strcasecmp(name + length - 6, "_proxy") &&
-                    !config_argument(&before->api_server.extra_envs, name))
-                        out[n++] = (struct tmpl_pair){ name, field_text(ynode_get(list->items[i], "value")) };
-        }
-        return n;
-}
-
 int side_render(const struct config *c, const struct config *before, const char *name, char **ret,
                 struct error *e) {
         CLEANUP(static_pod_done) struct static_pod etcd = { 0 }, api = { 0 };
@@ -194,7 +177,7 @@ int side_render(const struct config *c, const struct config *before, const char 
                 values.initial_cluster = static_pod_flag(&etcd, "initial-cluster");
         (void)static_pod_load("", "kube-apiserver", &api, &unused);
         values.proxy_envs = proxies;
-        values.n_proxy_envs = find_proxies(&api, before, proxies);
+        values.n_proxy_envs = phase_pod_proxies(&api, before, proxies, PROXIES);
         if ((r = tmpl_render(name, &values, ret, &size, &why)) < 0)
                 error_set(e, EXIT_INPUT, "%s cannot be made: %s", name, *why.what ? why.what : strerror(-r));
         return r;

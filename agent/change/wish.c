@@ -113,6 +113,8 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
                 flags.bind_port = port;
         if (!given(x, "AgentConfiguration", "cni") && x->proven->cni == CNI_NONE)
                 flags.cni = "none"; /* flannel would come beside the operator's network */
+        if (!given(x, "AgentConfiguration", "allowNetworkOverlap") && x->proven->allow_network_overlap)
+                flags.allow_network_overlap = "true";
         if (vip && !given(x, "AgentConfiguration", "vip")) {
                 address = vrrp_ip_text(&vip->addresses[0].ip);
                 flags.vip = address.v;

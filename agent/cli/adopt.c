@@ -1,6 +1,8 @@
 #include "agent/adopt/master.h"
+#include "agent/base/clean.h"
 #include "agent/cli/command.h"
 #include "agent/clients/curl.h"
+#include "agent/setup/phase_kube.h"
 #include <errno.h>
 
 static const char usage[] =
@@ -11,7 +13,7 @@ static const char usage[] =
         "the cluster's configuration would give, the agent takes the virtual address over with keepalived's\n"
         "VRID, and keepalived is stopped and masked. Run it on each master, the one that has the address "
         "last.\n"
-        "Nothing of Kubernetes is changed. --undo goes back to keepalived.";
+        "No Kubernetes component restarts. --undo goes back to keepalived.";
 
 static int parse(int argc, char **argv, struct adopt_input *in, struct error *e) {
         const struct opt table[] = {
@@ -64,6 +66,17 @@ static int print_config(const struct adopt *a, struct error *e) {
         return 0;
 }
 
+/* This master works without the binding. `join` creates it too, but only after its API server has started. */
+static void allow_kubelet_access(struct adopt *a) {
+        struct error why = { 0 };
+
+        if (phase_kubelet_access(&a->ctx, "adopt", &why) < 0)
+                clean_line(stderr,
+                           "triarch: warning: failed to create the ClusterRoleBinding "
+                           "kubeadm:apiserver-kubelet-client: %s. The next master that joins creates it",
+                           why.message);
+}
+
 static int adopt(const struct adopt_input *in, struct error *e) {
         CLEANUP(adopt_done) struct adopt a = { .in = in, .root = in->common.root };
         CLEANUP(closep) int lock = -1;
@@ -73,9 +86,10 @@ static int adopt(const struct adopt_input *in, struct error *e) {
                 return r;
         if (in->dry_run)
                 return print_config(&a, e);
-        if ((r = phase_lock(a.root, &lock, e)) < 0)
+        if ((r = phase_lock(a.root, &lock, e)) < 0 || (r = adopt_run(&a, e)) < 0)
                 return r;
-        return adopt_run(&a, e);
+        allow_kubelet_access(&a);
+        return 0;
 }
 
 static int undo(const struct adopt_input *in, struct error *e) {

@@ -116,6 +116,12 @@ static int check_overlap(struct config_reader *r, const struct networks *s, cons
         return 0;
 }
 
+static int check_disjoint(struct config_reader *r, const struct networks *s, const struct networks *p) {
+        int k;
+
+        return (k = check_overlap(r, s, p)) < 0 || (k = check_apart(r, s)) < 0 ? k : check_apart(r, p);
+}
+
 /* kube-apiserver wants its own address in the first family of the services. */
 static int check_family(struct config_reader *r, const struct networks *s) {
         const struct config *c = r->c;
@@ -163,8 +169,7 @@ int config_check_networks(struct config_reader *r) {
         s.n = networks_parse(s.text, s.v);
         p.n = p.text ? networks_parse(p.text, p.v) : 0;
         if ((k = check_service_size(r, &s)) < 0 || (k = check_pod_size(r, &p)) < 0 ||
-            (k = check_overlap(r, &s, &p)) < 0 || (k = check_apart(r, &s)) < 0 ||
-            (k = check_apart(r, &p)) < 0)
+            (!c->allow_network_overlap && (k = check_disjoint(r, &s, &p)) < 0))
                 return k;
         if (!p.n && c->cni == CNI_FLANNEL)
                 return config_blame(r, BLAME(s.target, &c->cni),

@@ -229,6 +229,7 @@ struct config {
         enum config_cni cni; /* flannel by default in a cluster */
         enum flannel_backend flannel_backend;
         char *flannel_image_repository; /* ghcr.io/flannel-io */
+        bool allow_network_overlap;     /* pod and service networks may overlap each other and the LAN */
         bool api_load_balancing;        /* apiServerLoadBalancing */
         char *snapshot_copies;          /* snapshotCopies: a directory, or NULL: no copies are made */
         char *snapshot_seal_to;         /* the public key that they are sealed to */
@@ -249,8 +250,9 @@ struct config_flags {
         const char *kubernetes_version, *image_repository, *pod_subnet, *service_subnet, *dns_domain;
         const char *cert_dir, *cri_socket, *cert_sans, *ignore_preflight_errors, *skip_phases, *token_ttl;
         const char *bind_port, *patches;
-        const char *kubelet_version; /* replaces the default kubernetesVersion if no version is given */
-        const char *cni;             /* of a cluster that runs: no command has such a flag */
+        const char *kubelet_version;       /* replaces the default kubernetesVersion if no version is given */
+        const char *cni;                   /* of a cluster that runs: no command has such a flag */
+        const char *allow_network_overlap; /* likewise */
         bool dry_run;
         bool cluster; /* a cluster is wanted, whatever documents the file has (init) */
         bool join;    /* a JoinConfiguration is applied over the rest; otherwise it is only checked */

@@ -147,6 +147,7 @@ const struct field fields_agent[] = {
                 .cluster = true },
               { "imageRepository", &op_string, AT(flannel_image_repository), .def = "ghcr.io/flannel-io",
                 .check = syntax_repository, .cluster = true }),
+        { "allowNetworkOverlap", &op_bool, AT(allow_network_overlap), .cluster = true, .if_true = true },
         { "apiServerLoadBalancing", &op_bool, AT(api_load_balancing), .def = "false", .cluster = true },
         GROUP("snapshotCopies",
               { "directory", &op_string, AT(snapshot_copies), .check = syntax_path, .cluster = true },

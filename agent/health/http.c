@@ -1,4 +1,5 @@
 #include "agent/health/http.h"
+#include "agent/base/paths.h"
 #include "agent/clients/curl.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -239,8 +240,17 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         return got;
 }
 
+/* A master adopted with an external CA has only a signing request at first. The API server's health
+ * endpoints also answer anonymous clients, so the master can hold the VIP in the meantime. */
+static bool awaits_signature(const char *cert_file) {
+        return cert_file && !strcmp(cert_file, TRIARCH_HEALTH_CRT) && access(cert_file, F_OK) < 0 &&
+               access(TRIARCH_HEALTH_CSR, F_OK) == 0;
+}
+
 static void set_tls(CURL *e, const struct http_request *q) {
-        curl_mutual_tls(e, q->ca_file, q->cert_file, q->key_file);
+        bool anonymous = awaits_signature(q->cert_file);
+
+        curl_mutual_tls(e, q->ca_file, anonymous ? NULL : q->cert_file, anonymous ? NULL : q->key_file);
         curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, (long)CA_CACHE_S);
         curl_easy_setopt(e, CURLOPT_SSL_ENABLE_ALPN, 0L);
 }

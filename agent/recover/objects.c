@@ -73,5 +73,7 @@ int recover_objects(struct recover *x, struct error *e) {
         }
         if (mark(&ctx, k, e) < 0)
                 leave_to_operator(e, "triarch init phase", "mark-control-plane");
+        if (phase_kubelet_access(&ctx, "recover", e) < 0)
+                leave_to_operator(e, "triarch init phase", "bootstrap-token");
         return 0;
 }

@@ -24,6 +24,10 @@ int phase_image(const struct phase_ctx *ctx, size_t i, char *out, size_t size);
 DEFINE_CLEANUP(struct phase_values *, phase_values_free)
 /* Borrowed from v. */
 const struct tmpl_values *phase_values_get(const struct phase_values *v);
+/* Lists the proxy variables that the API server's manifest inherited from the shell of kubeadm or init: all
+ * but those in the extraEnvs of `c`. Returns their number. The strings are borrowed from `pod`. */
+size_t phase_pod_proxies(const struct static_pod *pod, const struct config *c, struct tmpl_pair out[],
+                         size_t max);
 /* Render one template; malloc'ed. */
 int phase_render(const struct phase_values *v, const char *name, char **ret, size_t *ret_size,
                  struct error *e);

@@ -1,5 +1,6 @@
 #include "agent/setup/join.h"
 #include "agent/setup/join_first.h"
+#include "agent/setup/phase_kube.h"
 #include "agent/setup/preflight.h"
 
 static int step_host(struct join *j, struct error *e) {
@@ -68,7 +69,9 @@ static int step_wait(struct join *j, struct error *e) {
 }
 
 static int step_mark(struct join *j, struct error *e) {
-        return phase_mark_control_plane(&j->ctx, NULL, e);
+        int r = phase_kubelet_access(&j->ctx, "join", e);
+
+        return r < 0 ? r : phase_mark_control_plane(&j->ctx, NULL, e);
 }
 
 /* The member is added before etcd's pod exists, which needs the list of members, and promoted after the

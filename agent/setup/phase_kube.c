@@ -29,14 +29,19 @@ static int open_as(const struct phase_ctx *ctx, const char *conf, struct kube **
         return 0;
 }
 
-/* With the rights that need no binding. */
-static int bind_admins(struct phase_ctx *ctx, struct kube *super, struct error *e) {
+static int create_missing(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
+                          struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct kube_text t = { .name = "cluster-admins", .mode = KUBE_ONCE };
+        struct kube_text t = { .name = name, .mode = KUBE_ONCE };
         int r = phase_render_objects(t.name, NULL, &text, &t.size, e);
 
         t.text = text;
-        return r < 0 ? r : phase_kube_put(ctx, "upload-config", super, &t, e);
+        return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);
+}
+
+/* With the rights that need no binding. */
+static int bind_admins(struct phase_ctx *ctx, struct kube *super, struct error *e) {
+        return create_missing(ctx, "upload-config", super, "cluster-admins", e);
 }
 
 static int wait_for_rights(struct kube *admin, struct error *e) {
@@ -82,6 +87,17 @@ int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e) {
                 return r;
         *ret = TAKE_PTR(admin);
         return 0;
+}
+
+int phase_kubelet_access(struct phase_ctx *ctx, const char *phase, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r;
+
+        if (*ctx->root || phase_is_dry(ctx) || ctx->config->witness)
+                return 0;
+        if ((r = phase_kube_open(ctx, &k, e)) < 0)
+                return r;
+        return create_missing(ctx, phase, k, "kubelet-access", e);
 }
 
 void phase_kube_report(struct phase_ctx *ctx, const char *phase, enum kube_outcome outcome,

@@ -23,6 +23,11 @@ int phase_kube_put(struct phase_ctx *ctx, const char *phase, struct kube *k, con
 int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
                      const struct tmpl_pair *pairs, struct error *e);
 
+/* Creates the ClusterRoleBinding that lets this master's API server call the kubelets, if it is missing, as
+ * it is in clusters created by older kubeadm versions. Does nothing under a root, in a dry run or on a
+ * witness. */
+int phase_kubelet_access(struct phase_ctx *ctx, const char *phase, struct error *e);
+
 /* The end of a worker's join: what its kubeadm wants to find at its node. k: with the kubelet's own
  * credentials, which may change that node; a worker has no others. */
 int phase_mark_worker(struct phase_ctx *ctx, struct kube *k, struct error *e);

@@ -241,6 +241,7 @@ int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0 ||
             (r = phase_kube_apply(ctx, "bootstrap-token", k, "bootstrap-rbac", NULL, e)) < 0 ||
+            (r = phase_kube_apply(ctx, "bootstrap-token", k, "kubelet-access", NULL, e)) < 0 ||
             (r = cluster_info(ctx, k, e)) < 0)
                 return r;
         for (size_t i = 0; i < tokens->n; i++)

@@ -1,7 +1,5 @@
 # What a node may do with a bootstrap token, and its kubelet with the certificate that it got for it: look
-# whether a node of its name is there, ask for a certificate and have it approved, renew it. The last one is the
-# API servers' right to speak to kubelets: their certificate carries no group that would give it, whatever the
-# version; kubeadm's did until 1.36.1, 1.35.5, 1.34.8 and 1.33.12.
+# whether a node of its name is there, ask for a certificate and have it approved, renew it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -65,16 +63,3 @@ subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group
   name: system:nodes
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: kubeadm:apiserver-kubelet-client
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: system:kubelet-api-admin
-subjects:
-- apiGroup: rbac.authorization.k8s.io
-  kind: User
-  name: kube-apiserver-kubelet-client

@@ -144,6 +144,7 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_int_equal(a->flannel_backend, b->flannel_backend);
         expect_text(a->flannel_image_repository, b->flannel_image_repository);
         assert_int_equal(a->witness, b->witness);
+        assert_int_equal(a->allow_network_overlap, b->allow_network_overlap);
         assert_int_equal(a->api_load_balancing, b->api_load_balancing);
         expect_text(a->snapshot_copies, b->snapshot_copies);
         expect_text(a->snapshot_seal_to, b->snapshot_seal_to);

@@ -83,7 +83,8 @@ static size_t expect_measured(const char *name, const struct tmpl_pair *pairs, s
 static void test_rights_are_kubeadms(void **state) {
         (void)state;
         assert_int_equal(expect_measured("cluster-admins", NULL, 0), 1);
-        assert_int_equal(expect_measured("bootstrap-rbac", NULL, 0), 6);
+        assert_int_equal(expect_measured("bootstrap-rbac", NULL, 0), 5);
+        assert_int_equal(expect_measured("kubelet-access", NULL, 0), 1);
 }
 
 /* The text inside, too, byte by byte. */

@@ -23,6 +23,7 @@ static void test_same(void **state) {
                 { "a: 1\nb: [x, z]\n", "# note\nb:\n- 'x'\n- \"z\"\na: 0x1\n" },
                 { "a: yes", "a: true" },
                 { "a: ~", "a:" },
+                { "a: {creationTimestamp: null, b: 1}", "a: {b: 1}" },
                 { "a: 1", "a: 1.0" },
                 { "a: 010", "a: 8" },
                 { "a: 0o10", "a: 8" },

@@ -1,0 +1,163 @@
+#!/bin/bash
+# Compatibility with the real kubeadm of every minor version that tests/lab/programs installs, in both directions:
+# triarch adopts the files of `kubeadm init phase ...`, and kubeadm accepts the files of `triarch init --root`.
+# No cluster runs. kubeadm works in a directory tree (--rootfs), in private network, mount and UTS namespaces.
+#
+# usage: test_kubeadm.sh [MINOR...]    KEEP=1: keep the trees
+set -u
+here=$(dirname "$0")
+# shellcheck source=tests/net/alone.sh
+. "$here/alone.sh"
+needs openssl python3 unshare
+
+# Downloads need the network, so they come before the namespaces.
+if [ -z "${ALONE:-}" ]; then
+	KUBEADM_DIRS=
+	for minor in ${*:-$("$here/../lab/programs" --minors)}; do
+		KUBEADM_DIRS+="$("$here/../lab/programs" "$minor") " || exit 1
+	done
+	export KUBEADM_DIRS
+fi
+alone "$@"
+for name in $(compgen -e); do [[ ${name,,} != *_proxy ]] || unset "$name"; done
+ip link add eth0 type veth peer name peer0 && ip link set eth0 up && ip link set peer0 up &&
+	ip address add 192.168.1.11/24 dev eth0 && ip route add default via 192.168.1.1 || exit 1
+
+pki=etc/kubernetes/pki
+
+# The functions below work on $root, a tree, with $bin/kubeadm of $version.
+
+new_tree() { # NAME [CLUSTER-CONFIGURATION-LINE...]
+	local api=v1beta4
+	[[ $version != v1.29.* && $version != v1.30.* ]] || api=v1beta3
+	root=$dir/$version-$1
+	mkdir -p "$root"/{proc,etc/keepalived,etc/ca-certificates}
+	mount --bind /proc "$root/proc"
+	echo node1 >"$root/etc/hostname"
+	printf '%s\n' 'vrrp_instance API {' 'interface eth0' 'virtual_router_id 7' 'priority 90' \
+		'virtual_ipaddress {' 192.168.1.100/24 '}' '}' >"$root/etc/keepalived/keepalived.conf"
+	printf '%s\n' "apiVersion: kubeadm.k8s.io/$api" 'kind: InitConfiguration' 'nodeRegistration: {name: node1}' \
+		'localAPIEndpoint: {advertiseAddress: 192.168.1.11}' --- "apiVersion: kubeadm.k8s.io/$api" 'kind: ClusterConfiguration' \
+		"kubernetesVersion: $version" 'controlPlaneEndpoint: 192.168.1.100:6443' "${@:2}" >"$root/kubeadm.yaml"
+}
+
+kubeadm() { # ARGUMENT...
+	unshare --uts sh -c 'hostname node1 && exec "$@"' - "$bin/kubeadm" "$@" --rootfs "$root" --config /kubeadm.yaml
+}
+
+kubeadm_phases() { # PHASE...
+	local phase
+	for phase; do
+		# shellcheck disable=SC2086 # a phase has one or two words
+		kubeadm init phase $phase || return
+	done
+}
+manifest_phases=("etcd local" "control-plane all" kubelet-start)
+
+adopt() { "$triarch" adopt --root "$root" --kubeadm-config "$root/kubeadm.yaml" "$@"; }
+init() { "$triarch" init --root "$root" --config "$root/kubeadm.yaml" --vip 192.168.1.100/24 --interface eth0; }
+checksums() { (cd "$root" && find etc/kubernetes var/lib/kubelet -type f -exec sha256sum {} + | sort); }
+subject() { openssl x509 -noout -subject -in "$root/$pki/$1.crt"; }
+
+check() { # WHAT COMMAND...: leaves the output in $out
+	if out=$("${@:2}" 2>&1); then ok "$version: $1"; else bad "$version: $1" "$out"; fi
+}
+said() { # WHAT PATTERN
+	if grep -Eq -- "$2" <<<"$out"; then ok "$version: $1"; else bad "$version: $1" "expected $2 in: $out"; fi
+}
+same() { # WHAT EXPECTED ACTUAL
+	if [ "$2" = "$3" ]; then ok "$version: $1"; else bad "$version: $1" "$(diff <(echo "$2") <(echo "$3"))"; fi
+}
+
+# RSA is kubeadm's default. Generating its keys takes seconds, so only the oldest version uses it.
+key_setting() {
+	case $version in
+	v1.29.*) ;;
+	v1.30.*) echo 'featureGates: {PublicKeysECDSA: true}' ;;
+	*) echo 'encryptionAlgorithm: ECDSA-P256' ;;
+	esac
+}
+
+triarch_adopts() {
+	local before
+	new_tree kubeadm 'networking: {podSubnet: 10.244.0.0/16}' "$(key_setting)"
+	check "kubeadm creates a master" kubeadm_phases "certs all" "kubeconfig all" "${manifest_phases[@]}"
+	cp -a "$root/etc/kubernetes" "$dir/$version-files"
+	before=$(checksums)
+	https_proxy=http://192.168.1.3:3128 check "triarch adopts it, whatever proxy its shell has" adopt
+	same "adopt reports no finding" "" "$(grep -E 'WARNING|ERROR' <<<"$out")"
+	same "adopt changes no file of Kubernetes" "$before" "$(checksums)"
+	out=$(cat "$root/etc/triarch/config.yaml")
+	said "the key algorithm is kubeadm's" "encryptionAlgorithm: $([ -n "$(key_setting)" ] && echo ECDSA-P256 || echo RSA-2048)"
+	check "init accepts kubeadm's certificates" "$triarch" init phase certs all --root "$root"
+	check "init accepts kubeadm's static pods" "$triarch" init phase control-plane all --root "$root"
+	before=$(subject apiserver-kubelet-client)
+	sed -i 's/\(certificateValidityPeriod:\).*/\1 17520h/' "$root/etc/triarch/config.yaml"
+	check "triarch renews kubeadm's certificates" "$triarch" certs renew --root "$root"
+	said "kubeadm's kubeconfigs are among them" '^renewed admin.conf'
+	same "the API server keeps its rights on the kubelets" "$before" "$(subject apiserver-kubelet-client)"
+}
+
+# A second master with the certificates of the first, created behind a proxy, with an external CA, on a LAN inside the pod network.
+triarch_adopts_special() {
+	new_tree special 'networking: {podSubnet: 192.168.0.0/16}'
+	cp -a "$dir/$version-files" "$root/etc/kubernetes"
+	rm "$root/$pki/ca.key"
+	https_proxy=http://192.168.1.3:3128 NO_PROXY=192.168.0.0/16 check "kubeadm creates an unusual master" kubeadm_phases "${manifest_phases[@]}"
+	check "triarch adopts it" adopt
+	said "the external CA is a warning" 'WARNING ExternalCA'
+	said "the overlap is a warning" 'WARNING NetworkOverlap'
+	check "a signing request is written" openssl req -noout -verify -in "$root/etc/triarch/pki/enroll.csr"
+	check "the configuration allows the overlap" grep -x 'allowNetworkOverlap: true' "$root/etc/triarch/config.yaml"
+	check "the configuration is valid" "$triarch" config validate "$root/etc/triarch/config.yaml"
+	sed -i 's/^\( *\)- name: https_proxy/\1- {name: GOGC, value: "50"}\n&/' "$root/etc/kubernetes/manifests/kube-scheduler.yaml"
+	out=$(adopt --dry-run 2>&1)
+	said "a variable that was added manually is named" 'env\[[0-9]\]: is .GOGC., would not be there'
+}
+
+# Prints the static pods as canonical JSON, without the null fields of kubeadm up to 1.33.
+pods() {
+	python3 - "$root"/etc/kubernetes/manifests/*.yaml <<-'EOF'
+		import json, sys, yaml
+		for name in sys.argv[1:]:
+		    pod = yaml.safe_load(open(name))
+		    pod["metadata"].pop("creationTimestamp", None)
+		    print(json.dumps(pod, indent=1, sort_keys=True))
+	EOF
+}
+
+kubeadm_accepts() {
+	local before
+	new_tree triarch 'networking: {podSubnet: 10.244.0.0/16}' "$([[ $version = v1.29.* ]] && echo 'featureGates: {PublicKeysECDSA: true}' || key_setting)"
+	check "triarch creates a master" init
+	before=$(checksums)
+	check "kubeadm accepts its certificates and kubeconfigs" kubeadm_phases "certs all" "kubeconfig admin" "kubeconfig super-admin"
+	same "kubeadm replaces none of them" "$before" "$(checksums)"
+	before=$(pods)
+	rm "$root"/etc/kubernetes/manifests/*
+	check "kubeadm writes the static pods again" kubeadm_phases "etcd local" "control-plane all"
+	same "they equal triarch's" "$before" "$(pods)"
+	check "kubeadm renews triarch's certificates" kubeadm certs renew all
+	same "kubeadm misses none" "" "$(grep MISSING <<<"$out")"
+	check "triarch accepts the renewed files" init
+}
+
+one_version() { # DIRECTORY
+	bin=$1
+	version=$("$bin/kubeadm" version -o short) || exit 1
+	triarch_adopts
+	triarch_adopts_special
+	kubeadm_accepts
+	exit $failed
+}
+
+jobs=()
+for bin in $KUBEADM_DIRS; do
+	one_version "$bin" >"$dir/log${#jobs[@]}" 2>&1 &
+	jobs+=($!)
+done
+for i in "${!jobs[@]}"; do
+	wait "${jobs[i]}" || failed=1
+	cat "$dir/log$i"
+done
+exit $failed

@@ -5,6 +5,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/base/yaml.h"
 #include "agent/clients/kube.h"
+#include "agent/render/proxy_config.h"
 #include <errno.h>
 #include <ifaddrs.h>
 
@@ -41,8 +42,19 @@ static unsigned bind_port(const struct adopt *a) {
         return *a->node.bind_port ? (unsigned)strtoul(a->node.bind_port, NULL, 10) : PORT_API_SERVER;
 }
 
+/* Reads the operator's settings for kube-proxy, such as IPVS mode, for which joining nodes load modules. *ret
+ * stays NULL if there are none, or if the cluster runs without kube-proxy. */
+static int proxy_settings(struct kube *k, char **ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        int r = config_map(k, "kube-proxy", "config.conf", &text, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        return proxy_config_customized(text, ret) == -ENOMEM ? error_memory(e) : 0;
+}
+
 static int from_cluster(struct adopt *a, char **ret, struct error *e) {
-        CLEANUP(freep) char *cluster = NULL, *kubelet = NULL;
+        CLEANUP(freep) char *cluster = NULL, *kubelet = NULL, *proxy = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_HOST_PORT_SIZE + 16], host[CONFIG_HOST_PORT_SIZE];
         int r;
@@ -51,10 +63,13 @@ static int from_cluster(struct adopt *a, char **ret, struct error *e) {
                  config_host_port(a->node.advertise_address, bind_port(a), host));
         if ((r = kube_open(KUBE_ADMIN_CONF, *a->node.advertise_address ? server : NULL, &k, e)) < 0 ||
             (r = config_map(k, "kubeadm-config", "ClusterConfiguration", &cluster, e)) < 0 ||
-            (r = config_map(k, "kubelet-config", "kubelet", &kubelet, e)) < 0)
+            (r = config_map(k, "kubelet-config", "kubelet", &kubelet, e)) < 0 ||
+            (r = proxy_settings(k, &proxy, e)) < 0)
                 return r;
         a->kubelet_line = lines(cluster) + 3;
-        if (asprintf(ret, "%s\n---\n%s\n", cluster, kubelet) < 0)
+        a->proxy_line = proxy ? a->kubelet_line + lines(kubelet) + 2 : 0;
+        if (asprintf(ret, "%s\n---\n%s\n%s%s", cluster, kubelet, proxy ? "---\n" : "", proxy ? proxy : "") <
+            0)
                 return error_memory(e);
         return 0;
 }
@@ -209,7 +224,10 @@ static void blame(const struct adopt *a, const struct adopt_vip *v, const char *
                 blame_keepalived(a,
                                  adopt_instance(a->keepalived, v->endpoint, group_at(vip, e->line - before)),
                                  dot ? dot + 1 : "", e);
-        else if (a->kubelet_line && e->line >= a->kubelet_line) {
+        else if (a->proxy_line && e->line >= a->proxy_line) {
+                e->line = e->column = 0; /* the text was reduced, so its lines are not the ConfigMap's */
+                snprintf(e->file, sizeof e->file, "ConfigMap kube-system/kube-proxy");
+        } else if (a->kubelet_line && e->line >= a->kubelet_line) {
                 e->line -= a->kubelet_line - 1;
                 snprintf(e->file, sizeof e->file, "kubelet-config");
         }

@@ -49,6 +49,7 @@ struct adopt {
         struct keepalived_conf *keepalived;
         struct adopt_node node;
         unsigned kubelet_line; /* where the ConfigMap kubelet-config begins in what was read; 0: nowhere */
+        unsigned proxy_line;   /* likewise for the ConfigMap kube-proxy */
         struct config *config;
         struct phase_ctx ctx;
         struct adopt_state state;

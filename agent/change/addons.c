@@ -2,6 +2,7 @@
 #include "agent/base/diff.h"
 #include "agent/dns/move.h"
 #include "agent/render/addon.h"
+#include "agent/render/proxy_config.h"
 #include "agent/runtime/containerd_config.h"
 #include <errno.h>
 
@@ -29,6 +30,12 @@ static bool covers(const json_t *live, const json_t *given) {
                         return false;
         }
         return true;
+}
+
+/* kubeadm writes kube-proxy's configuration file in other words than triarch. */
+static bool has_value(const json_t *live, const json_t *given, const char *path) {
+        return covers(live, given) || (!strcmp(path, "data.config.conf") &&
+                                       proxy_config_same(json_string_value(live), json_string_value(given)));
 }
 
 static int merge_key(const json_t *old, const json_t *new, json_t *live, const char *key,
@@ -93,9 +100,9 @@ int addons_merge(const json_t *old, const json_t *new, json_t **live, char path[
         if (json_is_array(old) && json_is_array(new) && json_is_array(*live) &&
             json_array_size(old) == json_array_size(new))
                 return merge_arrays(old, new, *live, path);
-        if (covers(*live, new))
+        if (has_value(*live, new, path))
                 return 0;
-        if (!covers(*live, old))
+        if (!has_value(*live, old, path))
                 return -EBUSY;
         json_decref(*live);
         *live = json_deep_copy(new);

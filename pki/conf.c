@@ -1,5 +1,6 @@
 #include "pki/conf.h"
 #include "pki/check.h"
+#include "pki/credential.h"
 #include "pki/fail.h"
 #include "pki/file.h"
 #include "pki/key.h"
@@ -33,7 +34,7 @@ static int read_conf(struct pki_item *t, struct pki_kubeconfig *ret, struct pki_
         if (r < 0)
                 return pki_fail_errno(e, r, t->path, "read");
         t->exists = true;
-        r = pki_check_private(t->path, t->pair.key_mode, e);
+        r = pki_check_private(t->path, 0600, e);
         if (r < 0)
                 return r;
         r = pki_kubeconfig_parse(text, n, ret, why);
@@ -110,10 +111,34 @@ static bool points_to_current(const struct pki_kubeconfig *k) {
                strcmp(k->crt_file, PKI_KUBELET_CURRENT) == 0 && strcmp(k->key_file, PKI_KUBELET_CURRENT) == 0;
 }
 
+/* Accepts every form that clients can use, because adoption does not rewrite the file. */
+static int load_in_use(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
+        CLEANUP(pki_credential_done) struct pki_credential c = { 0 };
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        size_t n;
+        int r = pki_file_read(t->path, PKI_MAX_FILE, &text, &n);
+
+        if (r < 0)
+                return pki_fail_errno(e, r, t->path, "read");
+        t->exists = true;
+        if ((r = pki_credential_load(x->p, t->row, text, n, &c, e)) < 0 ||
+            (r = check_server(t, &c.entry, e)) < 0)
+                return r;
+        if (!pki_credential_is_usable(&c))
+                return pki_fail(e, -EINVAL, t->path, remove_it,
+                                "its client certificate is missing or does not match its key");
+        t->pair.crt = TAKE_PTR(c.pair.crt);
+        t->pair.key = TAKE_PTR(c.pair.key);
+        c.entry.ca_pem = c.ca_pem ? TAKE_PTR(c.ca_pem) : strdup("");
+        return c.entry.ca_pem ? check_ca(t, &c.entry, e) : pki_fail_errno(e, -ENOMEM, t->path, "read");
+}
+
 int pki_conf_load(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         int r = pki_conf_server(x, t, e);
 
+        if (r == 0 && x->p->runs)
+                return load_in_use(x, t, e);
         if (r < 0 || (r = read_conf(t, &k, e)) < 0 || !k.server) /* there is none */
                 return r;
         if (x->p->requests) {

@@ -1,11 +1,11 @@
 #include "pki/csr.h"
 #include "pki/fail.h"
+#include "pki/file.h"
 #include "pki/key.h"
+#include "pki/san.h"
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-
-DEFINE_CLEANUP(X509_REQ *, X509_REQ_free)
 
 static void free_extensions(STACK_OF(X509_EXTENSION) * *list) {
         sk_X509_EXTENSION_pop_free(*list, X509_EXTENSION_free);
@@ -59,4 +59,25 @@ int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_sp
                 return r;
         pki_report(x, !there, path);
         return 0;
+}
+
+bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKEY *key) {
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *sans = NULL;
+        CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
+        CLEANUP(freep) char *text = NULL;
+        CLEANUP(BIO_free_allp) BIO *bio = NULL;
+        STACK_OF(X509_EXTENSION) * extensions;
+        bool covers = false;
+        size_t size;
+
+        if (pki_file_read(path, PKI_MAX_FILE, &text, &size) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
+            (request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL))) {
+                extensions = X509_REQ_get_extensions(request);
+                sans = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);
+                sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+                covers = EVP_PKEY_eq(X509_REQ_get0_pubkey(request), key) == 1 &&
+                         pki_san_has_all(sans, spec->sans);
+        }
+        ERR_clear_error();
+        return covers;
 }

@@ -15,6 +15,7 @@ void pki_kubeconfig_done(struct pki_kubeconfig *k) {
         free(k->user);
         free(k->server);
         free(k->ca_pem);
+        free(k->ca_file);
         free(k->crt_pem);
         pki_wipe_free(k->key_pem);
         free(k->crt_file);
@@ -205,11 +206,10 @@ static int take_cluster(yaml_document_t *doc, const yaml_node_t *root, struct pk
         if (!cluster)
                 return refuse(why, "cluster", ret->cluster);
         if ((r = take(doc, cluster, "server", false, &ret->server, why)) < 0 ||
+            (r = take(doc, cluster, "certificate-authority", false, &ret->ca_file, why)) < 0 ||
             (r = take(doc, cluster, "certificate-authority-data", true, &ret->ca_pem, why)) < 0)
                 return r;
-        if (!ret->server)
-                return refuse(why, "server for its cluster", "");
-        return ret->ca_pem ? 0 : refuse(why, "certificate-authority-data", "");
+        return ret->server ? 0 : refuse(why, "server for its cluster", "");
 }
 
 static int take_user(yaml_document_t *doc, const yaml_node_t *root, struct pki_kubeconfig *ret,
@@ -235,12 +235,25 @@ static int take_user(yaml_document_t *doc, const yaml_node_t *root, struct pki_k
         return r;
 }
 
-static int take_all(yaml_document_t *doc, struct pki_kubeconfig *ret, char why[200]) {
+/* NULL past the end of the list. */
+static const yaml_node_t *context_at(yaml_document_t *doc, const yaml_node_t *root, int i) {
+        const yaml_node_t *seq = get(doc, root, "contexts");
+
+        if (!seq || seq->type != YAML_SEQUENCE_NODE ||
+            i >= seq->data.sequence.items.top - seq->data.sequence.items.start)
+                return NULL;
+        return yaml_document_get_node(doc, seq->data.sequence.items.start[i]);
+}
+
+static int take_all(yaml_document_t *doc, int index, struct pki_kubeconfig *ret, char why[200]) {
         const yaml_node_t *root = yaml_document_get_root_node(doc), *context;
-        const char *current = text_of(get(doc, root, "current-context"));
+        const yaml_node_t *entry = index == PKI_CURRENT_CONTEXT ? NULL : context_at(doc, root, index);
+        const char *current = text_of(entry ? get(doc, entry, "name") : get(doc, root, "current-context"));
         const char *cluster, *user;
         int r;
 
+        if (index != PKI_CURRENT_CONTEXT && !entry)
+                return -ENOENT;
         if (!current)
                 return refuse(why, "current-context", "");
         context = find(doc, root, "contexts", current, "context");
@@ -270,7 +283,8 @@ static int load(const char *text, size_t size, yaml_document_t *ret, char why[20
         return -EINVAL;
 }
 
-int pki_kubeconfig_parse(const char *text, size_t size, struct pki_kubeconfig *ret, char why[200]) {
+int pki_kubeconfig_parse_context(const char *text, size_t size, int context, struct pki_kubeconfig *ret,
+                                 char why[200]) {
         yaml_document_t document;
         CLEANUP(yaml_document_deletep) yaml_document_t *doc = NULL;
         int r;
@@ -279,7 +293,13 @@ int pki_kubeconfig_parse(const char *text, size_t size, struct pki_kubeconfig *r
         if ((r = load(text, size, &document, why)) < 0)
                 return r;
         doc = &document;
-        return take_all(doc, ret, why);
+        return take_all(doc, context, ret, why);
+}
+
+int pki_kubeconfig_parse(const char *text, size_t size, struct pki_kubeconfig *ret, char why[200]) {
+        int r = pki_kubeconfig_parse_context(text, size, PKI_CURRENT_CONTEXT, ret, why);
+
+        return r < 0 || ret->ca_pem ? r : refuse(why, "certificate-authority-data", "");
 }
 
 /* Replacing: libyaml counts characters from behind a byte-order mark. */
@@ -293,84 +313,77 @@ static size_t byte_of(const char *text, size_t size, size_t index) {
         return i;
 }
 
-struct edit {
-        size_t from, to; /* bytes; nothing: it is left as it is */
-        const char *pem;
-};
+/* Replaces a scalar with the base64 of `pem`. A block scalar ends after its line break, which stays. */
+static int splice(const char *text, size_t size, const yaml_node_t *node, const char *pem, char **ret) {
+        CLEANUP(pki_wipe_freep) char *value = pki_base64_encode(pem);
+        size_t from = byte_of(text, size, node->start_mark.index);
+        size_t to = byte_of(text, size, node->end_mark.index);
+        char *end;
 
-/* A block scalar ends behind its line break, which stays. */
-static void find_edit(yaml_document_t *doc, const yaml_node_t *user, const char *key, const char *text,
-                      size_t size, struct edit *ret) {
-        const yaml_node_t *node = get(doc, user, key);
-
-        if (!ret->pem || !text_of(node))
-                return;
-        ret->from = byte_of(text, size, node->start_mark.index);
-        ret->to = byte_of(text, size, node->end_mark.index);
-        while (ret->to > ret->from && (text[ret->to - 1] == '\n' || text[ret->to - 1] == '\r'))
-                ret->to--;
+        while (to > from && (text[to - 1] == '\n' || text[to - 1] == '\r'))
+                to--;
+        /* One allocation of the final size leaves no copy of a key behind. */
+        if (!value || !(*ret = malloc(size + strlen(value) + 1)))
+                return -ENOMEM;
+        end = stpcpy(mempcpy(*ret, text, from), value);
+        *(char *)mempcpy(end, text + to, size - to) = '\0';
+        return 0;
 }
 
-/* malloc'ed, and large enough from the beginning: no copy of a key is left behind. */
-static char *apply(const char *text, size_t size, const struct edit edits[2]) {
-        CLEANUP(pki_wipe_freep) char *first = edits[0].to ? pki_base64_encode(edits[0].pem) : NULL;
-        CLEANUP(pki_wipe_freep) char *second = edits[1].to ? pki_base64_encode(edits[1].pem) : NULL;
-        const char *const with[2] = { first, second };
-        char *out, *end;
-        size_t at = 0;
-
-        if ((edits[0].to && !first) || (edits[1].to && !second) ||
-            !(out = malloc(size + (first ? strlen(first) : 0) + (second ? strlen(second) : 0) + 1)))
-                return NULL;
-        end = out;
-        for (size_t i = 0; i < 2; i++)
-                if (edits[i].to) {
-                        end = mempcpy(end, text + at, edits[i].from - at);
-                        end = stpcpy(end, with[i]);
-                        at = edits[i].to;
-                }
-        end = mempcpy(end, text + at, size - at);
-        *end = '\0';
-        return out;
-}
-
-/* What was written is read again: a file may be written in ways that nobody thought of. */
-static int check_replaced(const char *text, size_t size, const char *crt_pem, const char *key_pem,
-                          char why[200]) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        int r = pki_kubeconfig_parse(text, size, &k, why);
-
-        if (r < 0)
-                return r;
-        if (k.crt_pem && k.key_pem && !strcmp(k.crt_pem, crt_pem) &&
-            (!key_pem || !strcmp(k.key_pem, key_pem)))
-                return 0;
-        snprintf(why, 200, "has no client-certificate-data and client-key-data that can be replaced");
-        return -EINVAL;
-}
-
-int pki_kubeconfig_replace(const char *text, size_t size, const char *crt_pem, const char *key_pem,
-                           char **ret, char why[200]) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+/* Replaces one field of an entry of "clusters" or "users" in *text. */
+static int replace_field(char **text, const char *list, const char *name, const char *field, const char *pem,
+                         char why[200]) {
         CLEANUP(yaml_document_deletep) yaml_document_t *doc = NULL;
-        CLEANUP(pki_wipe_freep) char *out = NULL;
-        struct edit crt = { .pem = crt_pem }, key = { .pem = key_pem };
-        const yaml_node_t *user;
+        const char *key = strcmp(list, "users") == 0 ? "user" : "cluster";
         yaml_document_t document;
+        const yaml_node_t *node;
+        char *next;
         int r;
 
-        if ((r = pki_kubeconfig_parse(text, size, &k, why)) < 0 || (r = load(text, size, &document, why)) < 0)
+        if (!pem)
+                return 0;
+        if ((r = load(*text, strlen(*text), &document, why)) < 0)
                 return r;
         doc = &document;
-        user = find(doc, yaml_document_get_root_node(doc), "users", k.user, "user");
-        find_edit(doc, user, "client-certificate-data", text, size, &crt);
-        find_edit(doc, user, "client-key-data", text, size, &key);
-        out = apply(text, size,
-                    key.to && key.from < crt.from ? (struct edit[]){ key, crt }
-                                                  : (struct edit[]){ crt, key });
+        node = get(doc, find(doc, yaml_document_get_root_node(doc), list, name, key), field);
+        if (!text_of(node))
+                return refuse(why, field, "");
+        if ((r = splice(*text, strlen(*text), node, pem, &next)) < 0)
+                return r;
+        pki_wipe_free(*text);
+        *text = next;
+        return 0;
+}
+
+static bool is_replaced(const char *found, const char *wanted) {
+        return !wanted || (found && strcmp(found, wanted) == 0);
+}
+
+/* Parses the result again, because YAML has more ways to write a field than splice() knows. */
+static int check_replaced(const char *text, const struct pki_kubeconfig_edit *edit, char why[200]) {
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+        int r = pki_kubeconfig_parse_context(text, strlen(text), edit->context, &k, why);
+
+        if (r < 0 || (is_replaced(k.ca_pem, edit->ca_pem) && is_replaced(k.crt_pem, edit->crt_pem) &&
+                      is_replaced(k.key_pem, edit->key_pem)))
+                return r;
+        return refuse(why, "embedded certificate that can be replaced", "");
+}
+
+int pki_kubeconfig_replace(const char *text, size_t size, const struct pki_kubeconfig_edit *edit, char **ret,
+                           char why[200]) {
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+        CLEANUP(pki_wipe_freep) char *out = strndup(text, size);
+        int r;
+
         if (!out)
                 return -ENOMEM;
-        if ((r = check_replaced(out, strlen(out), crt_pem, key_pem, why)) < 0)
+        if ((r = pki_kubeconfig_parse_context(text, size, edit->context, &k, why)) < 0 ||
+            (r = replace_field(&out, "clusters", k.cluster, "certificate-authority-data", edit->ca_pem,
+                               why)) < 0 ||
+            (r = replace_field(&out, "users", k.user, "client-certificate-data", edit->crt_pem, why)) < 0 ||
+            (r = replace_field(&out, "users", k.user, "client-key-data", edit->key_pem, why)) < 0 ||
+            (r = check_replaced(out, edit, why)) < 0)
                 return r;
         *ret = TAKE_PTR(out);
         return 0;

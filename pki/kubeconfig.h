@@ -10,6 +10,7 @@ struct pki_kubeconfig {
         char *cluster, *user; /* names */
         char *server;
         char *ca_pem;              /* certificate-authority-data, decoded */
+        char *ca_file;             /* certificate-authority; NULL where absent */
         char *crt_pem, *key_pem;   /* client-*-data, decoded; NULL where absent */
         char *crt_file, *key_file; /* client-certificate, client-key; NULL where absent */
         char *token;               /* of the user, a bearer token; NULL where absent */
@@ -24,11 +25,21 @@ int pki_kubeconfig_render(const struct pki_kubeconfig *k, char **ret);
  * names, server and CA data must be there. *ret is overwritten; done() also after an error. -ENOMEM. */
 int pki_kubeconfig_parse(const char *text, size_t size, struct pki_kubeconfig *ret, char why[200]);
 
-/* The text with another pair for the user of its current context, whose key and certificate are in it, and
- * every other byte as it was: people add contexts and comments. key_pem NULL: the key stays. -EINVAL with the
- * reason in `why`; *ret is malloc'ed and a secret. */
-int pki_kubeconfig_replace(const char *text, size_t size, const char *crt_pem, const char *key_pem,
-                           char **ret, char why[200]);
+/* Parses the context with that index in the list of contexts, or the current one. Unlike
+ * pki_kubeconfig_parse(), it does not require CA data. -ENOENT: the index is past the end. */
+enum { PKI_CURRENT_CONTEXT = -1 };
+int pki_kubeconfig_parse_context(const char *text, size_t size, int context, struct pki_kubeconfig *ret,
+                                 char why[200]);
+
+/* New contents for the embedded data of one context. NULL keeps a field. */
+struct pki_kubeconfig_edit {
+        int context;
+        const char *ca_pem, *crt_pem, *key_pem;
+};
+/* Replaces those fields and keeps every other byte, because operators add contexts and comments. -EINVAL with
+ * the reason in `why`; *ret is malloc'ed and a secret. */
+int pki_kubeconfig_replace(const char *text, size_t size, const struct pki_kubeconfig_edit *edit, char **ret,
+                           char why[200]);
 
 void pki_kubeconfig_done(struct pki_kubeconfig *k);
 

@@ -81,10 +81,13 @@ int pki_kubelet_load(const struct pki_params *p, struct pki_pair *pair, struct p
 
 int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct pki_error *e) {
         char name[NAME_MAX + 1];
+        time_t at = p->now;
 
-        if (new_name(p->now, name) < 0 || !set_path(p, pair, name))
-                return pki_fail(e, -EINVAL, pair->crt_path, "check this machine's clock",
-                                "cannot be followed by a new one");
+        do /* the previous file may be from the same second */
+                if (new_name(at++, name) < 0 || !set_path(p, pair, name))
+                        return pki_fail(e, -EINVAL, pair->crt_path, "check this machine's clock",
+                                        "cannot be followed by a new one");
+        while (p->runs && access(pair->crt_path, F_OK) == 0);
         pki_pair_done(pair);
         pair->linked = false;
         return 0;

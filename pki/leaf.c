@@ -1,11 +1,12 @@
 #include "pki/leaf.h"
 #include "pki/check.h"
+#include "pki/credential.h"
 #include "pki/fail.h"
 #include "pki/file.h"
-#include "pki/kubeconfig.h"
 #include "pki/kubelet.h"
 #include "pki/signer.h"
 #include "pki/table.h"
+#include "pki/trust.h"
 #include <errno.h>
 
 static bool to_time(const ASN1_TIME *t, time_t *ret) {
@@ -17,42 +18,33 @@ static bool to_time(const ASN1_TIME *t, time_t *ret) {
         return true;
 }
 
-/* The kubelet's is behind the link that it turns itself. */
-static int load_named(const struct pki_params *p, const char *file, struct pki_leaf *leaf, X509 **ret,
-                      struct pki_error *e) {
-        CLEANUP(pki_pair_done) struct pki_pair pair = { 0 };
+static bool has_outdated_ca(const struct pki_params *p, const struct pki_row *row,
+                            const struct pki_credential *c) {
         char path[PATH_MAX];
-        int r;
 
-        if (strcmp(file, PKI_KUBELET_CURRENT) != 0) {
-                snprintf(leaf->path, sizeof leaf->path, "%s", file);
-                if (snprintf(path, sizeof path, "%s%s", p->root, file) >= (int)sizeof path)
-                        return pki_fail(e, -ENAMETOOLONG, file, NULL, "is too long a path");
-                return pki_load_cert(path, ret, e);
-        }
-        if ((r = pki_kubelet_load(p, &pair, e)) < 0)
-                return r;
-        snprintf(leaf->path, sizeof leaf->path, "%s", pair.crt_path + strlen(p->root));
-        *ret = TAKE_PTR(pair.crt);
-        return *ret ? 0 : -ENOENT;
+        return c->ca_pem && pki_row_path(pki_row_find(row->signer), p, "crt", path) == 0 &&
+               pki_trust_issued(path, c->pair.crt) &&
+               pki_trust_compare(path, c->ca_pem, NULL) == PKI_TRUST_OUTDATED;
 }
 
-static int load_conf(const struct pki_params *p, const char *path, struct pki_leaf *leaf, X509 **ret,
-                     struct pki_error *e) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+static int load_conf(const struct pki_params *p, const struct pki_row *row, const char *path,
+                     struct pki_leaf *leaf, X509 **ret, struct pki_error *e) {
+        CLEANUP(pki_credential_done) struct pki_credential c = { 0 };
         CLEANUP(pki_wipe_freep) char *text = NULL;
-        char why[200] = "";
         size_t n;
         int r = pki_file_read(path, PKI_MAX_FILE, &text, &n);
 
         if (r < 0)
                 return r == -ENOENT ? r : pki_fail_errno(e, r, path, "read");
-        if ((r = pki_kubeconfig_parse(text, n, &k, why)) < 0)
-                return pki_fail(e, r, path, NULL, "%s", *why ? why : "out of memory");
-        if (!k.crt_pem)
-                return k.crt_file ? load_named(p, k.crt_file, leaf, ret, e) : -ENOENT;
-        if (pki_cert_from_pem(k.crt_pem, strlen(k.crt_pem), ret) < 0)
-                return pki_fail(e, -EINVAL, path, NULL, "its client-certificate-data holds no certificate");
+        if ((r = pki_credential_load(p, row, text, n, &c, e)) < 0)
+                return r;
+        snprintf(leaf->path, sizeof leaf->path, "%s",
+                 c.pair.crt ? c.pair.crt_path + strlen(p->root) : PKI_KUBELET_CURRENT);
+        if (!c.pair.crt)
+                return -ENOENT;
+        leaf->unfit = !pki_credential_is_usable(&c);
+        leaf->outdated_ca = has_outdated_ca(p, row, &c);
+        *ret = TAKE_PTR(c.pair.crt);
         return 0;
 }
 
@@ -116,15 +108,16 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
                 return pki_fail(e, -ENAMETOOLONG, p->etcd_crt, NULL, "is too long a path");
         rotated = is_rotated(p, row, path);
         snprintf(ret->path, sizeof ret->path, "%s", path + strlen(p->root));
-        r = row->dir == PKI_KUBE_DIR ? load_conf(p, path, ret, &crt, e) : pki_load_cert(path, &crt, e);
+        r = row->dir == PKI_KUBE_DIR ? load_conf(p, row, path, ret, &crt, e) : pki_load_cert(path, &crt, e);
         ret->external = foreign || rotated || pki_signed_elsewhere(p, row, crt);
+        ret->optional = r == -ENOENT && row->flags & PKI_OPTIONAL;
         if (r < 0)
                 return r == -ENOENT ? 1 : r;
         if (!to_time(X509_get0_notBefore(crt), &ret->begins) || !to_time(X509_get0_notAfter(crt), &ret->ends))
                 return pki_fail(e, -EINVAL, path, NULL, "its validity cannot be read");
         if (X509_digest(crt, EVP_sha256(), ret->hash, NULL) != 1)
                 return pki_fail_crypto(e, path, "hashing it");
-        ret->unfit = !foreign && !rotated && is_unfit(p, row, crt);
+        ret->unfit |= !foreign && !rotated && is_unfit(p, row, crt);
         ret->missing = false;
         return 1;
 }

@@ -13,6 +13,8 @@ struct pki_leaf {
         const char *signer;  /* the CA's name: "ca", "etcd-ca", "front-proxy-ca"; NULL: it is one itself */
         char path[PATH_MAX]; /* where the certificate is, without the root */
         bool missing;        /* there is none */
+        bool optional;       /* it is missing, and a working master may lack it */
+        bool outdated_ca;    /* its kubeconfig has only an earlier certificate of the CA */
         bool unfit;          /* the key beside it is another one's, or none */
         bool external; /* it is not signed here: the CA's key is elsewhere, or another CA has signed it */
         time_t begins, ends;    /* 0 when missing */

@@ -9,8 +9,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-DEFINE_CLEANUP(X509_REQ *, X509_REQ_free)
-
 int pki_node_key(char **ret_key_pem) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         EVP_PKEY **keys[] = { &key };

@@ -2,11 +2,11 @@
 #include "pki/fail.h"
 #include "pki/file.h"
 #include "pki/key.h"
-#include "pki/kubeconfig.h"
 #include "pki/kubelet.h"
 #include "pki/renew_priv.h"
 #include "pki/san.h"
 #include "pki/signer.h"
+#include "pki/trust.h"
 #include <errno.h>
 #include <fcntl.h>
 
@@ -16,26 +16,8 @@ static void renewal_done(struct renewal *r) {
         pki_item_done(&r->want);
         pki_item_done(&r->ca);
         pki_pair_done(&r->pair);
+        pki_credential_done(&r->conf);
         pki_wipe_free(r->text);
-}
-
-static int missing(const struct renewal *r, struct pki_error *e) {
-        char remedy[128];
-
-        snprintf(remedy, sizeof remedy, "`triarch init phase %s %s` makes it",
-                 r->row->dir == PKI_KUBE_DIR ? "kubeconfig" : "certs",
-                 r->row->dir == PKI_TRIARCH_DIR ? "triarch" : r->row->name);
-        return pki_fail(e, -ENOENT, r->path, r->row->dir == PKI_KUBELETS_DIR ? NULL : remedy, "is missing");
-}
-
-static int read_file(struct renewal *r, struct pki_error *e) {
-        int k;
-
-        renewal_follow(r->x.p, r->path);
-        k = pki_file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
-        if (k == -ENOENT)
-                return missing(r, e);
-        return k < 0 ? pki_fail_errno(e, k, r->path, "read") : 0;
 }
 
 /* ---- what the new one says ---- */
@@ -54,51 +36,67 @@ static int drop_names(GENERAL_NAMES *sans, const char *const *dropped) {
         return 0;
 }
 
+static GENERAL_NAMES *sans_of(const X509 *crt) {
+        return crt ? X509_get_ext_d2i(crt, NID_subject_alt_name, NULL, NULL) : NULL;
+}
+
 int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e) {
         CLEANUP(GENERAL_NAMES_freep)
-        GENERAL_NAMES *sans = X509_get_ext_d2i(r->pair.crt, NID_subject_alt_name, NULL, NULL);
+        GENERAL_NAMES *sans = sans_of(r->pair.crt);
 
         if (drop_names(sans, r->dropped) < 0 || pki_san_merge(r->want.sans, sans) < 0)
                 return pki_fail_crypto(e, r->path, "listing SANs");
         *ret = r->want.spec;
         ret->as_old_as_ca = true;
-        if (!pki_signed_by_kubelet(r->pair.crt))
+        if (r->pair.crt && !pki_signed_by_kubelet(r->pair.crt))
                 ret->subject = X509_get_subject_name(r->pair.crt);
         return 0;
 }
 
-/* PKI_RENEW_DONE with a certificate for `key`, or PKI_RENEW_KEPT. */
-static int sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
-        CLEANUP(X509_freep) X509 *crt = NULL;
+static bool lacks_names(const struct renewal *r) {
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *sans = sans_of(r->pair.crt);
+
+        return !pki_san_has_all(sans, r->want.sans);
+}
+
+/* The old certificate must go however long it lasts: no client can use it now, or its CA is being replaced.
+ */
+static bool is_obsolete(const struct renewal *r) {
+        return r->unfit || r->dropped ||
+               ASN1_TIME_cmp_time_t(X509_get0_notBefore(r->pair.crt), r->x.p->now) > 0 ||
+               (!pki_signed_by(r->pair.crt, r->ca.pair.crt) && !pki_signed_by_kubelet(r->pair.crt));
+}
+
+static time_t remaining_s(const struct renewal *r) {
+        struct tm tm;
+
+        return ASN1_TIME_to_tm(X509_get0_notAfter(r->pair.crt), &tm) == 1 ? timegm(&tm) - r->x.p->now : 0;
+}
+
+int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
         struct pki_spec spec;
         int k = renewal_specify(r, &spec, e);
 
         if (k < 0)
                 return k;
-        if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->x.p->now, &crt) < 0)
+        if (!is_obsolete(r) && remaining_s(r) >= (time_t)(spec.valid_s ? spec.valid_s : PKI_LEAF_S)) {
+                if (!lacks_names(r))
+                        return PKI_RENEW_KEPT;
+                /* Adding a SAN does not shorten a validity that the operator has extended. */
+                spec.valid_s = remaining_s(r) < UINT_MAX ? (unsigned)remaining_s(r) : UINT_MAX;
+        }
+        if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->x.p->now, ret) < 0)
                 return pki_fail_crypto(e, r->path, "issuing a certificate");
-        if (!r->unfit && !r->dropped &&
-            ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) <= 0)
-                return PKI_RENEW_KEPT;
-        *ret = TAKE_PTR(crt);
         return PKI_RENEW_DONE;
 }
 
-static int make_key(const struct renewal *r, EVP_PKEY **ret, struct pki_error *e) {
+int renewal_make_key(const struct renewal *r, EVP_PKEY **ret, struct pki_error *e) {
         EVP_PKEY **keys[] = { ret };
 
         return pki_keys_generate(r->x.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "making a key") : 0;
 }
 
 /* ---- a pair of files ---- */
-
-/* Those of CAs between the leaf and the one that clients trust, as some operators have them there. */
-static const char *behind_first(const struct renewal *r) {
-        static const char end[] = "-----END CERTIFICATE-----";
-        const char *rest = pki_signed_by_kubelet(r->pair.crt) ? NULL : strstr(r->text, end);
-
-        return rest ? rest + strlen(end) + strspn(rest + strlen(end), "\r\n") : "";
-}
 
 /* Has somebody put another key beside it, as `kubeadm certs renew` does? Then that one gets a certificate. */
 static int check_key(const struct renewal *r, struct pki_error *e) {
@@ -130,15 +128,12 @@ static int tell_watcher(const struct renewal *r, const X509 *crt, struct pki_err
 }
 
 static int renew_pair(struct renewal *r, struct pki_error *e) {
-        CLEANUP(freep) char *pem = NULL, *text = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
-        int k = sign(r, r->pair.key, &crt, e);
+        int k = renewal_sign(r, r->pair.key, &crt, e);
 
         if (k != PKI_RENEW_DONE || (k = tell_watcher(r, crt, e)) < 0)
                 return k;
-        if (pki_cert_to_pem(crt, &pem) < 0 || asprintf(&text, "%s%s", pem, behind_first(r)) < 0)
-                return pki_fail_crypto(e, r->path, "writing a certificate");
-        if ((r->pair.new_key && (k = put_key(r, e)) < 0) || (k = renewal_replace(r, text, e)) < 0)
+        if ((r->pair.new_key && (k = put_key(r, e)) < 0) || (k = renewal_replace_crt(r, crt, e)) < 0)
                 return k;
         return (k = check_key(r, e)) < 0 ? k : PKI_RENEW_DONE;
 }
@@ -166,7 +161,7 @@ static int load_key(struct renewal *r, struct pki_error *e) {
                         "remove it and the certificate, and `triarch init phase certs triarch` makes both",
                         "is missing or empty");
         pair->new_key = true;
-        return make_key(r, &pair->key, e);
+        return renewal_make_key(r, &pair->key, e);
 }
 
 /* A key that is not the certificate's: kubeadm was killed before it wrote that. */
@@ -178,50 +173,15 @@ static int load_pair(struct renewal *r, struct pki_error *e) {
                 return pki_fail(
                         e, -EREMOTE, r->path, "approve its requests: kubectl get csr",
                         "is not in use: the cluster signs what the kubelet serves (serverTLSBootstrap)");
+        r->holds_crt = true;
         *pair = r->want.pair; /* its paths and modes */
-        if ((k = read_file(r, e)) < 0 || (k = load_key(r, e)) < 0)
+        if ((k = renewal_read(r, e)) < 0 || (k = load_key(r, e)) < 0)
                 return k;
         if (pki_cert_from_pem(r->text, r->size, &pair->crt) < 0)
                 return pki_fail(e, -EINVAL, r->path,
                                 "remove it, and `triarch init phase certs` makes it again",
                                 "holds no certificate in PEM form");
         r->unfit = EVP_PKEY_eq(X509_get0_pubkey(pair->crt), pair->key) != 1;
-        return 0;
-}
-
-/* ---- a kubeconfig ---- */
-
-static int renew_conf(struct renewal *r, struct pki_error *e) {
-        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
-        CLEANUP(X509_freep) X509 *crt = NULL;
-        int k = make_key(r, &key, e);
-
-        return k < 0 || (k = sign(r, key, &crt, e)) != PKI_RENEW_DONE ? k
-                                                                      : renewal_put_conf(r, &key, &crt, e);
-}
-
-static int load_conf(struct renewal *r, struct pki_error *e) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        char why[200] = "out of memory";
-        int error = read_file(r, e);
-
-        if (error < 0)
-                return error;
-        if ((error = pki_kubeconfig_parse(r->text, r->size, &k, why)) < 0)
-                return pki_fail(e, error, r->path,
-                                "remove it, and `triarch init phase kubeconfig` makes it again", "%s", why);
-        if (k.crt_file && strcmp(k.crt_file, PKI_KUBELET_CURRENT) == 0) {
-                error = pki_kubelet_load(r->x.p, &r->pair, e);
-                return error < 0 || r->pair.crt ? error : missing(r, e);
-        }
-        if (!k.crt_pem || !k.key_pem)
-                return pki_fail(e, -EREMOTE, r->path, "renew what it names",
-                                "has no certificate and key in it");
-        if (pki_cert_from_pem(k.crt_pem, strlen(k.crt_pem), &r->pair.crt) < 0 ||
-            pki_key_from_pem(k.key_pem, strlen(k.key_pem), &r->pair.key) < 0)
-                return pki_fail(e, -EINVAL, r->path,
-                                "remove it, and `triarch init phase kubeconfig` makes it again",
-                                "its certificate or its key cannot be read");
         return 0;
 }
 
@@ -254,23 +214,17 @@ static int load(struct renewal *r, const char *name, struct pki_error *e) {
         if ((k = pki_item_init(&r->x, r->row, &r->want, e)) < 0)
                 return k;
         snprintf(r->path, sizeof r->path, "%s", r->want.path);
-        if ((k = r->row->dir == PKI_KUBE_DIR ? load_conf(r, e) : load_pair(r, e)) < 0)
+        if ((k = r->row->dir == PKI_KUBE_DIR ? renewal_load_conf(r, e) : load_pair(r, e)) < 0)
                 return k;
         return pki_ca_load(&r->x, r->row->signer, &r->ca, e);
 }
 
 static int check_signer(const struct renewal *r, struct pki_error *e) {
-        if (pki_signed_by(r->pair.crt, r->ca.pair.crt) || pki_signed_by_kubelet(r->pair.crt))
+        if (!r->pair.crt || pki_trust_issued(r->ca.pair.crt_path, r->pair.crt) ||
+            pki_signed_by_kubelet(r->pair.crt))
                 return 0;
         return pki_fail(e, -EREMOTE, r->path, "renew it where it was made", "was not signed by %s",
                         r->ca.pair.crt_path);
-}
-
-static bool has_all(const GENERAL_NAMES *names, const GENERAL_NAMES *of) {
-        for (int i = 0; i < sk_GENERAL_NAME_num(of); i++)
-                if (!names || !pki_san_has(names, sk_GENERAL_NAME_value(of, i)))
-                        return false;
-        return true;
 }
 
 int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
@@ -285,8 +239,8 @@ int pki_rename(const struct pki_params *p, const char *name, const char *const *
         of_running.runs = true;
         if ((k = load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
                 return k;
-        has = X509_get_ext_d2i(r.pair.crt, NID_subject_alt_name, NULL, NULL);
-        if (has_all(has, r.want.sans) && (!r.ca.pair.key || has_all(r.want.sans, has)))
+        has = sans_of(r.pair.crt);
+        if (pki_san_has_all(has, r.want.sans) && (!r.ca.pair.key || pki_san_has_all(r.want.sans, has)))
                 return PKI_RENEW_KEPT;
         if ((k = check_signer(&r, e)) < 0)
                 return k;
@@ -303,9 +257,9 @@ static int renew(const struct pki_params *p, const char *name, const struct pki_
 
         if (k < 0 || (k = check_signer(&r, e)) < 0)
                 return k;
-        if (!r.ca.pair.key)
-                return renewal_request(&r, e);
-        return r.row->dir == PKI_KUBE_DIR ? renew_conf(&r, e) : renew_pair(&r, e);
+        if (r.row->dir == PKI_KUBE_DIR)
+                return renewal_renew_conf(&r, e);
+        return r.ca.pair.key ? renew_pair(&r, e) : renewal_request(&r, e);
 }
 
 int pki_renew_watched(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,

@@ -6,6 +6,8 @@
  * - NotBefore is the CA's, so a machine whose clock is behind accepts it, too.
  * - The key of a pair of files stays. Two files cannot be replaced at once, and etcd reads both at each
  *   handshake. A kubeconfig and the kubelet's client certificate are one file with their key, which is new.
+ * - A kubeconfig also gets the current CA certificate. The kubelet's rotated pair is issued again if it was
+ *   deleted.
  * - A file is replaced as a whole or not at all. The one before it is kept in PKI_BEFORE_DIR. */
 #ifndef PKI_RENEW_H
 #define PKI_RENEW_H
@@ -15,13 +17,13 @@
 #define PKI_BEFORE_DIR "/var/lib/triarch/certs" /* of each leaf the file before the present one; 0700 */
 
 enum pki_renewed {
-        PKI_RENEW_KEPT,      /* a new one would not end later */
+        PKI_RENEW_KEPT,      /* it has all SANs, and a new one would not expire later */
         PKI_RENEW_DONE,      /* the file is new */
         PKI_RENEW_REQUESTED, /* the CA's key is elsewhere: the request FILE.csr waits for it */
 };
 
 /* name: of struct pki_leaf (pki/leaf.h). One of the above; -ENOENT: nothing is there to be renewed, or no
- * such name; -EREMOTE: another CA has signed it, or the kubeconfig leads to files of somebody else; other
+ * such name; -EREMOTE: another CA has signed it; other
  * negative errno. Each of them with *e. */
 int pki_renew(const struct pki_params *p, const char *name, struct pki_error *e);
 

@@ -1,16 +1,38 @@
 /* Where what was renewed goes, and where the file before it stays. */
 #include "pki/fail.h"
 #include "pki/file.h"
-#include "pki/key.h"
-#include "pki/kubeconfig.h"
-#include "pki/kubelet.h"
 #include "pki/renew_priv.h"
+#include "pki/signer.h"
 #include <errno.h>
 
 enum { DAY_S = 86400 };
 
+static int fail_missing(const struct renewal *r, struct pki_error *e) {
+        char remedy[256], request[PATH_MAX];
+
+        if (pki_signed_elsewhere(r->x.p, r->row, NULL) && pki_row_path(r->row, r->x.p, "csr", request) == 0 &&
+            access(request, F_OK) == 0)
+                snprintf(remedy, sizeof remedy, "have the external CA sign %.200s", request);
+        else
+                snprintf(remedy, sizeof remedy, "`triarch init phase %s %s` makes it",
+                         r->row->dir == PKI_KUBE_DIR ? "kubeconfig" : "certs",
+                         r->row->dir == PKI_TRIARCH_DIR ? "triarch" : r->row->name);
+        return pki_fail(e, -ENOENT, r->path, r->row->dir == PKI_KUBELETS_DIR ? NULL : remedy, "is missing");
+}
+
+int renewal_read(struct renewal *r, struct pki_error *e) {
+        int k;
+
+        pki_wipe_free(TAKE_PTR(r->text));
+        renewal_follow(r->x.p, r->path);
+        k = pki_file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
+        if (k == -ENOENT)
+                return fail_missing(r, e);
+        return k < 0 ? pki_fail_errno(e, k, r->path, "read") : 0;
+}
+
 static int keep_before(const struct renewal *r, struct pki_error *e) {
-        const char *ending = r->row->dir == PKI_KUBE_DIR ? "" : ".crt";
+        const char *ending = r->holds_crt ? ".crt" : "";
         char path[PATH_MAX];
         int k;
 
@@ -25,7 +47,7 @@ static int keep_before(const struct renewal *r, struct pki_error *e) {
 /* A copy of what is about to end is worth less than a control plane. */
 static bool is_spare(const struct renewal *r, int error) {
         return (error == -ENOSPC || error == -EDQUOT || error == -EROFS) &&
-               pki_cert_ended(r->pair.crt, r->x.p->now + DAY_S);
+               (!r->pair.crt || pki_cert_ended(r->pair.crt, r->x.p->now + DAY_S));
 }
 
 void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {
@@ -56,7 +78,7 @@ int renewal_put(const char *path, const struct stat *st, const char *text, struc
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e) {
         CLEANUP(pki_wipe_freep) char *now = NULL;
         size_t n;
-        int k = keep_before(r, e);
+        int k = r->backed_up ? 0 : keep_before(r, e);
 
         if (k < 0 && !is_spare(r, k))
                 return k;
@@ -67,38 +89,20 @@ int renewal_replace(const struct renewal *r, const char *text, struct pki_error 
         return renewal_put(r->path, &r->st, text, e);
 }
 
-static int put_embedded(const struct renewal *r, X509 *crt, const EVP_PKEY *key, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *key_pem = NULL, *text = NULL;
-        CLEANUP(freep) char *crt_pem = NULL;
-        char why[200] = "out of memory";
-        int k;
+int renewal_replace_crt(const struct renewal *r, X509 *crt, struct pki_error *e) {
+        static const char end_line[] = "-----END CERTIFICATE-----";
+        const char *begin = strstr(r->text, "-----BEGIN CERTIFICATE-----"),
+                   *key = strstr(r->text, "PRIVATE KEY");
+        const char *end = begin ? strstr(begin, end_line) : NULL, *rest = "";
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(freep) char *pem = NULL;
 
-        if (pki_cert_to_pem(crt, &crt_pem) < 0 || (key && pki_key_to_pem(key, &key_pem) < 0))
+        /* The kubelet appends its own throwaway CA, which the new certificate does not need. */
+        if (end && !pki_signed_by_kubelet(r->pair.crt))
+                rest = end + strlen(end_line) + strspn(end + strlen(end_line), "\r\n");
+        if (pki_cert_to_pem(crt, &pem) < 0 ||
+            asprintf(&text, "%.*s%s%s", begin && key && key < begin ? (int)(begin - r->text) : 0, r->text,
+                     pem, rest) < 0)
                 return pki_fail_crypto(e, r->path, "writing a certificate");
-        if ((k = pki_kubeconfig_replace(r->text, r->size, crt_pem, key_pem, &text, why)) < 0)
-                return pki_fail(e, k, r->path, NULL, "%s", why);
         return renewal_replace(r, text, e);
-}
-
-/* The next file of those that the kubelet rotates, and the link to it. */
-int renewal_put_conf(struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
-        struct pki_pair next = r->pair;
-        int k;
-
-        if (!*r->pair.crt_path)
-                return put_embedded(r, *crt, *key, e);
-        if (!*key) {
-                EVP_PKEY_up_ref(r->pair.key);
-                *key = r->pair.key;
-        }
-        next.key = NULL;
-        next.crt = NULL;
-        if ((k = pki_kubelet_next(r->x.p, &next, e)) < 0)
-                return k;
-        next.key = TAKE_PTR(*key);
-        next.crt = TAKE_PTR(*crt);
-        next.new_crt = true;
-        k = pki_kubelet_write(&r->x, &next, e);
-        pki_pair_done(&next);
-        return k < 0 ? k : PKI_RENEW_DONE;
 }

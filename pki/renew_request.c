@@ -41,7 +41,7 @@ int pki_renew_request(const struct pki_params *p, const char *name, char out[PAT
         return row ? request_path(row, &here, out) : -ENOENT;
 }
 
-/* One that is younger than the certificate may be on its way. */
+/* A request that is newer than the certificate stays if it is still correct: the CA may be working on it. */
 int renewal_request(struct renewal *r, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
         struct pki_spec spec;
@@ -58,7 +58,8 @@ int renewal_request(struct renewal *r, struct pki_error *e) {
                 return k;
         if (request_path(r->row, r->x.p, path) < 0)
                 return pki_fail(e, -ENAMETOOLONG, r->path, NULL, "is too long a path");
-        if (stat(path, &st) == 0 && st.st_mtim.tv_sec > r->st.st_mtim.tv_sec)
+        if (stat(path, &st) == 0 && st.st_mtim.tv_sec > r->st.st_mtim.tv_sec &&
+            pki_csr_covers(path, &spec, r->pair.key))
                 return PKI_RENEW_REQUESTED;
         if (pki_csr_to_pem(&spec, r->pair.key, &pem) < 0)
                 return pki_fail_crypto(e, path, "writing a request");

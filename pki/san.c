@@ -121,3 +121,10 @@ const char *pki_san_text(const GENERAL_NAME *name, char *out, size_t size) {
         }
         return out;
 }
+
+bool pki_san_has_all(const GENERAL_NAMES *names, const GENERAL_NAMES *wanted) {
+        for (int i = 0; i < sk_GENERAL_NAME_num(wanted); i++)
+                if (!names || !pki_san_has(names, sk_GENERAL_NAME_value(wanted, i)))
+                        return false;
+        return true;
+}

@@ -15,6 +15,8 @@ int pki_san_add_uri(GENERAL_NAMES *names, const char *uri);
 int pki_san_merge(GENERAL_NAMES *names, const GENERAL_NAMES *more);
 
 bool pki_san_has(const GENERAL_NAMES *names, const GENERAL_NAME *name);
+/* Either list may be NULL. */
+bool pki_san_has_all(const GENERAL_NAMES *names, const GENERAL_NAMES *wanted);
 /* "DNS:host1", "IP:10.96.0.1", "URI:..." into out, cut when too long; returns out. */
 const char *pki_san_text(const GENERAL_NAME *name, char *out, size_t size);
 

@@ -1,5 +1,6 @@
 #include "pki/signer.h"
 #include "pki/pair.h"
+#include "pki/trust.h"
 
 bool pki_signed_by(X509 *crt, X509 *ca) {
         bool yes = X509_check_issued(ca, crt) == X509_V_OK && X509_verify(crt, X509_get0_pubkey(ca)) == 1;
@@ -30,13 +31,11 @@ bool pki_signed_by_kubelet(X509 *crt) {
 
 bool pki_signed_elsewhere(const struct pki_params *p, const struct pki_row *row, X509 *crt) {
         const struct pki_row *signer = row->signer ? pki_row_find(row->signer) : row;
-        CLEANUP(X509_freep) X509 *ca = NULL;
         char path[PATH_MAX];
 
         if (pki_row_path(signer, p, "key", path) < 0 || access(path, F_OK) < 0)
                 return true;
         if (!row->signer || !crt || (row->dir == PKI_KUBELETS_DIR && pki_signed_by_kubelet(crt)))
                 return false;
-        return pki_row_path(signer, p, "crt", path) < 0 || pki_load_cert(path, &ca, NULL) < 0 ||
-               !pki_signed_by(crt, ca);
+        return pki_row_path(signer, p, "crt", path) < 0 || !pki_trust_issued(path, crt);
 }

@@ -121,7 +121,7 @@ const struct pki_row pki_rows[PKI_ROWS] = {
         { PKI_CERT_DIR, PKI_KEYS, "sa", "sa", NULL, "", NULL, 0, 0, NULL },
 
         { CONF(PKI_CONF, "admin"), "kubernetes-admin", "kubeadm:cluster-admins", C, 0, NULL },
-        { CONF(PKI_CONF, "super-admin"), "kubernetes-super-admin", "system:masters", C, 0, NULL },
+        { CONF(PKI_CONF, "super-admin"), "kubernetes-super-admin", "system:masters", C, PKI_OPTIONAL, NULL },
         { CONF(PKI_KUBELET, "kubelet"), "system:node:", "system:nodes", C, PKI_OF_NODE | PKI_TO_SELF, NULL },
         { CONF(PKI_CONF, "controller-manager"), "system:kube-controller-manager", NULL, C, CP | PKI_TO_SELF, NULL },
         { CONF(PKI_CONF, "scheduler"), "system:kube-scheduler", NULL, C, CP | PKI_TO_SELF, NULL },
@@ -130,7 +130,7 @@ const struct pki_row pki_rows[PKI_ROWS] = {
         { PAIR(TRIARCH, "healthcheck-client", "healthcheck-client", "ca"),
           "triarch-healthcheck", NULL, C, PKI_FOR_AGENT, NULL },
 
-        { PAIR(KUBELETS, "kubelet-server", "kubelet", "ca"), "system:node:", "system:nodes", S, PKI_OF_NODE, sans_kubelet },
+        { PAIR(KUBELETS, "kubelet-server", "kubelet", "ca"), "system:node:", "system:nodes", S, PKI_OF_NODE | PKI_OPTIONAL, sans_kubelet },
 #undef PAIR
 #undef CONF
 #undef S

@@ -25,6 +25,7 @@ enum {
         PKI_FOR_AGENT = 4, /* the agent's group reads the key */
         PKI_CONTROL_PLANE = 8, /* of API server, controller-manager or scheduler: a witness has none */
         PKI_WAS_ADMIN = 16,    /* kubeadm before 1.33.12 and 1.34.8 adds O=kubeadm:cluster-admins */
+        PKI_OPTIONAL = 32,     /* a working master may lack it */
 };
 
 struct pki_row {

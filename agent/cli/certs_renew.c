@@ -53,7 +53,10 @@ static bool has_failed(const json_t *list) {
         const json_t *o;
         size_t i;
 
-        json_array_foreach(list, i, o) if (is(o, "failed")) return true;
+        json_array_foreach(list, i, o) {
+                if (is(o, "failed") || json_is_true(json_object_get(o, "overdue")))
+                        return true;
+        }
         return false;
 }
 

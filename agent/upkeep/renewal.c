@@ -100,12 +100,23 @@ static void add(struct run *r, const struct pki_leaf *leaf, const char *result, 
         json_array_append_new(r->list, o);
 }
 
+/* Marks the last entry if the operator has run out of time to renew the certificate elsewhere. The kubelet
+ * may rotate its serving certificate as late as nine tenths into its life. */
+static void mark_overdue(struct run *r, const struct pki_leaf *leaf) {
+        bool serving = strcmp(leaf->name, PKI_LEAF_SERVING) == 0;
+
+        if (r->p.now >= (serving ? due_last_days : due_last_weeks)(leaf, &r->due))
+                json_object_set_new(json_array_get(r->list, json_array_size(r->list) - 1), "overdue",
+                                    json_true());
+}
+
 static void add_request(struct run *r, const struct pki_leaf *leaf) {
         json_t *o = json_array_get(r->list, json_array_size(r->list) - 1);
         char path[PATH_MAX];
 
         if (pki_renew_request(&r->p, leaf->name, path) == 0)
                 json_object_set_new(o, "request", json_string(path));
+        mark_overdue(r, leaf);
 }
 
 static void add_failure(struct run *r, const struct pki_leaf *leaf, const struct pki_error *pe) {
@@ -117,19 +128,29 @@ static void add_failure(struct run *r, const struct pki_leaf *leaf, const struct
         add(r, leaf, "failed", text);
 }
 
-/* What nobody renews here is told while there is time. */
+/* Warns about a certificate that triarch cannot renew, while there is still time. */
 static void tell_ending(struct run *r, const struct pki_leaf *leaf) {
         long long days = (leaf->ends - r->p.now) / DAY_S;
         char text[PATH_MAX + 200];
 
-        if (leaf->missing || days >= (leaf->signer ? LEAF_SOON_DAYS : CA_SOON_DAYS))
+        if (days >= (leaf->signer ? LEAF_SOON_DAYS : CA_SOON_DAYS))
                 return;
-        snprintf(text, sizeof text, "%s: %s %lld days%s; %s", leaf->path,
-                 leaf->ends < r->p.now ? "ended" : "ends in", days < 0 ? -days : days,
+        snprintf(text, sizeof text, "%s: %s %lld days%s. %s", leaf->path,
+                 leaf->ends < r->p.now ? "expired" : "expires in", days < 0 ? -days : days,
                  leaf->ends < r->p.now ? " ago" : "",
-                 leaf->signer ? "it is renewed where it was signed, not here"
-                              : "all that it has signed ends with it, and triarch does not renew it");
+                 leaf->signer ? "triarch did not issue it. Have its issuer renew it"
+                              : "All certificates of this CA expire with it, and triarch does not renew CAs");
         add(r, leaf, "ending", text);
+        mark_overdue(r, leaf);
+}
+
+/* Reports a CA, or the client certificate for an external etcd. */
+static void tell_missing(struct run *r, const struct pki_leaf *leaf) {
+        char text[PATH_MAX + 100];
+
+        snprintf(text, sizeof text, "%s: is missing. Restore it from another master or from a snapshot",
+                 leaf->path);
+        add(r, leaf, "failed", text);
 }
 
 static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct news_due *due) {
@@ -168,7 +189,9 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
         if (!*r->o->root && is_kubelets(leaf))
                 note_kubelet();
         k = taken_renew(&r->taken, leaf->name, &pe);
-        if (k == -EREMOTE && r->o->due) {
+        if (k == -EREMOTE && leaf->missing && !leaf->optional) {
+                tell_missing(r, leaf);
+        } else if (k == -EREMOTE && r->o->due && !leaf->missing && !leaf->unfit) {
                 tell_ending(r, leaf);
         } else if (k < 0) {
                 add_failure(r, leaf, &pe);
@@ -204,7 +227,7 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
         struct served_port port;
 
         if (leaf->missing)
-                return r->o->name;
+                return r->o->name || !leaf->optional;
         if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
                 taken_add(&r->taken, leaf, &port);
         x = taken_find(&r->taken, leaf->name);
@@ -213,7 +236,7 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
                 add(r, leaf, "renewed", NULL);
                 return false;
         }
-        return !r->o->due || leaf->unfit || (due && !(x && is_held(r, x)));
+        return !r->o->due || leaf->unfit || leaf->outdated_ca || (due && !(x && is_held(r, x)));
 }
 
 /* Looks at one; true: it is to be renewed. */
@@ -226,6 +249,8 @@ static bool is_wanted(struct run *r, size_t i) {
                 return false;
         if (k < 0)
                 add_failure(r, &leaf, &pe);
+        else if (!leaf.signer && leaf.missing)
+                tell_missing(r, &leaf);
         else if (!leaf.signer)
                 tell_ending(r, &leaf);
         else
@@ -284,14 +309,14 @@ static void renew_at(struct run *r, size_t i) {
         renew(r, i, &leaf);
 }
 
-/* Of those that are wanted, what ends soon even by a clock that is believed. */
+/* Of those that are wanted, keeps those that are missing or expire soon even by a trusted clock. */
 static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
         struct pki_leaf leaf;
         size_t kept = 0;
 
         for (size_t i = 0; i < n; i++)
-                if (pki_leaf_at(&r->p, wanted[i], &leaf, NULL) > 0 && !leaf.missing &&
-                    due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)back_s))
+                if (pki_leaf_at(&r->p, wanted[i], &leaf, NULL) > 0 &&
+                    (leaf.missing || due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)back_s)))
                         wanted[kept++] = wanted[i];
         return kept;
 }

@@ -20,8 +20,10 @@ struct renewal_order {
 /* *ret is a list, owned by the caller, of {"name", "file", "result", "notAfter", "message"}: result is
  * "renewed", "requested" (its CA's key is elsewhere: FILE.csr lies there), "kept" (asked for by name or
  * `all`, and a new one would not end later), "held" (due, but another master's server has refused its new
- * one), "failed" or "ending" (it ends soon, and this program cannot renew it). What is missing or not due is
- * left out. 0; -EINVAL: there is no such name; others: nothing was tried, as with a clock that is wrong. */
+ * one), "failed" or "ending" (it expires soon, and this program cannot renew it). "requested" and "ending"
+ * have "overdue": true in the last two weeks. Certificates that are not due, and optional ones that are
+ * missing, are left out. 0; -EINVAL: there is no such name; others: nothing was tried, as with a clock that
+ * is wrong. */
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
 
 #endif

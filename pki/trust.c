@@ -1,0 +1,108 @@
+#include "pki/trust.h"
+#include "pki/file.h"
+#include "pki/key.h"
+#include "pki/pair.h"
+#include "pki/signer.h"
+#include <errno.h>
+#include <openssl/pem.h>
+
+enum { MAX_CERTIFICATES = 32 };
+
+struct bundle {
+        X509 *v[MAX_CERTIFICATES];
+        size_t n;
+};
+
+static void bundle_done(struct bundle *b) {
+        while (b->n > 0)
+                X509_free(b->v[--b->n]);
+}
+
+/* -EFBIG rather than a part, so that a replacement never drops a CA. */
+static int bundle_parse(const char *pem, struct bundle *b) {
+        CLEANUP(BIO_free_allp) BIO *bio = BIO_new_mem_buf(pem, -1);
+
+        if (!bio)
+                return -ENOMEM;
+        while (b->n < MAX_CERTIFICATES && (b->v[b->n] = PEM_read_bio_X509(bio, NULL, NULL, NULL)))
+                b->n++;
+        ERR_clear_error();
+        return b->n == MAX_CERTIFICATES ? -EFBIG : 0;
+}
+
+static int bundle_load(const char *path, struct bundle *b) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = pki_file_read(path, PKI_MAX_FILE, &text, &size);
+
+        if (r < 0 || (r = bundle_parse(text, b)) < 0)
+                return r;
+        return b->n > 0 ? 0 : -EINVAL;
+}
+
+static bool is_identical(const X509 *a, const X509 *b) {
+        return X509_cmp(a, b) == 0;
+}
+
+static bool has_same_subject(const X509 *a, const X509 *b) {
+        return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
+}
+
+static bool has_same_key(const X509 *a, const X509 *b) {
+        return pki_result(EVP_PKEY_eq(X509_get0_pubkey(a), X509_get0_pubkey(b)) == 1, -EINVAL) == 0;
+}
+
+static bool is_related(const X509 *a, const X509 *b) {
+        return has_same_subject(a, b) || has_same_key(a, b);
+}
+
+static bool contains(const struct bundle *b, const X509 *crt, bool (*matches)(const X509 *, const X509 *)) {
+        for (size_t i = 0; i < b->n; i++)
+                if (matches(b->v[i], crt))
+                        return true;
+        return false;
+}
+
+bool pki_trust_issued(const char *ca_path, X509 *crt) {
+        CLEANUP(bundle_done) struct bundle ca = { 0 };
+
+        (void)bundle_load(ca_path, &ca);
+        for (size_t i = 0; i < ca.n; i++)
+                if (has_same_subject(ca.v[i], ca.v[0]) && pki_signed_by(crt, ca.v[i]))
+                        return true;
+        return false;
+}
+
+static enum pki_trust_state compare(const struct bundle *ca, const struct bundle *copy) {
+        if (!contains(copy, ca->v[0], is_related))
+                return PKI_TRUST_CURRENT;
+        for (size_t i = 0; i < ca->n; i++)
+                if (!contains(copy, ca->v[i], is_identical))
+                        return i == 0 ? PKI_TRUST_OUTDATED : PKI_TRUST_INCOMPLETE;
+        return PKI_TRUST_CURRENT;
+}
+
+/* A CA with another key stays even if it has the same subject: servers may still use it during a rotation. */
+static int merge(const struct bundle *ca, const struct bundle *copy, char **ret) {
+        CLEANUP(BIO_free_allp) BIO *bio = BIO_new(BIO_s_mem());
+        bool ok = bio != NULL;
+
+        for (size_t i = 0; ok && i < ca->n; i++)
+                ok = PEM_write_bio_X509(bio, ca->v[i]) == 1;
+        for (size_t i = 0; ok && i < copy->n; i++)
+                ok = contains(ca, copy->v[i], has_same_key) || PEM_write_bio_X509(bio, copy->v[i]) == 1;
+        return ok ? pki_bio_text(bio, ret) : pki_result(false, -ENOMEM);
+}
+
+int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem) {
+        CLEANUP(bundle_done) struct bundle ca = { 0 }, copy = { 0 };
+        enum pki_trust_state state;
+        int r;
+
+        if ((r = bundle_load(ca_path, &ca)) < 0 || (r = bundle_parse(copy_pem, &copy)) < 0)
+                return r == -EFBIG ? PKI_TRUST_CURRENT : r; /* a system's trust store is not a copy */
+        state = compare(&ca, &copy);
+        if (state != PKI_TRUST_CURRENT && ret_pem && (r = merge(&ca, &copy, ret_pem)) < 0)
+                return r;
+        return (int)state;
+}

@@ -1,0 +1,22 @@
+/* CA bundles: ca.crt, which holds the signing CA first, and the copies of it in kubeconfigs. */
+#ifndef PKI_TRUST_H
+#define PKI_TRUST_H
+
+#include "pki/ossl.h"
+
+/* Tells whether the certificate was issued by the signing CA of the file, or by a predecessor with the same
+ * subject that the file still lists, as it does during a CA rotation. */
+bool pki_trust_issued(const char *ca_path, X509 *crt);
+
+enum pki_trust_state {
+        PKI_TRUST_CURRENT, /* the copy has all of ca.crt, or it trusts only unrelated CAs, such as a proxy's
+                            */
+        PKI_TRUST_INCOMPLETE, /* it has the signing CA, but lacks other certificates of ca.crt */
+        PKI_TRUST_OUTDATED,   /* it has only an earlier certificate of the signing CA */
+};
+/* Compares a copy with the file, and returns one of the above or a negative errno. Unless the copy is
+ * current, *ret_pem (optional, malloc'ed) is its replacement: ca.crt, followed by the copy's CAs with other
+ * keys. */
+int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem);
+
+#endif

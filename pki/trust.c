@@ -40,10 +40,6 @@ static int bundle_load(const char *path, struct bundle *b) {
         return b->n > 0 ? 0 : -EINVAL;
 }
 
-static bool is_identical(const X509 *a, const X509 *b) {
-        return X509_cmp(a, b) == 0;
-}
-
 static bool has_same_subject(const X509 *a, const X509 *b) {
         return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
 }
@@ -54,6 +50,11 @@ static bool has_same_key(const X509 *a, const X509 *b) {
 
 static bool is_related(const X509 *a, const X509 *b) {
         return has_same_subject(a, b) || has_same_key(a, b);
+}
+
+/* The operator may have updated a copy before ca.crt. That must not be undone. */
+static bool supersedes(const X509 *a, const X509 *b) {
+        return has_same_key(a, b) && ASN1_TIME_compare(X509_get0_notAfter(a), X509_get0_notAfter(b)) >= 0;
 }
 
 static bool contains(const struct bundle *b, const X509 *crt, bool (*matches)(const X509 *, const X509 *)) {
@@ -77,7 +78,7 @@ static enum pki_trust_state compare(const struct bundle *ca, const struct bundle
         if (!contains(copy, ca->v[0], is_related))
                 return PKI_TRUST_CURRENT;
         for (size_t i = 0; i < ca->n; i++)
-                if (!contains(copy, ca->v[i], is_identical))
+                if (!contains(copy, ca->v[i], supersedes))
                         return i == 0 ? PKI_TRUST_OUTDATED : PKI_TRUST_INCOMPLETE;
         return PKI_TRUST_CURRENT;
 }
@@ -90,7 +91,7 @@ static int merge(const struct bundle *ca, const struct bundle *copy, char **ret)
         for (size_t i = 0; ok && i < ca->n; i++)
                 ok = PEM_write_bio_X509(bio, ca->v[i]) == 1;
         for (size_t i = 0; ok && i < copy->n; i++)
-                ok = contains(ca, copy->v[i], has_same_key) || PEM_write_bio_X509(bio, copy->v[i]) == 1;
+                ok = contains(ca, copy->v[i], supersedes) || PEM_write_bio_X509(bio, copy->v[i]) == 1;
         return ok ? pki_bio_text(bio, ret) : pki_result(false, -ENOMEM);
 }
 

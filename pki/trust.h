@@ -14,9 +14,8 @@ enum pki_trust_state {
         PKI_TRUST_INCOMPLETE, /* it has the signing CA, but lacks other certificates of ca.crt */
         PKI_TRUST_OUTDATED,   /* it has only an earlier certificate of the signing CA */
 };
-/* Compares a copy with the file, and returns one of the above or a negative errno. Unless the copy is
- * current, *ret_pem (optional, malloc'ed) is its replacement: ca.crt, followed by the copy's CAs with other
- * keys. */
+/* Compares a copy with the file, and returns one of the above or a negative errno. If the copy is not
+ * current, *ret_pem (optional, malloc'ed) is its replacement: ca.crt, followed by the copy's other CAs. */
 int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem);
 
 #endif

@@ -13,7 +13,8 @@ needs openssl python3 unshare
 # Downloads need the network, so they come before the namespaces.
 if [ -z "${ALONE:-}" ]; then
 	KUBEADM_DIRS=
-	for minor in ${*:-$("$here/../lab/programs" --minors)}; do
+	minors=${*:-$("$here/../lab/programs" --minors)}
+	for minor in $minors; do
 		KUBEADM_DIRS+="$("$here/../lab/programs" "$minor") " || exit 1
 	done
 	export KUBEADM_DIRS

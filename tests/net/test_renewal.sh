@@ -28,7 +28,7 @@ field() { sed -n "s/.* $1: *//p" "$2" | tail -n 1 | base64 -d; } # NAME KUBECONF
 set_field() { sed -i "s|\( $1:\) .*|\1 $(base64 -w0 "$3")|" "$2"; } # NAME KUBECONFIG FILE
 lasts() { openssl x509 -noout -checkend "$1" -in "$2"; }           # SECONDS FILE
 is_valid() {                                                       # CERTIFICATE KEY
-	openssl verify -CAfile $pki/ca.crt "$1" && lasts $year "$1" && cmp <(openssl x509 -noout -pubkey -in "$1") <(openssl pkey -pubout -in "$2")
+	openssl verify -CAfile "$pki/ca.crt" "$1" && lasts "$year" "$1" && cmp <(openssl x509 -noout -pubkey -in "$1") <(openssl pkey -pubout -in "$2")
 }
 has_valid_client() { # KUBECONFIG
 	field client-certificate-data "$1" >client.crt && field client-key-data "$1" >client.key && is_valid client.crt client.key

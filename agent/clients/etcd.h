@@ -7,11 +7,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The cluster and master on whose behalf a client uses an external etcd (etcd_tenant.h). Zero elsewhere. */
+struct etcd_tenant {
+        char id[17];                /* "": keys are used as they are given */
+        const char *node, *address; /* borrowed; address may be NULL */
+        enum etcd_place { ETCD_PLACE_UNKNOWN, ETCD_PLACE_TOP, ETCD_PLACE_OWN } place;
+};
 struct etcd_client {
         const char *endpoint; /* "https://172.18.0.154:2379", borrowed */
         /* Real paths, borrowed. ca_file "": the system's anchors, or http; the others "": no certificate. */
         const char *ca_file, *cert_file, *key_file;
         unsigned timeout_ms; /* of one call; writes need more than 7 s to hear etcd's own verdict */
+        struct etcd_tenant tenant;
 };
 struct etcd_member {
         uint64_t id;

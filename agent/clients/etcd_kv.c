@@ -2,6 +2,7 @@
 #include "agent/base/jread.h"
 #include "agent/clients/etcd_call.h"
 #include "agent/clients/etcd_reply.h"
+#include "agent/clients/etcd_tenant.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <openssl/crypto.h>
@@ -97,12 +98,42 @@ int etcd_kv_parse_txn(const char *body, size_t size, bool *ret_done, struct erro
         return 0;
 }
 
-int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e) {
-        CLEANUP(freep) char *key64 = base64(key, strlen(key)), *reply = NULL;
-        CLEANUP(jread_decref) json_t *request = json_pack("{s:s}", "key", key64);
-        size_t size;
-        int r;
+/* A key or prefix as the gateway takes it, in the place of the client's cluster. */
+struct range {
+        char *key64,
+                *end64; /* end64: the key with its last byte plus one, which ends the range of a prefix */
+};
 
+static void range_done(struct range *x) {
+        free(x->key64);
+        free(x->end64);
+}
+
+static int range_of(const struct etcd_client *c, const char *key, struct range *ret, struct error *e) {
+        CLEANUP(freep) char *real = NULL;
+        int r = etcd_tenant_key(c, key, &real, e);
+        size_t n;
+
+        if (r < 0)
+                return r;
+        n = strlen(real);
+        ret->key64 = base64(real, n);
+        if (n)
+                real[n - 1]++;
+        ret->end64 = base64(real, n);
+        return ret->key64 && ret->end64 ? 0 : error_memory(e);
+}
+
+int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e) {
+        CLEANUP(range_done) struct range x = { 0 };
+        CLEANUP(jread_decref) json_t *request = NULL;
+        CLEANUP(freep) char *reply = NULL;
+        size_t size;
+        int r = range_of(c, key, &x, e);
+
+        if (r < 0)
+                return r;
+        request = json_pack("{s:s}", "key", x.key64);
         if ((r = etcd_call(c, range_call, request, &reply, &size, e)) < 0)
                 return r;
         r = etcd_kv_parse_range(reply, size, ret, e);
@@ -117,34 +148,29 @@ int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision,
 
 int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
                   const void *data, size_t size, struct error *e) {
-        CLEANUP(freep) char *key64 = base64(key, strlen(key)), *data64 = base64(data, size), *reply = NULL;
+        CLEANUP(freep) char *data64 = NULL, *reply = NULL;
+        CLEANUP(range_done) struct range x = { 0 };
         CLEANUP(jread_decref) json_t *request = NULL;
         char text[24], lease[24];
         size_t reply_size;
         bool done;
-        int r;
+        int r = range_of(c, key, &x, e);
 
+        if (r < 0)
+                return r;
+        data64 = base64(data, size);
         snprintf(text, sizeof text, "%" PRIu64, before->revision);
         snprintf(lease, sizeof lease, "%" PRIu64, before->lease);
         request =
                 json_pack("{s:[{s:s, s:s, s:s, s:s}], s:[{s:{s:s, s:s, s:s*}}]}", "compare", "target", "MOD",
-                          "result", "EQUAL", "key", key64, "mod_revision", text, "success", "request_put",
-                          "key", key64, "value", data64, "lease", before->lease ? lease : NULL);
+                          "result", "EQUAL", "key", x.key64, "mod_revision", text, "success", "request_put",
+                          "key", x.key64, "value", data64, "lease", before->lease ? lease : NULL);
         r = etcd_call(c, txn_call, request, &reply, &reply_size, e);
         if (data64)
                 OPENSSL_cleanse(data64, strlen(data64));
         if (r < 0 || (r = etcd_kv_parse_txn(reply, reply_size, &done, e)) < 0)
                 return r;
         return done;
-}
-
-/* The end of the range of keys with this prefix: its last byte plus one. */
-static char *prefix_end(const char *prefix) {
-        char *end = strdup(prefix);
-
-        if (end && *end)
-                end[strlen(end) - 1]++;
-        return end;
 }
 
 static int ask(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,
@@ -169,13 +195,15 @@ int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret,
 /* At most `limit` keys with the prefix that come after the key `after` (its data NULL: from the first). */
 static int read_page(const struct etcd_client *c, const char *prefix, const struct etcd_value *after,
                      unsigned limit, json_t **ret, struct error *e) {
-        CLEANUP(freep) char *end = prefix_end(prefix), *end64 = end ? base64(end, strlen(end)) : NULL;
-        CLEANUP(freep)
-        char *key64 = after->data ? base64(after->data, after->size + 1) : base64(prefix, strlen(prefix));
-        CLEANUP(jread_decref)
-        json_t *request = json_pack("{s:s, s:s, s:o}", "key", key64, "range_end", end64, "limit",
-                                    json_sprintf("%u", limit));
+        CLEANUP(freep) char *after64 = after->data ? base64(after->data, after->size + 1) : NULL;
+        CLEANUP(range_done) struct range x = { 0 };
+        CLEANUP(jread_decref) json_t *request = NULL;
+        int r = range_of(c, prefix, &x, e);
 
+        if (r < 0)
+                return r;
+        request = json_pack("{s:s, s:s, s:o}", "key", after->data ? after64 : x.key64, "range_end", x.end64,
+                            "limit", json_sprintf("%u", limit));
         return ask(c, range_call, request, ret, e);
 }
 
@@ -212,14 +240,15 @@ int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn,
 
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
                struct error *e) {
-        CLEANUP(freep) char *end = prefix_end(prefix), *key64 = base64(prefix, strlen(prefix)), *end64 = NULL;
+        CLEANUP(range_done) struct range x = { 0 };
         CLEANUP(jread_decref) json_t *request = NULL;
         char start[24];
+        int r = range_of(c, prefix, &x, e);
 
-        if (!end || !(end64 = base64(end, strlen(end))))
-                return -ENOMEM;
+        if (r < 0)
+                return r;
         snprintf(start, sizeof start, "%" PRIu64, after + 1);
-        request = json_pack("{s:{s:s, s:s, s:s}}", "create_request", "key", key64, "range_end", end64,
+        request = json_pack("{s:{s:s, s:s, s:s}}", "create_request", "key", x.key64, "range_end", x.end64,
                             "start_revision", start);
         return etcd_call_events(c, "watch", request, timeout_ms, e);
 }
@@ -233,21 +262,21 @@ int etcd_put_own(const struct etcd_client *c, const char *key, const char *text,
         return r < 0 ? r : 0;
 }
 
-/* end64 NULL: that key alone. */
-static int delete_range(const struct etcd_client *c, const char *key, const char *end64, struct error *e) {
-        CLEANUP(freep) char *key64 = base64(key, strlen(key));
-        CLEANUP(jread_decref) json_t *request = json_pack("{s:s, s:s*}", "key", key64, "range_end", end64);
-        CLEANUP(jread_decref) json_t *o = NULL;
+static int delete_range(const struct etcd_client *c, const char *key, bool is_prefix, struct error *e) {
+        CLEANUP(jread_decref) json_t *request = NULL, *o = NULL;
+        CLEANUP(range_done) struct range x = { 0 };
+        int r = range_of(c, key, &x, e);
 
+        if (r < 0)
+                return r;
+        request = json_pack("{s:s, s:s*}", "key", x.key64, "range_end", is_prefix ? x.end64 : NULL);
         return ask(c, delete_call, request, &o, e);
 }
 
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {
-        return delete_range(c, key, NULL, e);
+        return delete_range(c, key, false, e);
 }
 
 int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e) {
-        CLEANUP(freep) char *end = prefix_end(prefix), *end64 = end ? base64(end, strlen(end)) : NULL;
-
-        return end64 ? delete_range(c, prefix, end64, e) : error_memory(e);
+        return delete_range(c, prefix, true, e);
 }

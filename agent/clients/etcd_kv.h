@@ -1,4 +1,5 @@
-/* Keys and values in etcd: what the masters agree on (/triarch/...). Blocking, as agent/clients/etcd.h. */
+/* Keys and values in etcd: what the masters agree on (/triarch/...). Blocking, as agent/clients/etcd.h.
+ * In an external etcd, keys below /triarch/ are translated to the place of the cluster (etcd_tenant.h). */
 #ifndef AGENT_CLIENTS_ETCD_KV_H
 #define AGENT_CLIENTS_ETCD_KV_H
 

@@ -1,7 +1,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
-#include "agent/clients/etcd_kv.h"
+#include "agent/clients/etcd_tenant.h"
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -30,23 +30,26 @@ int etcd_own(const struct config *c, const char *root, struct etcd_files *ret, c
         return external_file(ret->key, root, x->key_file);
 }
 
-static bool answers(const struct etcd_client *client, const char *endpoint) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+/* The place is remembered only for a listed master. For any other it may still change. */
+static bool answers(struct etcd_client *client, const char *endpoint) {
         struct etcd_client one = *client;
+        enum etcd_place place;
         struct error why;
+        int r;
 
         one.endpoint = endpoint;
         if (one.timeout_ms > PICK_MS)
                 one.timeout_ms = PICK_MS;
-        return etcd_get(&one, "/triarch/none", &v, &why) == 0;
+        if ((r = etcd_tenant_find(&one, &place, &why)) > 0)
+                client->tenant.place = place;
+        return r >= 0;
 }
 
 void etcd_own_pick(const struct config *c, struct etcd_client *client) {
         const struct str_list *l = &c->etcd_external.endpoints;
         size_t first = 0;
 
-        if (l->n < 2)
-                return;
+        client->tenant = etcd_tenant_of(c);
         for (size_t i = 0; i < l->n; i++)
                 if (!strcmp(l->items[i], client->endpoint))
                         first = i;

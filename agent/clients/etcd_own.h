@@ -14,7 +14,7 @@ int etcd_own(const struct config *c, const char *root, struct etcd_files *ret, c
 /* Of several endpoints of an external etcd the first that answers a linearizable read within three seconds,
  * beginning with the one that the client has; that one stays when none does. Another one is not asked. To be
  * called before each piece of work: a write whose answer is lost must not be sent to the next endpoint, but
- * the next piece of work may go there. */
+ * the next piece of work may go there. Also sets the client's tenant (etcd_tenant.h). */
 void etcd_own_pick(const struct config *c, struct etcd_client *client);
 
 /* Both at once, for one piece of work; borrows ret_files and c. *e on failure. */

@@ -4,6 +4,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/chrony.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/clients/etcd_tenant.h"
 #include "agent/clients/kube.h"
 #include "agent/declared/record.h"
 #include "agent/enroll/clock.h"
@@ -28,6 +29,7 @@ static struct etcd_client host_etcd(void *userdata, bool pick) {
         struct enroll_host *h = userdata;
         struct etcd_client client = etcd_client_with(&h->etcd, h->etcd_endpoint, ETCD_TIMEOUT_MS);
 
+        client.tenant = etcd_tenant_of(h->config);
         if (pick)
                 etcd_own_pick(h->config, &client);
         h->etcd_endpoint = client.endpoint; /* a silent one costs a connection its time once */

@@ -1,6 +1,8 @@
 #include "agent/members/masters.h"
 #include "agent/base/jread.h"
+#include "agent/base/paths.h"
 #include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/members/gone.h"
 #include <errno.h>
@@ -121,7 +123,34 @@ static int busy(struct error *e) {
         return -EAGAIN;
 }
 
-int masters_enlist(const struct config *c, const struct etcd_client *client, struct error *e) {
+void masters_note_owner(const struct etcd_client *client) {
+        struct error unused;
+
+        if (client->tenant.place == ETCD_PLACE_TOP)
+                (void)etcd_put_own(client, ETCD_TENANT_OWNER, client->tenant.id, &unused);
+}
+
+/* Sets the place in which this master enlists. Returns 1 if it is listed there already. Of two clusters that
+ * start at the same moment, the one that creates the owner key gets the top place. */
+static int choose_place(struct etcd_client *there, bool first, struct error *e) {
+        struct etcd_tenant *t = &there->tenant;
+        struct etcd_members m;
+        uint64_t revision;
+        int r = etcd_tenant_find(there, &t->place, e);
+
+        if (r != 0 || t->place == ETCD_PLACE_OWN || (r = read_list(there, &m, &revision, e)) < 0)
+                return r;
+        if (first && m.n > 0) {
+                t->place = ETCD_PLACE_OWN;
+                return 0;
+        }
+        if ((r = etcd_put_if(there, ETCD_TENANT_OWNER, 0, t->id, strlen(t->id), e)) < 0)
+                return r;
+        return etcd_tenant_find(there, &t->place, e);
+}
+
+static int enlist(const struct config *c, const struct etcd_client *client, bool first, struct error *e) {
+        struct etcd_client there = *client;
         struct etcd_members m;
         struct etcd_member own;
         uint64_t revision;
@@ -129,24 +158,35 @@ int masters_enlist(const struct config *c, const struct etcd_client *client, str
 
         if (!c->etcd_external.endpoints.n)
                 return 0;
-        if ((r = own_entry(c, &own, e)) < 0)
+        there.tenant = etcd_tenant_of(c);
+        if ((r = own_entry(c, &own, e)) < 0 || (r = choose_place(&there, first, e)) < 0)
                 return r;
         for (unsigned i = 0; i < TRIES; i++) {
-                if ((r = read_list(client, &m, &revision, e)) < 0 || has(&m, &own))
+                if ((r = read_list(&there, &m, &revision, e)) < 0 || has(&m, &own))
                         return r;
                 drop(&m, own.peer_url, own.name);
                 if (m.n == ETCD_MAX_MEMBERS)
                         return error_set(e, EXIT_FAILED, "there are %zu masters already", m.n), -E2BIG;
                 m.v[m.n++] = own;
-                if ((r = write_list(client, &m, revision, e)) != 0)
+                if ((r = write_list(&there, &m, revision, e)) != 0)
                         return r;
         }
         return busy(e);
 }
 
+int masters_enlist(const struct config *c, const struct etcd_client *client, struct error *e) {
+        return enlist(c, client, false, e);
+}
+
+int masters_enlist_first(const char *root, const struct config *c, const struct etcd_client *client,
+                         struct error *e) {
+        return enlist(c, client, !root_has(root, TRIARCH_MASTER_ID), e);
+}
+
 /* What another cluster in this etcd would take for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
-        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, MASTERS_KEY };
+        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, ETCD_TENANT_OWNER,
+                                            MASTERS_KEY };
         static const char *const prefixes[] = { "/triarch/upkeep/", GONE_REMOVED_PREFIX, "/triarch/enroll/",
                                                 "/triarch/leaving/", "/triarch/declared/" };
         int r = 0;
@@ -162,17 +202,20 @@ int masters_delist(const struct config *c, const struct etcd_client *client, siz
                    struct error *e) {
         struct etcd_members m;
         struct etcd_member own;
+        struct etcd_client there = *client;
         uint64_t revision;
         int r = own_entry(c, &own, e);
 
+        if (r == 0 && (r = etcd_tenant_find(client, &there.tenant.place, e)) > 0)
+                r = 0;
         for (unsigned i = 0; i < TRIES && r == 0; i++) {
-                if ((r = read_list(client, &m, &revision, e)) < 0)
+                if ((r = read_list(&there, &m, &revision, e)) < 0)
                         return r;
                 drop(&m, own.peer_url, NULL);
                 *ret_left = m.n;
                 if (m.n == 0)
-                        return forget(client, e);
-                if ((r = write_list(client, &m, revision, e)) != 0)
+                        return forget(&there, e);
+                if ((r = write_list(&there, &m, revision, e)) != 0)
                         return r < 0 ? r : 0;
         }
         return r < 0 ? r : busy(e);

@@ -6,10 +6,9 @@
 #ifndef AGENT_MEMBERS_MASTERS_H
 #define AGENT_MEMBERS_MASTERS_H
 
-#include "agent/clients/etcd.h"
-#include "agent/config/settings.h"
+#include "agent/clients/etcd_tenant.h"
 
-#define MASTERS_KEY "/triarch/masters"
+#define MASTERS_KEY ETCD_TENANT_MASTERS
 
 /* Errors as in agent/clients/etcd.h. */
 int masters_list(const struct config *c, const struct etcd_client *client, struct etcd_members *ret,
@@ -17,6 +16,14 @@ int masters_list(const struct config *c, const struct etcd_client *client, struc
 /* This machine into the list of an external etcd, by c's node name and advertised address; an entry of either
  * is of before and goes. Nothing where etcd runs on the masters. 1: it is new there, 0: it was there. */
 int masters_enlist(const struct config *c, const struct etcd_client *client, struct error *e);
+/* The same for the first master of a new cluster. If other masters are listed, they belong to another
+ * cluster, and this one gets its own place in etcd (agent/clients/etcd_tenant.h). A machine that has been
+ * listed before is not a first master. */
+int masters_enlist_first(const char *root, const struct config *c, const struct etcd_client *client,
+                         struct error *e);
+/* Records, for a listed master, that its cluster occupies the top place. Earlier releases did not. A failure
+ * is ignored: the next reconciliation tries again. */
+void masters_note_owner(const struct etcd_client *client);
 /* Out of it, by the address. The last one takes along what triarch has in this etcd. Removes no member of
  * etcd. *ret_left: how many are left. */
 int masters_delist(const struct config *c, const struct etcd_client *client, size_t *ret_left,

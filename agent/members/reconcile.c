@@ -3,6 +3,7 @@
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/clients/etcd_tenant.h"
 #include "agent/members/list.h"
 #include "agent/members/masters.h"
 #include "agent/members/reconcile_priv.h"
@@ -21,6 +22,7 @@ int reconcile_init(struct reconcile *x, const char *root, const struct config *c
         if (etcd_own(config, root, &x->files, &own) < 0)
                 return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
         x->client = etcd_client_with(&x->files, endpoint ? endpoint : own, CALL_TIMEOUT_MS);
+        x->client.tenant = etcd_tenant_of(config);
         return 0;
 }
 

@@ -132,6 +132,14 @@ static int note_id(const struct reconcile *x, const struct etcd_member *own, con
         return members_id_store(path, own->id, e);
 }
 
+/* A machine whose own list has only itself was set up by init. */
+static int enlist(struct reconcile *x, const struct known *k, struct error *e) {
+        bool first = k->list.n == 1 && vrrp_ip_equal(&k->list.v[0].address, &x->self);
+
+        return first ? masters_enlist_first(x->root, x->config, &x->client, e)
+                     : masters_enlist(x->config, &x->client, e);
+}
+
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e) {
         struct known k;
         int r;
@@ -142,8 +150,9 @@ int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error
         /* In this order: the mark is written before the entry goes. Without a mark, etcd has lost what came
          * last. */
         if (!vip_record_voter(ret, &x->self) &&
-            ((r = check(x, &x->client, &k, e)) < 0 || (r = masters_enlist(x->config, &x->client, e)) < 0 ||
+            ((r = check(x, &x->client, &k, e)) < 0 || (r = enlist(x, &k, e)) < 0 ||
              (r = reconcile_masters(x, ret, e)) < 0))
                 return r;
+        masters_note_owner(&x->client);
         return note_id(x, vip_record_voter(ret, &x->self), &k, e);
 }

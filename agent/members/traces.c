@@ -1,6 +1,7 @@
 #include "agent/members/traces.h"
 #include "agent/base/jread.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/clients/etcd_tenant.h"
 #include <errno.h>
 
 enum { NAME_SIZE = 254 };
@@ -60,11 +61,8 @@ int traces_remove_node(struct kube *k, const char *name, struct error *e) {
 
 int traces_remove_endpoint(const struct config *c, const struct etcd_client *client, const char *address,
                            struct error *e) {
-        const char *given = config_argument(&c->api_server.extra_args, "etcd-prefix");
-        const char *prefix = given ? given + strspn(given, "/") : "registry";
-        char key[PATH_MAX];
+        char prefix[256], key[PATH_MAX];
 
-        snprintf(key, sizeof key, "/%s%smasterleases/%s", prefix,
-                 *prefix && prefix[strlen(prefix) - 1] != '/' ? "/" : "", address);
+        snprintf(key, sizeof key, "%smasterleases/%s", etcd_objects_prefix(c, prefix), address);
         return etcd_delete(client, key, e);
 }

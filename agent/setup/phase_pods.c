@@ -21,7 +21,7 @@ static int enlist(struct phase_ctx *ctx, struct error *e) {
         }
         if ((r = etcd_own_client(ctx->config, ctx->root, ETCD_MS, &files, &client, e)) < 0)
                 return r;
-        r = masters_enlist(ctx->config, &client, e);
+        r = masters_enlist_first(ctx->root, ctx->config, &client, e);
         if (r > 0)
                 printf("[etcd] enlisted as a master in the external etcd at %s\n", client.endpoint);
         return r < 0 ? r : 0;

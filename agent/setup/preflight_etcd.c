@@ -1,6 +1,7 @@
 /* An administrator's etcd, before anything relies on it. */
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/clients/etcd_tenant.h"
 #include "agent/setup/preflight.h"
 #include "templates/versions.h"
 #include <errno.h>
@@ -35,22 +36,13 @@ static void check_version(struct preflight *p, const struct preflight_check *c, 
                               version, p->ctx->config->kubernetes_version, least);
 }
 
-/* Where the API server keeps its objects. */
-static void objects_prefix(const struct config *c, char out[256]) {
-        const char *prefix = config_argument(&c->api_server.extra_args, "etcd-prefix");
-
-        if (!prefix)
-                prefix = "/registry";
-        snprintf(out, 256, "%s%.250s/", *prefix == '/' ? "" : "/", prefix);
-}
-
 /* With etcd's authentication on, the client's certificate names a user, who needs rights for what the API
  * server and we keep there. */
 static void check_rights(struct preflight *p, const struct preflight_check *c,
                          const struct etcd_client *client) {
         char places[2][256] = { "", "/triarch/" };
 
-        objects_prefix(p->ctx->config, places[0]);
+        etcd_objects_prefix(p->ctx->config, places[0]);
         for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
                 CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
                 struct error e;

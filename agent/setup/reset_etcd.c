@@ -225,6 +225,7 @@ static void leave_external(struct reset *r) {
         struct etcd_client client;
         struct etcd_files files;
         struct error e = { 0 };
+        char prefix[256];
         size_t left = 0;
 
         if (config_resolve(r->config, &e) < 0 ||
@@ -241,8 +242,8 @@ static void leave_external(struct reset *r) {
         else
                 printf("[reset] kept in the external etcd: the cluster's objects; if nobody needs them: "
                        "etcdctl "
-                       "--endpoints %s del /registry/ --prefix\n",
-                       client.endpoint);
+                       "--endpoints %s del %s --prefix\n",
+                       client.endpoint, etcd_objects_prefix(r->config, prefix));
         if (x->key_file)
                 printf("[reset] kept: %s, %s, %s, the external etcd's\n", x->ca_file, x->cert_file,
                        x->key_file);

@@ -173,6 +173,7 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
         unsigned port = open_port(x);
         int r;
 
+        client.tenant = x->client.tenant;
         if (port)
                 return error_set(e, EXIT_FAILED,
                                  "something still listens on port %u: end it through the container runtime",

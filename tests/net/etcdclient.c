@@ -222,7 +222,7 @@ int main(int argc, char **argv) {
                         printf("%s: %s\n", strerrorname_np(-r), e.message);
                 return r < 0;
         }
-        c = (struct etcd_client){ argv[1], argv[2], argv[3], argv[4], TIMEOUT_MS };
+        c = (struct etcd_client){ argv[1], argv[2], argv[3], argv[4], .timeout_ms = TIMEOUT_MS };
         if (!strcmp(argv[5], "get") || !strcmp(argv[5], "put") || !strcmp(argv[5], "watch") ||
             !strcmp(argv[5], "delete"))
                 r = run_kv(&c, argv + 5, argc - 5, &e);

@@ -86,6 +86,7 @@ static int print(json_t *report, const char *config_file, bool json) {
         struct error e;
 
         json_object_set_new(report, "etcdMembers", members);
+        json_object_set_new(report, "quorumLost", json_boolean(status_quorum_lost(report)));
         status_space_add(report, config_file);
         json_object_set_new(report, "certificates", cluster ? certificates(config_file) : json_null());
         json_object_set_new(report, "snapshot", cluster ? snapshot(config_file) : json_null());

@@ -58,14 +58,18 @@ static void print_addresses(FILE *f, const json_t *vip) {
         }
 }
 
-static void print_lease(FILE *f, const json_t *vip) {
+static void print_lease(FILE *f, const json_t *vip, size_t reachable) {
         bool active = !strcmp(json_text(vip, "state"), "active");
 
         if (strcmp(json_text(vip, "election"), "majority") != 0)
                 return;
-        fprintf(f, "lease    %lld of %lld members are a majority, list generation %lld",
-                (long long)number(vip, "majority"), (long long)number(vip, "members"),
-                (long long)number(vip, "generation"));
+        if (!active && (json_int_t)reachable < number(vip, "majority"))
+                fprintf(f, "lease    no majority: %zu of %lld members reachable, %lld needed", reachable,
+                        (long long)number(vip, "members"), (long long)number(vip, "majority"));
+        else
+                fprintf(f, "lease    %lld of %lld members are a majority", (long long)number(vip, "majority"),
+                        (long long)number(vip, "members"));
+        fprintf(f, ", list generation %lld", (long long)number(vip, "generation"));
         if (active)
                 fprintf(f, ", %lld ms left", (long long)number(vip, "leaseMs"));
         else if (*json_text(vip, "promisedTo"))
@@ -73,7 +77,7 @@ static void print_lease(FILE *f, const json_t *vip) {
         fputc('\n', f);
 }
 
-static void print_router(FILE *f, const json_t *vip) {
+static void print_router(FILE *f, const json_t *vip, size_t reachable) {
         const char *state = *json_text(vip, "phase") ? json_text(vip, "phase") : json_text(vip, "state");
         char age[32];
 
@@ -92,7 +96,7 @@ static void print_router(FILE *f, const json_t *vip) {
         fputs("owner    ", f);
         print_node(f, json_text(vip, "ownerName"), json_text(vip, "owner"));
         fputc('\n', f);
-        print_lease(f, vip);
+        print_lease(f, vip, reachable);
 }
 
 static void print_peers(FILE *f, const json_t *peers) {
@@ -223,9 +227,9 @@ static void write_vip(FILE *f, const json_t *report, const json_t *unused) {
 
         (void)unused;
         if (json_is_array(vips) && json_array_size(vips) > 0)
-                json_array_foreach(vips, i, vip) print_router(f, vip);
+                json_array_foreach(vips, i, vip) print_router(f, vip, status_voters_reachable(report));
         else if (json_is_object(json_object_get(report, "vip")))
-                print_router(f, json_object_get(report, "vip"));
+                print_router(f, json_object_get(report, "vip"), status_voters_reachable(report));
         else
                 fputs("vip      none is configured\n", f);
         if (json_array_size(members) > 0)
@@ -319,6 +323,7 @@ static void write_all(FILE *f, const json_t *report, const json_t *members) {
         fputs("node     ", f);
         print_node(f, json_text(report, "node"), json_text(json_object_get(report, "vip"), "self"));
         fprintf(f, ", agent %s up %s\n", json_text(report, "version"), span(number(report, "uptimeMs"), age));
+        status_quorum_text(f, report);
         write_vip(f, report, NULL);
         print_checks(f, report);
         print_clock(f, json_object_get(report, "clock"));

@@ -1,4 +1,5 @@
 #include "agent/cli/status_voters.h"
+#include "agent/base/jread.h"
 #include "agent/members/vip_record.h"
 
 static bool is_listed(const json_t *listed, const struct vrrp_ip *address) {
@@ -61,4 +62,65 @@ void status_voters_text(FILE *f, const json_t *voters) {
                 "votes in etcd, not on the virtual address; `triarch reconcile` there, or `triarch join`");
         print_names(f, json_object_get(voters, "addressOnly"),
                     "votes on the virtual address, not in etcd; `triarch reset` there, if it is to go");
+}
+
+static bool is_reachable(const json_t *member) {
+        return json_is_true(json_object_get(member, "self")) ||
+               json_is_true(json_object_get(member, "session"));
+}
+
+size_t status_voters_reachable(const json_t *report) {
+        const json_t *members = json_object_get(report, "members");
+        size_t n = 0;
+
+        for (size_t i = 0; i < json_array_size(members); i++)
+                n += is_reachable(json_array_get(members, i));
+        return n;
+}
+
+static bool lacks_majority(const json_t *report) {
+        size_t all = json_array_size(json_object_get(report, "members"));
+
+        return all > 0 && status_voters_reachable(report) <= all / 2;
+}
+
+/* While etcd has a leader, the other masters are running and only their agents are not. */
+bool status_quorum_lost(const json_t *report) {
+        const json_t *leader = json_object_get(json_object_get(report, "etcd"), "hasLeader");
+
+        return json_is_false(leader) || (!json_is_true(leader) && lacks_majority(report));
+}
+
+static void print_others(FILE *f, const json_t *members, bool only_unreachable) {
+        const char *comma = "";
+        const json_t *m;
+        size_t i;
+
+        json_array_foreach(members, i, m) if (only_unreachable ? !is_reachable(m)
+                                                               : !json_is_true(json_object_get(m, "self"))) {
+                fprintf(f, "%s%s", comma, json_text(m, "name"));
+                comma = ",";
+        }
+}
+
+void status_quorum_text(FILE *f, const json_t *report) {
+        const json_t *members = json_object_get(report, "members");
+
+        if (!status_quorum_lost(report))
+                return;
+        if (!lacks_majority(report)) {
+                fputs("quorum   lost: this etcd member has no leader. Check etcd on the other masters.\n"
+                      "         If most of them are permanently lost, see: triarch recover --help\n",
+                      f);
+                return;
+        }
+        fprintf(f, "quorum   lost: %zu of %zu members reachable, %zu needed. Start or reconnect: ",
+                status_voters_reachable(report), json_array_size(members), json_array_size(members) / 2 + 1);
+        print_others(f, members, true);
+        /* A standalone agent, or a cluster with an external etcd, has no data that recover could use. */
+        if (json_is_object(json_object_get(report, "etcd"))) {
+                fputs("\n         If they are permanently lost, run: triarch recover --lost ", f);
+                print_others(f, members, false);
+        }
+        fputc('\n', f);
 }

@@ -13,4 +13,11 @@ json_t *status_voters_json(const struct etcd_members *members, const json_t *lis
 /* A line for each of them that is not empty; reads leniently. */
 void status_voters_text(FILE *f, const json_t *voters);
 
+/* Returns how many of the report's members this agent can reach, itself included. */
+size_t status_voters_reachable(const json_t *report);
+/* Tells whether the agent's report shows that the masters have lost their quorum. */
+bool status_quorum_lost(const json_t *report);
+/* Prints that finding and the way out of it, or nothing. */
+void status_quorum_text(FILE *f, const json_t *report);
+
 #endif

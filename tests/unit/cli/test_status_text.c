@@ -63,6 +63,43 @@ static void test_members_text(void **state) {
         has_lines(&w.report, want, ARRAY_SIZE(want));
 }
 
+/* Returns the text of a report in which two of three members are unreachable. */
+static char *text_of_lone_master(const char *etcd) {
+        CLEANUP(freep) char *input = NULL;
+        char *text = NULL;
+        size_t n;
+        FILE *f = open_memstream(&text, &n);
+        json_t *o;
+
+        assert_true(
+                asprintf(&input,
+                         "{\"etcd\": %s, \"vip\": {\"state\": \"backup\", \"election\": \"majority\", "
+                         "\"majority\": 2, "
+                         "\"members\": 3, \"generation\": 5}, \"members\": [{\"name\": \"n1\", \"self\": "
+                         "true}, "
+                         "{\"name\": \"n2\", \"session\": false}, {\"name\": \"n3\", \"session\": false}]}",
+                         etcd) > 0);
+        o = json_loads(input, 0, NULL);
+        status_text(f, o, NULL);
+        fclose(f);
+        json_decref(o);
+        return text;
+}
+
+static void test_lost_quorum(void **state) {
+        CLEANUP(freep) char *lost = text_of_lone_master("{\"hasLeader\": false}");
+        CLEANUP(freep) char *agents_only = text_of_lone_master("{\"hasLeader\": true}");
+        CLEANUP(freep) char *external = text_of_lone_master("null");
+
+        (void)state;
+        has_line(lost, "quorum   lost: 1 of 3 members reachable, 2 needed. Start or reconnect: n2,n3");
+        has_line(lost, "         If they are permanently lost, run: triarch recover --lost n2,n3");
+        has_line(lost, "lease    no majority: 1 of 3 members reachable, 2 needed, list generation 5");
+        assert_null(strstr(agents_only, "quorum"));
+        assert_non_null(strstr(external, "quorum   lost"));
+        assert_null(strstr(external, "recover"));
+}
+
 /* What other machines call themselves makes no line and moves no cursor. */
 static void test_text_of_hostile_names(void **state) {
         static const char input[] = "{\"peers\": [{\"name\": \"x\\nclass    healthy\\u001b[A\\u202e\"}],"
@@ -107,6 +144,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_text),
                 cmocka_unit_test(test_members_text),
+                cmocka_unit_test(test_lost_quorum),
                 cmocka_unit_test(test_text_of_hostile_names),
                 cmocka_unit_test(test_text_of_anything),
         };

@@ -73,7 +73,7 @@ static int save(const struct args *a, struct error *e) {
 
         if (!v)
                 return error_memory(e);
-        if (a->seal_to && pki_seal_key_parse(a->seal_to, true, key) < 0)
+        if (a->seal_to && snapshot_key_find(a->seal_to, true, key) < 0)
                 return error_set(e, EXIT_INPUT,
                                  "--seal-to: \"%s\" is no public key, or mistyped: it is "
                                  "the line seal-... that "
@@ -143,6 +143,10 @@ static int unseal(const struct args *a, struct error *e) {
 
         if (!a->key_file)
                 return error_set(e, EXIT_INPUT, "unseal: --key FILE is missing, with the private half");
+        if (!strcmp(to.path, "-") && isatty(STDOUT_FILENO))
+                return error_set(e, EXIT_INPUT,
+                                 "unseal: the snapshot contains keys and is not written to a terminal. "
+                                 "Redirect the output");
         if ((r = snapshot_key_read(a->key_file, key, e)) == 0 && (r = snapshot_out_open(&out, &to, e)) == 0 &&
             (r = snapshot_unseal(a->common.args[1], key, &out, e)) == 0)
                 r = snapshot_out_end(&out, e);
@@ -170,7 +174,11 @@ static int list_one(const struct snapshot_store *s, const struct snapshot_entry 
                 return json_array_append_new(list, o);
         }
         clean_line(stdout, "%s  %s, %s old, %s%s", path, snapshot_size_text(one->size, size),
-                   snapshot_age_text(one->time_s, age), *why.message ? "NOT WHOLE: " : "whole", why.message);
+                   snapshot_age_text(one->time_s, age),
+                   !*why.message             ? "whole"
+                   : r == 0 || r == -EBADMSG ? "NOT WHOLE: "
+                                             : "not checked: ",
+                   why.message);
         return 0;
 }
 
@@ -313,7 +321,7 @@ int cmd_snapshot(int argc, char **argv) {
         const struct opt table[] = {
                 { "seal-to", 0, OPT_STRING, &a.seal_to, "KEY", "only who has the private half can read it" },
                 { "key", 0, OPT_STRING, &a.key_file, "FILE", "with the private half; - is standard input" },
-                { "force", 'f', OPT_FLAG, &a.force, NULL, "replace a file that is there" },
+                { "force", 'f', OPT_FLAG, &a.force, NULL, "replace an existing regular file" },
                 { "daily", 0, OPT_FLAG, &a.daily, NULL,
                   "in " TRIARCH_SNAPSHOT_DIR ", and a sealed copy; old ones go" },
                 { "config", 0, OPT_STRING, &a.config_file, "FILE", "default " TRIARCH_CONFIG_FILE },

@@ -2,9 +2,13 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/config/settings.h"
+#include "pki/text.h"
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <time.h>
+
+enum { KEY_FILE_MAX = 1 << 20 };
 
 const char *snapshot_size_text(uint64_t bytes, char out[SNAPSHOT_TEXT]) {
         static const char *const units[] = { "KiB", "MiB", "GiB", "TiB" };
@@ -101,25 +105,57 @@ void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size
              "them: rm -r PATH");
 }
 
-/* The first line that is no comment. */
-int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e) {
-        char *text = NULL, *rest, *line;
-        size_t size;
-        int r = config_read_file(file, &text, &size, e);
+/* Parses the key that begins at `at`. A mail program may have wrapped and quoted its line. */
+static bool parse_key_at(const char *at, bool public, uint8_t key[PKI_X25519_SIZE]) {
+        char text[PKI_SEAL_TEXT] = "";
+        bool valid;
 
+        for (size_t n = 0; *at && n < sizeof text - 1; at++)
+                if (!strchr(" \t\r\n>", *at))
+                        text[n++] = (char)tolower((unsigned char)*at);
+        valid = !isxdigit((unsigned char)*at) && pki_seal_key_parse(text, public, key) == 0;
+        pki_wipe(text, sizeof text);
+        return valid;
+}
+
+static bool is_in_comment(const char *text, const char *at) {
+        while (at > text && at[-1] != '\n' && at[-1] != '\r')
+                at--;
+        return at[strspn(at, " \t")] == '#';
+}
+
+/* A key in a comment counts only if there is no other: the file's lines may have been joined into one. */
+int snapshot_key_find(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]) {
+        const char *prefix = public ? "seal-" : "open-";
+        int r = -ENOENT;
+
+        for (int comments = 0; comments < 2 && r == -ENOENT; comments++)
+                for (const char *at = text; (at = strcasestr(at, prefix)); at++)
+                        if (comments || !is_in_comment(text, at)) {
+                                if (parse_key_at(at, public, key))
+                                        return 0;
+                                r = -EINVAL;
+                        }
+        return r;
+}
+
+int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e) {
+        char *text = NULL;
+        size_t size;
+        int r = pki_text_read_given(file, KEY_FILE_MAX, &text, &size);
+
+        file = config_file_name(file);
         if (r < 0)
-                return r;
-        r = -EINVAL;
-        for (rest = text; r < 0 && (line = strsep(&rest, "\r\n"));)
-                if (*line && *line != '#') {
-                        r = pki_seal_key_parse(line, false, key);
-                        break;
-                }
+                return error_at(e, file, 0, 0, "cannot be read: %s", pki_text_why(r));
+        r = snapshot_key_find(text, false, key);
         pki_wipe(text, size);
         free(text);
-        return r < 0 ? error_at(e, file, 0, 0,
-                                "has no private key, or it is mistyped: the line "
-                                "open-... that `triarch "
-                                "snapshot new-key` has printed")
-                     : 0;
+        if (r == -EINVAL)
+                return error_at(e, file, 0, 0,
+                                "the private key is incomplete or mistyped: its checksum does not match");
+        if (r < 0)
+                return error_at(e, file, 0, 0,
+                                "has no private key. Give the file with the line open-... that `triarch "
+                                "snapshot new-key` printed");
+        return 0;
 }

@@ -21,5 +21,8 @@ void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size
 
 /* The private half, out of the file that `snapshot new-key` has printed. */
 int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);
+/* Finds a key in text that was pasted from elsewhere; its checksum identifies it. -ENOENT: there is none.
+ * -EINVAL: it is mistyped. */
+int snapshot_key_find(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]);
 
 #endif

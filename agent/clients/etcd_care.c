@@ -21,6 +21,15 @@ static json_t *u64(uint64_t v) {
         return json_sprintf("%" PRIu64, v);
 }
 
+bool etcd_sends_snapshot(const struct etcd_client *c) {
+        CLEANUP(freep) char *reply = NULL;
+        struct error unused;
+        size_t size;
+
+        return etcd_call_get(c, "/metrics", &reply, &size, &unused) >= 0 &&
+               etcd_space_is_sending(reply, size);
+}
+
 int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct error *e) {
         CLEANUP(freep) char *reply = NULL;
         size_t size;

@@ -7,6 +7,8 @@
 #include "agent/clients/etcd_space.h"
 
 int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct error *e);
+/* Tells whether the member is sending a snapshot. False if its metrics cannot be read. */
+bool etcd_sends_snapshot(const struct etcd_client *c);
 /* Only the leader takes this call. Returns when that voter leads. */
 int etcd_move_leader(const struct etcd_client *c, uint64_t to, struct error *e);
 /* Drops the history before that revision on all members; returns when this one has. 0 also if it was so. */

@@ -34,6 +34,31 @@ bool etcd_gauge(const char *text, size_t size, const char *name, uint64_t *ret) 
         return false;
 }
 
+/* Adds up the samples of a metric whose labels contain `label`. `name` ends with the opening brace. */
+static uint64_t sum_samples(const char *text, size_t size, const char *name, const char *label) {
+        uint64_t sum = 0, value;
+
+        for (const char *nl; size && (nl = memchr(text, '\n', size));
+             size -= (size_t)(nl + 1 - text), text = nl + 1) {
+                size_t length = (size_t)(nl - text);
+                const char *blank = memrchr(text, ' ', length);
+
+                if (blank && length > strlen(name) && !memcmp(text, name, strlen(name)) &&
+                    memmem(text, length, label, strlen(label)) &&
+                    number(blank + 1, (size_t)(nl - blank - 1), &value))
+                        sum += value;
+        }
+        return sum;
+}
+
+bool etcd_space_is_sending(const char *text, size_t size) {
+        static const char method[] = "grpc_method=\"Snapshot\"";
+
+        return sum_samples(text, size, "grpc_server_started_total{", method) >
+                       sum_samples(text, size, "grpc_server_handled_total{", method) ||
+               sum_samples(text, size, "etcd_network_snapshot_send_inflights_total{", "To=") > 0;
+}
+
 struct etcd_space etcd_space_parse(const char *text, size_t size) {
         struct etcd_space s;
 

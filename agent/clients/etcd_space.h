@@ -19,6 +19,8 @@ struct etcd_space {      /* bytes */
 
 /* From etcd's /metrics: before 3.6 nothing else tells the quota. Zeros unless all three are there. */
 struct etcd_space etcd_space_parse(const char *text, size_t size);
+/* Tells from the same metrics whether the member is sending a snapshot, to a client or to another member. */
+bool etcd_space_is_sending(const char *text, size_t size);
 
 /* So far below the quota that the alarm may end. */
 bool etcd_space_has_room(const struct etcd_space *s);

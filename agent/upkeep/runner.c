@@ -148,7 +148,7 @@ static enum turn_result act(const struct runner *r, uint64_t until_us, struct er
         if (turn_step_is_new(step))
                 return by_guest(r, false, until_us, e);
         if (step == TURN_STEP_DEFRAGMENT)
-                return space_defragment(&r->etcd, &r->look, r->turn.journal.id, until_us, e);
+                return space_defragment(r->config, &r->etcd, &r->look, r->turn.journal.id, until_us, e);
         if (step != TURN_STEP_COMMAND && step != TURN_STEP_MAINTENANCE)
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
@@ -158,7 +158,7 @@ static enum turn_result act(const struct runner *r, uint64_t until_us, struct er
 }
 
 static enum turn_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
-        enum turn_result result = space_defragment(&r->etcd, &r->look, 0, until_us, e);
+        enum turn_result result = space_defragment(r->config, &r->etcd, &r->look, 0, until_us, e);
 
         r->tried |= result != TURN_FAILS;
         return result;
@@ -243,6 +243,10 @@ static void plan_space(const struct runner *r, struct turn_facts *f) {
         if (f->due.step == TURN_STEP_NONE && self && self->votes &&
             space_is_due(&self->space, &last, time(NULL)))
                 f->due = space_step(f->wall_s);
+        if (f->full || f->due.step == TURN_STEP_DEFRAGMENT) {
+                f->sending = space_snapshot_runs(&r->etcd);
+                f->now_us = upkeep_now_us();
+        }
 }
 
 enum turn_result runner_round(struct runner *r, struct turn_action *ret, struct error *e) {

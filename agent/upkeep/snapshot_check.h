@@ -15,6 +15,7 @@ struct snapshot_verdict {
         uint64_t database; /* bytes, with its hash */
         char sha256[65];   /* of the database, as etcd has sent it */
         bool database_whole;
+        bool corrupt_alarm; /* etcd had one; only snapshot_save() knows */
         size_t files;
         struct snapshot_remarks missing; /* what keeps it from being of use */
         struct snapshot_remarks notes;   /* what has to come from elsewhere */

@@ -46,6 +46,11 @@ static uint64_t size_of_database(const char *root, const struct config *c) {
                        : 0;
 }
 
+/* A week of snapshots of corrupt data must not replace the last good one. */
+static int prune(const struct snapshot_store *s, const struct snapshot_day *day, struct error *e) {
+        return day->verdict.corrupt_alarm ? 0 : snapshot_store_prune(s, SNAPSHOT_KEPT, e);
+}
+
 static int save(const char *root, const struct config *c, const struct snapshot_store *s,
                 snapshot_warn_fn warn, struct snapshot_day *ret, struct error *e) {
         char path[PATH_MAX];
@@ -62,7 +67,7 @@ static int save(const char *root, const struct config *c, const struct snapshot_
             (r = snapshot_save(&job, &ret->verdict, e)) < 0)
                 return r;
         snprintf(ret->file, sizeof ret->file, "%s", path);
-        return snapshot_store_prune(s, SNAPSHOT_KEPT, e);
+        return prune(s, ret, e);
 }
 
 /* ---- the copy ---- */
@@ -101,7 +106,7 @@ static int copy(const struct config *c, const struct snapshot_store *s, struct s
             (r = snapshot_out_open(&out, &to, e)) < 0 || (r = copy_bytes(ret->file, &out, e)) < 0)
                 return r;
         snprintf(ret->copy, sizeof ret->copy, "%s", path);
-        return snapshot_store_prune(s, SNAPSHOT_KEPT, e);
+        return prune(s, ret, e);
 }
 
 /* "host1-7f3a90c2" */

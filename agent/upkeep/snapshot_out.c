@@ -1,5 +1,6 @@
 #include "agent/upkeep/snapshot_out.h"
 #include <errno.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 enum { LOOK_EVERY = 8 << 20 };
@@ -88,8 +89,27 @@ int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
                           r == -ENOSPC ? "; make room or name another place" : "");
 }
 
+/* The final rename would put a file with all of the cluster's keys in the place of /dev/null or /dev/stdout.
+ * A link is not followed either: it may point to an older snapshot, or belong to another user. */
+static int check_target(const char *path, struct error *e) {
+        struct stat st;
+
+        if (!strcmp(path, "-") || lstat(path, &st) < 0 || S_ISREG(st.st_mode))
+                return 0;
+        return error_file(
+                e, -EEXIST, path,
+                "is %s, which a snapshot never replaces. Name a regular file, or - for standard output",
+                S_ISLNK(st.st_mode)   ? "a symbolic link"
+                : S_ISDIR(st.st_mode) ? "a directory"
+                                      : "a device, pipe or socket");
+}
+
 int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, struct error *e) {
+        int r = check_target(to->path, e);
+
         *o = (struct snapshot_out){ .to = to, .part = PKI_FILE_PART };
+        if (r < 0)
+                return r;
         hold_signals(o);
         if (strcmp(to->path, "-") != 0)
                 o->failed = pki_file_begin(&o->part, to->path, 0600, to->replace ? 0 : PKI_FILE_EXCL);

@@ -12,7 +12,7 @@
 struct snapshot_to {
         const char *path;       /* "-": standard output */
         const uint8_t *seal_to; /* a public key (pki/seal.h), or NULL */
-        bool replace;           /* a file that is there gives way */
+        bool replace;           /* an existing regular file is replaced */
         unsigned free_percent;  /* so much of the file system stays free */
 };
 

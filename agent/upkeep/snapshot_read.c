@@ -42,11 +42,20 @@ static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const 
         return error_file(e, -EBADMSG, x->source.name, "%s%s", text, x->about ? "; use another copy" : "");
 }
 
+static int not_a_snapshot(const struct reader *x, struct error *e) {
+        return bad(x, e,
+                   "is not a triarch snapshot. `triarch recover --check --from` also reads a file from "
+                   "`etcdctl snapshot save` "
+                   "or a copy of member/snap/db, but not inside a tar or zip archive");
+}
+
 static int cut_short(const struct reader *x, struct error *e) {
         const char *why = x->lib.archive_error_string(x->a);
 
+        if (x->lib.archive_errno(x->a) == ENOMEM)
+                return error_memory(e);
         if (!x->about)
-                return bad(x, e, "is no snapshot of triarch's");
+                return not_a_snapshot(x, e);
         return bad(x, e, "is cut short or damaged%s%s%s", why ? " (" : "", why ? why : "", why ? ")" : "");
 }
 
@@ -108,7 +117,7 @@ static int read_data(struct reader *x, size_t keep_max, const struct snapshot_vi
 }
 
 static int take_about(struct reader *x, struct snapshot_about *ret, struct error *e) {
-        int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? bad(x, e, "is no snapshot of triarch's") : 0;
+        int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
 
         if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
                 return r;
@@ -173,7 +182,7 @@ static int next(struct reader *x, struct snapshot_member *ret, struct error *e) 
         if (x->ended || !name || !snapshot_name_valid(name) || x->lib.archive_entry_hardlink(entry) ||
             x->lib.archive_entry_filetype(entry) != AE_IFREG)
                 return x->about ? bad(x, e, "was altered: it has a member that no snapshot has")
-                                : bad(x, e, "is no snapshot of triarch's");
+                                : not_a_snapshot(x, e);
         snprintf(x->name, sizeof x->name, "%s", name);
         *ret = (struct snapshot_member){ .name = x->name,
                                          .mode = x->lib.archive_entry_perm(entry) & 0777,
@@ -191,7 +200,7 @@ static int read_all(struct reader *x, struct error *e) {
         if (r < 0)
                 return r;
         if (!x->about)
-                return bad(x, e, "is no snapshot of triarch's");
+                return not_a_snapshot(x, e);
         return x->ended ? 0 : bad(x, e, "is cut short");
 }
 
@@ -214,7 +223,7 @@ int snapshot_read_about(const char *path, struct snapshot_about *ret, struct err
 
         if (r < 0 || (r = next(&x, &m, e)) < 0)
                 return r;
-        return r == 0 ? bad(&x, e, "is no snapshot of triarch's") : take_about(&x, ret, e);
+        return r == 0 ? not_a_snapshot(&x, e) : take_about(&x, ret, e);
 }
 
 /* ---- the seal alone ---- */

@@ -2,8 +2,10 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/etcd_snapshot.h"
+#include "agent/clients/etcd_status.h"
 #include "agent/render/static_pod.h"
 #include "agent/upkeep/snapshot.h"
+#include "agent/upkeep/space.h"
 #include "version.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -170,9 +172,21 @@ static int save(struct save *s, const struct snapshot_files *files, struct error
         return r < 0 ? r : snapshot_out_end(&out, e);
 }
 
+static void note_alarm(const struct save *s, struct snapshot_verdict *v) {
+        struct etcd_status status;
+        struct error unused;
+
+        v->corrupt_alarm =
+                etcd_status(&s->client, &status, &unused) == 0 && strstr(status.problem, "CORRUPT");
+        if (v->corrupt_alarm)
+                s->job->warn("etcd", "has a CORRUPT alarm, so this snapshot may contain damaged data. Keep "
+                                     "the earlier snapshots");
+}
+
 int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
         CLEANUP(snapshot_files_done) struct snapshot_files files = { 0 };
         CLEANUP(snapshot_check_freep) struct snapshot_check *check = NULL;
+        CLEANUP(closep) int lock = -1;
         struct save s = { .job = job };
         int r;
 
@@ -186,8 +200,10 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
         if (snapshot_check_new(&check) < 0)
                 return error_memory(e);
         s.check = check;
+        lock = space_lock_for_snapshot(job->root, job->config);
         if ((r = describe(&s, e)) < 0 || (r = save(&s, &files, e)) < 0)
                 return r;
         snapshot_check_verdict(check, ret);
+        note_alarm(&s, ret);
         return 0;
 }

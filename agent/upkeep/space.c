@@ -1,9 +1,12 @@
 #include "agent/upkeep/space.h"
 #include "agent/base/jread.h"
+#include "agent/base/rootpath.h"
 #include "agent/clients/etcd_care.h"
 #include "agent/upkeep/state.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
@@ -99,6 +102,42 @@ bool space_no_disk(const struct config *c, const struct look *l, struct error *e
         return left < need;
 }
 
+/* ---- snapshots ---- */
+
+/* The lock is on etcd's data directory, which etcd itself does not lock. So no file has to be written. */
+static int lock_data_dir(const char *root, const struct config *c, int how) {
+        char path[PATH_MAX];
+        int fd, r = c->etcd_external.endpoints.n ? -ENOENT : root_path(path, root, c->etcd_data_dir);
+
+        if (r < 0)
+                return r;
+        if ((fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0 && flock(fd, how) == 0)
+                return fd;
+        r = -errno;
+        closep(&fd);
+        return r;
+}
+
+int space_lock_for_snapshot(const char *root, const struct config *c) {
+        return lock_data_dir(root, c, LOCK_SH);
+}
+
+bool space_snapshot_runs(const struct upkeep_etcd *x) {
+        struct etcd_client client = x->client;
+
+        client.timeout_ms = LOOK_MS;
+        return etcd_sends_snapshot(&client);
+}
+
+/* etcdctl takes no lock, so etcd's metrics are read once more. */
+static int refuse_snapshot(int lock, const struct upkeep_etcd *x, struct error *e) {
+        if (lock != -EWOULDBLOCK && !space_snapshot_runs(x))
+                return 0;
+        return error_set(
+                e, EXIT_FAILED,
+                "a snapshot of this etcd member has just started; the defragmentation waits for its end");
+}
+
 /* ---- how ---- */
 
 /* Rather a whole master than a witness, and rather one that will not have to hand it on again. */
@@ -134,8 +173,9 @@ static int begin(const struct space_try *t, uint64_t until_us, struct error *e) 
         return error_set(e, EXIT_FAILED, "it took too long to begin; the others are asked again");
 }
 
-enum turn_result space_defragment(const struct upkeep_etcd *x, const struct look *l, uint64_t turn,
-                                  uint64_t until_us, struct error *e) {
+enum turn_result space_defragment(const struct config *c, const struct upkeep_etcd *x, const struct look *l,
+                                  uint64_t turn, uint64_t until_us, struct error *e) {
+        CLEANUP(closep) int lock = lock_data_dir("", c, LOCK_EX | LOCK_NB);
         struct space_try t = { .turn = turn, .at_s = time(NULL) };
         struct etcd_client patient = x->client;
         struct etcd_space after;
@@ -145,7 +185,7 @@ enum turn_result space_defragment(const struct upkeep_etcd *x, const struct look
         patient.timeout_ms = WORK_MS;
         /* The API servers compact by themselves, but they agree on it by a put. */
         if ((turn == 0 && etcd_compact(&patient, x->at, e) < 0) || stop_leading(&x->client, l, e) < 0 ||
-            begin(&t, until_us, e) < 0)
+            refuse_snapshot(lock, x, e) < 0 || begin(&t, until_us, e) < 0)
                 return TURN_FAILS;
         began_us = upkeep_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)

@@ -31,9 +31,17 @@ enum turn_effect space_effect(const struct turn_journal *j, const struct look *l
 /* Would the copy that etcd makes not fit on its disk? *e says what is needed. */
 bool space_no_disk(const struct config *c, const struct look *l, struct error *e);
 
+/* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
+bool space_snapshot_runs(const struct upkeep_etcd *x);
+/* Keeps a snapshot and a defragmentation of this machine's member apart: etcd's defragmentation waits for
+ * open read transactions, and blocks every request meanwhile. Snapshots share the lock and wait for it.
+ * Returns the descriptor that holds the lock, or a negative errno, e.g. if the machine has no data directory.
+ */
+int space_lock_for_snapshot(const char *root, const struct config *c);
+
 /* Hands the leadership away, and defragments. turn 0: under the alarm; then it compacts first. Begins before
  * until_us (CLOCK_BOOTTIME), or not at all: TURN_FAILS. */
-enum turn_result space_defragment(const struct upkeep_etcd *x, const struct look *l, uint64_t turn,
-                                  uint64_t until_us, struct error *e);
+enum turn_result space_defragment(const struct config *c, const struct upkeep_etcd *x, const struct look *l,
+                                  uint64_t turn, uint64_t until_us, struct error *e);
 
 #endif

@@ -5,7 +5,7 @@
 void turn_wait(const struct turn_facts *f, struct turn_action *a, enum turn_why why, const char *whom) {
         /* What agents say changes within seconds, and no change in etcd tells of it. */
         bool soon = (why >= TURN_WHY_STANDBY && why < TURN_WHY_LATER) || why == TURN_WHY_BUSY ||
-                    why == TURN_WHY_AGENTS;
+                    why == TURN_WHY_AGENTS || why == TURN_WHY_SNAPSHOT;
 
         *a = (struct turn_action){ .what = TURN_WAIT, .why = why };
         a->until_us = f->now_us + (soon ? TURN_SOON_US : TURN_IDLE_US);
@@ -37,6 +37,8 @@ static enum turn_why against(const struct turn *t, const struct turn_facts *f, c
                 return TURN_WHY_PAUSED;
         if (due->step == TURN_STEP_DEFRAGMENT && f->no_disk && TURN_RULE(DISK))
                 return TURN_WHY_DISK;
+        if (due->step == TURN_STEP_DEFRAGMENT && f->sending)
+                return TURN_WHY_SNAPSHOT;
         if (node && !due->again) {
                 *whom = node;
                 return TURN_WHY_REFUTED;

@@ -80,6 +80,7 @@ struct turn_facts {
 
         bool full;    /* the alarm NOSPACE, of an etcd that is ours */
         bool no_disk; /* a copy of this member's data would not fit on its disk */
+        bool sending; /* this member is sending a snapshot: a defragmentation would block it until the end */
         bool in_vain; /* it was defragmented under the alarm, and another try is not worth it yet */
         bool force;   /* a person says that the silent members are down */
 
@@ -120,6 +121,7 @@ enum turn_why {
         TURN_WHY_PAUSED,      /* * */
         TURN_WHY_REFUTED,     /* * `whom` refuted this change */
         TURN_WHY_DISK,        /* * no room for a defragmentation */
+        TURN_WHY_SNAPSHOT,    /* a defragmentation waits for the end of a snapshot */
         TURN_WHY_FULL,        /* etcd is full, and `whom` makes room next */
         TURN_WHY_FULL_SILENT, /* * etcd is full, and the member of `whom` is not in step */
         TURN_WHY_FULL_DATA,   /* * etcd is full of live data */

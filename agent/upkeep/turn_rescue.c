@@ -60,6 +60,8 @@ static enum turn_why against(const struct turn *t, const struct turn_facts *f, c
                 return TURN_WHY_PAUSED;
         if (f->no_disk && TURN_RULE(DISK))
                 return TURN_WHY_DISK;
+        if (f->sending)
+                return TURN_WHY_SNAPSHOT;
         if (f->in_vain && TURN_RULE(IN_VAIN))
                 return TURN_WHY_FULL_DATA;
         return f->looked_us < t->tight_us + SETTLE_US && TURN_RULE(SETTLE) ? TURN_WHY_FULL : TURN_WHY_NOTHING;

@@ -48,7 +48,8 @@
  *     - Each turn that is taken raises a number, and each master keeps the highest on its disk. A lower one
  *       says that etcd was set back, and perhaps a turn lost: nothing begins until each listed master is
  *       heard, none says that it is in the middle of a step, and ten minutes have passed, in which who
- *       refuted something tells it again. Who is in the middle of a step takes the turn again.
+ *       refuted something tells it again. Who is in the middle of a step takes the turn again. A recovery
+ *       resets the number on disk, because it leaves no other master to hear from.
  *     - A turn of this master that its journal does not know is cleared when the master is well.
  *
  *  5. The budget follows from what a step stops:
@@ -62,7 +63,8 @@
  *                                       two voters: by command only
  *       the machine                     and the other agents, heard now, are a majority for the address
  *
- *     A defragmentation blocks the member, and counts as a stop of etcd. It needs room on the disk, too.
+ *     A defragmentation blocks the member, and counts as a stop of etcd. It needs room on the disk, too,
+ *     and waits while the member sends a snapshot.
  *
  *  6. Look, take the turn, look again. Who wants to stop something asks the others itself, at that moment:
  *     a look counts for 15 seconds. Act only if the plan is still the same step, and no other master says

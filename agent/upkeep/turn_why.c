@@ -35,6 +35,9 @@ static const struct {
         [TURN_WHY_REFUTED] = { "the same change failed on %s", "look at %s, then begin it with --again" },
         [TURN_WHY_DISK] = { "etcd's disk has no room for the copy that a defragmentation makes",
                             "free some space there" },
+        [TURN_WHY_SNAPSHOT] = { "this etcd member is sending a snapshot, and the defragmentation waits for "
+                                "its end",
+                                NULL },
         [TURN_WHY_FULL] = { "etcd is full, and %s makes room next; if that lasts, triarch status there tells "
                             "why",
                             NULL },

@@ -14,6 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
         if (s.size > ETCD_SPACE_MAX || s.in_use > ETCD_SPACE_MAX || s.quota > ETCD_SPACE_MAX)
                 abort();
+        (void)etcd_space_is_sending((const char *)data, size);
         etcd_metrics_parse((const char *)data, size, &f);
         if (f.has_leader < ETCD_FLAG_UNKNOWN || f.has_leader > ETCD_FLAG_YES)
                 abort();

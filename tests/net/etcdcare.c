@@ -1,6 +1,7 @@
 /* agent/clients/etcd_care.h and agent/upkeep/forget.h from the command line, for a real etcd without TLS.
  *
- * etcdcare ENDPOINT space | compact | defragment | end-nospace | lead-by ENDPOINT | holder | forget NODE */
+ * etcdcare ENDPOINT space | sending | compact | defragment | end-nospace | lead-by ENDPOINT | holder | forget
+ * NODE */
 #include "agent/clients/etcd_care.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_status.h"
@@ -20,10 +21,13 @@ static int space(const struct etcd_client *c, struct error *e) {
 
 static int run(const struct etcd_client *c, const char *verb, const char *arg, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        struct etcd_client other = { arg, "", "", "", c->timeout_ms };
+        struct etcd_client other = *c;
         struct turn_record record;
         int r;
 
+        other.endpoint = arg;
+        if (!strcmp(verb, "sending"))
+                return puts(etcd_sends_snapshot(c) ? "yes" : "no");
         if (!strcmp(verb, "space"))
                 return space(c, e);
         if (!strcmp(verb, "compact"))
@@ -46,8 +50,8 @@ int main(int argc, char **argv) {
 
         if (argc < 3)
                 return EXIT_INPUT;
-        if (run(&(struct etcd_client){ argv[1], "", "", "", 30000 }, argv[2], argc > 3 ? argv[3] : "", &e) >=
-            0)
+        if (run(&(struct etcd_client){ argv[1], "", "", "", .timeout_ms = 30000 }, argv[2],
+                argc > 3 ? argv[3] : "", &e) >= 0)
                 return 0;
         puts(e.message);
         return 1;

@@ -47,6 +47,13 @@ exits "saved again" 1
 expect "... is refused" 'is there already.*--force'
 snapshot save "$dir/a" --root "$root" --force
 exits "... but for --force" 0
+mknod "$dir/null" c 1 3 && mkfifo "$dir/fifo" && ln -s a "$dir/link" && ln -s nowhere "$dir/dangling" && mkdir "$dir/folder"
+for target in null fifo link dangling folder; do
+	kind=$(stat -c %F "$dir/$target")
+	snapshot save "$dir/$target" --root "$root" --force
+	out="$status $(stat -c %F "$dir/$target"): $out"
+	expect "--force replaces no $kind" "^1 $kind: .*never replaces"
+done
 snapshot check "$dir/a"
 exits "checked" 0
 expect "it is whole" 'whole, [0-9]+ seconds? old'
@@ -85,6 +92,9 @@ snapshot check "$dir/s" --key "$dir/other"
 exits "... with another's" 3
 snapshot check "$dir/s" --key "$dir/key"
 exits "... with its own" 0
+{ echo '```'; sed 's/.*/  & /' "$dir/key"; echo '```'; } >"$dir/pasted"
+snapshot check "$dir/s" --key "$dir/pasted"
+exits "... also when it was pasted from a wiki" 0
 snapshot unseal "$dir/s" "$dir/u" --key "$dir/key"
 exits "unsealed" 0
 snapshot check "$dir/u"

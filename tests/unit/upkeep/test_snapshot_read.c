@@ -196,7 +196,7 @@ static void test_foreign_and_hostile(void **state) {
                 int r;
                 const char *says;
         } cases[] = {
-                { { { "a", "", NULL, PLAIN } }, -EBADMSG, "is no snapshot of triarch's" },
+                { { { "a", "", NULL, PLAIN } }, -EBADMSG, "is not a triarch snapshot" },
                 { { { SNAPSHOT_ABOUT, "{}", NULL, PLAIN } }, -EBADMSG, "not readable" },
                 { { { SNAPSHOT_ABOUT, "{\"format\": 2, " ABOUT, NULL, PLAIN } }, -EPROTO, "later release" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN } }, -EBADMSG, "cut short" },
@@ -243,7 +243,7 @@ static void test_no_archive_at_all(void **state) {
                 const struct bytes b = { (char *)(uintptr_t)texts[i], strlen(texts[i]) };
 
                 assert_int_equal(check(&b, v, &e), -EBADMSG);
-                assert_string_equal(e.message, "is no snapshot of triarch's");
+                assert_non_null(strstr(e.message, "is not a triarch snapshot"));
         }
         assert_int_equal(snapshot_check_file("/nowhere/x", NULL, v, &e), -ENOENT);
         assert_int_equal(snapshot_check_file("/dev/null", NULL, v, &e), -EINVAL);

@@ -152,8 +152,11 @@ static void test_two_voters_are_defragmented_by_command(void **state) {
         run(&h, TURN_WHY_COMMAND);
         h.facts.due.by_command = h.facts.no_disk = true;
         run(&h, TURN_WHY_DISK);
-        assert_string_equal(h.story, "");
         h.facts.no_disk = false;
+        h.facts.sending = true;
+        run(&h, TURN_WHY_SNAPSHOT);
+        assert_string_equal(h.story, "");
+        h.facts.sending = false;
         run(&h, TURN_WHY_PROOF);
         assert_non_null(strstr(h.story, "standby on\njournal begun\nACT\n"));
 }

@@ -27,56 +27,111 @@ static const struct kind {
         { "secrets", "/registry/secrets/" }, { "persistentVolumes", "/registry/persistentvolumes/" },
 };
 
-static size_t count(const struct database *d, const struct kind *k) {
-        size_t n = 0;
+struct counts {
+        size_t v[ARRAY_SIZE(kinds)];
+};
 
-        for (size_t i = 0; i < d->n_keys; i++)
-                n += span_begins(d->keys[i].name, k->prefix);
-        return n;
-}
-
-static json_t *source_json(const struct source *s) {
-        json_t *objects = json_object(), *members = json_array();
+static int count_key(void *userdata, const struct database_key *key) {
+        struct counts *counts = userdata;
 
         for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-                json_object_set_new(objects, kinds[i].name,
-                                    json_integer((json_int_t)count(&s->db, &kinds[i])));
-        for (size_t i = 0; i < s->db.members.n; i++)
-                json_array_append_new(members, json_string(s->db.members.v[i].name));
-        return json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o*}", "source", s->name, "ageSeconds",
-                         (json_int_t)(time(NULL) - s->time_s), "keys", (json_int_t)s->db.n_keys, "revision",
-                         (json_int_t)s->db.revision, "index", (json_int_t)s->db.index, "objects", objects,
-                         "members", members, "snapshot",
-                         s->is_snapshot ? snapshot_verdict_json(s->name, &s->verdict) : NULL);
+                counts->v[i] += span_begins(key->name, kinds[i].prefix);
+        return 0;
 }
 
-static void print_source(const struct source *s) {
-        char age[SNAPSHOT_TEXT];
+static int count_objects(const struct source *s, struct counts *ret, struct error *e) {
+        int r = database_each(&s->db, count_key, ret);
 
-        if (s->is_snapshot)
+        return r < 0 ? source_read_failed(s, r, e) : 0;
+}
+
+static const char *member_name(const struct database *d, uint64_t id) {
+        for (size_t i = 0; i < d->members.n; i++)
+                if (d->members.v[i].id == id && *d->members.v[i].name)
+                        return d->members.v[i].name;
+        return "an unknown member";
+}
+
+static void describe_alarm(const struct source *s, uint64_t id, char *out, size_t size) {
+        bool innocent = s->member && id && id != s->member;
+
+        snprintf(out, size, "etcd raised a CORRUPT alarm for %s. %s", member_name(&s->db, id),
+                 innocent                ? "This data comes from another member. A recovery clears the alarm"
+                 : id && id == s->member ? "This data comes from that member, so keys may be missing or "
+                                           "wrong. A recovery clears the alarm but "
+                                           "repairs nothing. Prefer another member's data (--disk) or an "
+                                           "earlier snapshot (--from)"
+                                         : "If this data comes from that member, keys may be missing or "
+                                           "wrong. A recovery clears the alarm but "
+                                           "repairs nothing");
+}
+
+/* Formats the i-th warning; returns false after the last one. */
+static bool warning_text(const struct recover *x, size_t i, char *out, size_t size) {
+        const struct database *d = &x->source->db;
+
+        if (i < x->warnings.n)
+                snprintf(out, size, "%s", x->warnings.v[i]);
+        else if (i - x->warnings.n < d->n_corrupt)
+                describe_alarm(x->source, d->corrupt[i - x->warnings.n], out, size);
+        else
+                return false;
+        return true;
+}
+
+static json_t *source_json(const struct recover *x, const struct counts *counts) {
+        json_t *objects = json_object(), *members = json_array(), *warnings = json_array();
+        const struct source *s = x->source;
+        char text[1024];
+
+        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+                json_object_set_new(objects, kinds[i].name, json_integer((json_int_t)counts->v[i]));
+        for (size_t i = 0; i < s->db.members.n; i++)
+                json_array_append_new(members, json_string(s->db.members.v[i].name));
+        for (size_t i = 0; warning_text(x, i, text, sizeof text); i++)
+                json_array_append_new(warnings, json_string(text));
+        return json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o*}", "source", s->name, "ageSeconds",
+                         (json_int_t)(time(NULL) - s->time_s), "keys", (json_int_t)s->db.n_keys, "revision",
+                         (json_int_t)s->db.revision, "index", (json_int_t)s->db.index, "objects", objects,
+                         "members", members, "warnings", warnings, "snapshot",
+                         s->kind == SOURCE_SNAPSHOT ? snapshot_verdict_json(s->name, &s->verdict) : NULL);
+}
+
+static void print_source(const struct recover *x, const struct counts *counts) {
+        const struct source *s = x->source;
+        char age[SNAPSHOT_TEXT], text[1024];
+
+        if (s->kind == SOURCE_SNAPSHOT)
                 snapshot_print_verdict(s->name, &s->verdict);
         else
-                clean_line(stdout, "%s: the data of a member, last written %s ago", s->name,
+                clean_line(stdout, "%s: %s, last written %s ago", s->name,
+                           s->kind == SOURCE_MEMBER ? "the data of a member"
+                                                    : "an etcd backup without certificates or configuration",
                            snapshot_age_text(s->time_s, age));
         printf("  restores  %zu keys as of revision %" PRIu64 ", index %" PRIu64 "\n  objects  ",
                s->db.n_keys, s->db.revision, s->db.index);
         for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-                printf("%s %s %zu", i ? "," : "", kinds[i].name, count(&s->db, &kinds[i]));
+                printf("%s %s %zu", i ? "," : "", kinds[i].name, counts->v[i]);
         fputs("\n  members  ", stdout);
         for (size_t i = 0; i < s->db.members.n; i++) {
                 putchar(' ');
                 clean_print(stdout, s->db.members.v[i].name, false);
         }
         putchar('\n');
+        fflush(stdout);
+        for (size_t i = 0; warning_text(x, i, text, sizeof text); i++)
+                clean_line(stderr, "triarch: warning: %s", text);
 }
 
 static int check(struct recover *x, bool json, struct error *e) {
+        struct counts counts = { 0 };
         int r = recover_check(x, e);
 
-        if (r < 0 || (json && (r = print_json(source_json(x->source), e)) < 0))
+        if (r < 0 || (r = count_objects(x->source, &counts, e)) < 0 ||
+            (json && (r = print_json(source_json(x, &counts), e)) < 0))
                 return r;
         if (!json) {
-                print_source(x->source);
+                print_source(x, &counts);
                 snapshot_print_remarks(x->source->name, &x->source->verdict);
         }
         if (x->source->verdict.missing.n)
@@ -89,7 +144,9 @@ static int check(struct recover *x, bool json, struct error *e) {
 static void print_loss(const struct recover *x) {
         char age[SNAPSHOT_TEXT], key[ENCRYPTION_TEXT];
 
-        if (x->from)
+        if (x->source->kind == SOURCE_BACKUP)
+                puts("Everything written after this backup was taken will be missing.");
+        else if (x->from)
                 printf("What was written in the %s since the snapshot will be missing.\n",
                        snapshot_age_text(x->source->time_s, age));
         else
@@ -98,7 +155,7 @@ static void print_loss(const struct recover *x) {
         if (x->own_revision > x->source->db.revision)
                 printf("This machine's own data is newer (revision %" PRIu64 "). It is set aside.\n",
                        x->own_revision);
-        if (x->config->witness && !encryption_covers(&x->source->db, NULL, NULL, key))
+        if (x->config->witness && encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
                 clean_line(stdout,
                            "The data is encrypted with the key %s. A witness has none: the next master needs "
                            "it.",
@@ -115,12 +172,15 @@ static void print_rest(const struct config *c) {
 
 static int recover(struct recover *x, struct error *e) {
         CLEANUP(closep) int lock = -1;
+        struct counts counts = { 0 };
         int r;
 
         if ((r = phase_lock(x->root, &lock, e)) < 0 || (r = recover_plan(x, e)) < 0)
                 return r;
         if (x->source) {
-                print_source(x->source);
+                if ((r = count_objects(x->source, &counts, e)) < 0)
+                        return r;
+                print_source(x, &counts);
                 print_loss(x);
                 fflush(stdout);
         }
@@ -147,7 +207,8 @@ int cmd_recover(int argc, char **argv) {
         bool only_check = false;
         const struct opt table[] = {
                 { "lost", 0, OPT_LIST, &x.lost, "NAMES", "all other masters: each is wiped or unplugged" },
-                { "from", 0, OPT_STRING, &x.from, "FILE", "a snapshot, in the place of this machine's data" },
+                { "from", 0, OPT_STRING, &x.from, "FILE",
+                  "a triarch or etcdctl snapshot, or a copy of member/snap/db" },
                 { "key", 0, OPT_STRING, &key_file, "FILE", "opens a sealed one; - is standard input" },
                 { "disk", 0, OPT_LIST, &x.disks, "DIRS",
                   "data directories of lost masters: the newest is used" },

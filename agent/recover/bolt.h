@@ -1,6 +1,6 @@
 /* The file that etcd keeps its data in: bbolt's format 2, a B+tree for each bucket, in the byte order of the
- * machine. It is read from memory, and written anew in one pass; nothing is changed in place. Buckets within
- * buckets are refused: etcd has none. */
+ * machine. Reader and writer hold a few pages at a time, so their memory does not grow with the file.
+ * Nothing is changed in place. Buckets within buckets are refused: etcd has none. */
 #ifndef AGENT_RECOVER_BOLT_H
 #define AGENT_RECOVER_BOLT_H
 
@@ -19,15 +19,19 @@ static inline struct span span_of(const char *text) {
 int span_compare(struct span a, struct span b);
 bool span_begins(struct span s, const char *text);
 
-/* ---- reading: pure, and nothing in the file is believed. -EBADMSG: damaged, or no such file ---- */
+/* ---- reading: -EBADMSG means that the file is damaged. Any other errno is a failure of the machine ---- */
 
 struct bolt {
-        struct span file;
+        int fd; /* borrowed */
+        uint64_t pages;
         uint32_t page_size;
         uint64_t root;
 };
-int bolt_open(struct span file, struct bolt *ret);
-/* Called in the order of the keys. What is not 0 ends the walk, and is returned. */
+/* Tells whether a file that begins with these bytes claims to be a bbolt database. */
+bool bolt_has_magic(struct span head);
+int bolt_open(int fd, struct bolt *ret);
+/* Called in the order of the keys. Both spans are valid only during the call. A result other than 0 stops the
+ * walk and is returned. */
 typedef int (*bolt_fn)(void *userdata, struct span key, struct span value);
 /* The keys are the names of the buckets, the values are for bolt_walk(). */
 int bolt_buckets(const struct bolt *b, bolt_fn fn, void *userdata);
@@ -38,9 +42,9 @@ int bolt_walk(const struct bolt *b, struct span bucket, bolt_fn fn, void *userda
 struct bolt_out;
 /* fd: an empty file; borrowed. */
 int bolt_out_new(int fd, struct bolt_out **ret);
-/* Keys ascend. They are borrowed until their bucket ends, and so are the values. */
+/* Copies key and value. Keys must ascend. */
 void bolt_out_put(struct bolt_out *o, struct span key, struct span value);
-/* What was put since the last bucket gets this name, borrowed until the end. Names come in any order. */
+/* What was put since the last bucket gets this name. Names come in any order. */
 void bolt_out_bucket(struct bolt_out *o, struct span name);
 /* Does not sync. 0 or negative errno. */
 int bolt_out_end(struct bolt_out *o);

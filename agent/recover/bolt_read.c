@@ -1,7 +1,10 @@
 #include "agent/recover/bolt_priv.h"
 #include <errno.h>
+#include <sys/stat.h>
 
-enum { MIN_PAGE = 512, MAX_PAGE = 65536, MAX_DEPTH = 32 };
+enum { MIN_PAGE = 512, MAX_PAGE = 65536 };
+/* A node holds about four values at most, and etcd limits a value to a few megabytes. */
+enum { MAX_NODE = 256 << 20 };
 
 int span_compare(struct span a, struct span b) {
         size_t n = a.size < b.size ? a.size : b.size;
@@ -37,26 +40,49 @@ uint64_t bolt_meta_sum(const struct bolt_meta *m) {
         return sum;
 }
 
-static bool meta_at(struct span file, uint32_t at, struct bolt_meta *m) {
-        return copy(file, at + sizeof(struct bolt_page), m, sizeof *m) && m->magic == BOLT_MAGIC &&
-               m->version == BOLT_VERSION && m->sum == bolt_meta_sum(m) && m->page_size >= MIN_PAGE &&
-               (at == 0 || at == m->page_size);
+bool bolt_has_magic(struct span head) {
+        uint32_t magic;
+
+        return copy(head, sizeof(struct bolt_page), &magic, sizeof magic) && magic == BOLT_MAGIC;
 }
 
-/* A power cut may have torn the first one, which tells where the second one is. */
-int bolt_open(struct span file, struct bolt *ret) {
-        struct bolt_meta m, second;
-        bool found = meta_at(file, 0, &m);
+static int read_at(int fd, uint64_t at, void *to, size_t size) {
+        ssize_t n = pread(fd, to, size, (off_t)at);
 
-        for (uint32_t at = MIN_PAGE; at <= MAX_PAGE; at *= 2)
-                if (meta_at(file, at, &second) &&
-                    (!found || (at == m.page_size && second.transaction > m.transaction))) {
-                        m = second;
+        return n < 0 ? -errno : (size_t)n < size ? -EBADMSG : 0;
+}
+
+static int read_meta(int fd, uint32_t at, struct bolt_meta *m) {
+        int r = read_at(fd, at + sizeof(struct bolt_page), m, sizeof *m);
+
+        if (r < 0)
+                return r;
+        if (m->magic != BOLT_MAGIC || m->version != BOLT_VERSION || m->sum != bolt_meta_sum(m))
+                return -EBADMSG;
+        return m->page_size >= MIN_PAGE && (at == 0 || at == m->page_size) ? 0 : -EBADMSG;
+}
+
+/* A power cut may have torn the first meta page, which tells where the second one is. */
+int bolt_open(int fd, struct bolt *ret) {
+        struct bolt_meta m = { 0 }, next;
+        bool found = false;
+        struct stat st;
+
+        for (uint32_t at = 0; at <= MAX_PAGE; at = at ? 2 * at : MIN_PAGE) {
+                int r = read_meta(fd, at, &next);
+
+                if (r < 0 && r != -EBADMSG)
+                        return r;
+                if (r == 0 && (!found || (at == m.page_size && next.transaction > m.transaction))) {
+                        m = next;
                         found = true;
                 }
-        if (!found || m.pages > file.size / m.page_size)
+        }
+        if (fstat(fd, &st) < 0)
+                return -errno;
+        if (!found || m.pages > (uint64_t)st.st_size / m.page_size)
                 return -EBADMSG;
-        *ret = (struct bolt){ { file.data, (size_t)(m.pages * m.page_size) }, m.page_size, m.buckets.root };
+        *ret = (struct bolt){ fd, m.pages, m.page_size, m.buckets.root };
         return 0;
 }
 
@@ -65,8 +91,9 @@ struct walk {
         bolt_fn fn;
         void *userdata;
         uint32_t flags; /* of each leaf's element */
-        struct span last;
-        uint64_t seen; /* bytes: a tree has each page once */
+        uint64_t seen;  /* pages: a tree has each page once */
+        size_t last_size;
+        uint8_t last[BOLT_MAX_KEY];
 };
 
 static int walk_id(struct walk *w, uint64_t id, unsigned depth);
@@ -76,9 +103,11 @@ static int visit(struct walk *w, struct span page, uint64_t at, const union bolt
 
         at += x->leaf.at;
         if (x->leaf.flags != w->flags || !cut(page, at, x->leaf.key_size, &key) ||
-            !cut(page, at + key.size, x->leaf.value_size, &value) || span_compare(w->last, key) >= 0)
+            !cut(page, at + key.size, x->leaf.value_size, &value) || key.size > sizeof w->last ||
+            span_compare((struct span){ w->last, w->last_size }, key) >= 0)
                 return -EBADMSG;
-        w->last = key;
+        memcpy(w->last, key.data, key.size);
+        w->last_size = key.size;
         return w->fn(w->userdata, key, value);
 }
 
@@ -100,15 +129,26 @@ static int walk_page(struct walk *w, struct span page, unsigned depth) {
 
 static int walk_id(struct walk *w, uint64_t id, unsigned depth) {
         const struct bolt *b = w->bolt;
+        CLEANUP(freep) uint8_t *node = NULL;
         struct bolt_page head;
-        struct span page;
+        uint64_t pages, size;
+        int r;
 
-        if (depth > MAX_DEPTH || id >= b->file.size / b->page_size ||
-            !copy(b->file, id * b->page_size, &head, sizeof head) || head.id != id ||
-            !cut(b->file, id * b->page_size, ((uint64_t)head.overflow + 1) * b->page_size, &page))
+        if (depth > BOLT_MAX_DEPTH || id >= b->pages)
                 return -EBADMSG;
-        w->seen += page.size;
-        return w->seen > b->file.size ? -EBADMSG : walk_page(w, page, depth);
+        if ((r = read_at(b->fd, id * b->page_size, &head, sizeof head)) < 0)
+                return r;
+        pages = (uint64_t)head.overflow + 1;
+        size = pages * b->page_size;
+        w->seen += pages;
+        if (head.id != id || pages > b->pages - id || w->seen > b->pages || size > MAX_NODE)
+                return -EBADMSG;
+        if (!(node = malloc(size)))
+                return -ENOMEM;
+        if ((r = read_at(b->fd, id * b->page_size, node, size)) == 0)
+                r = walk_page(w, (struct span){ node, size }, depth);
+        explicit_bzero(node, size);
+        return r;
 }
 
 int bolt_buckets(const struct bolt *b, bolt_fn fn, void *userdata) {

@@ -5,34 +5,49 @@ enum { PAGE = 4096, FREELIST = 2, MAX_BUCKETS = 64 };
 /* Elements of a page. bbolt needs two of a branch; with more, large values leave less of their pages empty.
  */
 enum { LEAST = 4 };
+/* More than a page of the smallest elements, plus those that wait for the next page. */
+enum { PENDING = PAGE / sizeof(union bolt_element) + 2 * (size_t)LEAST };
 
 struct item {
-        struct span key, value;
-        uint64_t page; /* of a branch's child */
+        struct span key, value; /* both within `memory` */
+        uint64_t page;          /* of a branch's child */
+        uint8_t *memory;
 };
-struct bucket {
-        struct span name;
-        struct bolt_bucket head;
+/* The items of one level of the tree that are not in a page yet. Level 0 holds the leaves' items. */
+struct level {
+        struct item v[PENDING];
+        size_t n;
 };
 struct bolt_out {
         int fd, failed;
+        uint32_t flags; /* of each leaf's element */
         uint64_t pages;
-        struct item *v;
-        size_t n, room;
-        struct bucket buckets[MAX_BUCKETS];
+        struct level levels[BOLT_MAX_DEPTH];
+        struct item buckets[MAX_BUCKETS];
         size_t n_buckets;
 };
 
 int bolt_out_new(int fd, struct bolt_out **ret) {
-        if (!(*ret = malloc(sizeof **ret)))
+        if (!(*ret = calloc(1, sizeof **ret)))
                 return -ENOMEM;
-        **ret = (struct bolt_out){ .fd = fd, .pages = FREELIST + 1 };
+        (*ret)->fd = fd;
+        (*ret)->pages = FREELIST + 1;
         return 0;
 }
 
+static void free_items(struct item *v, size_t n) {
+        for (size_t i = 0; i < n; i++) {
+                explicit_bzero(v[i].memory, v[i].key.size + v[i].value.size);
+                free(v[i].memory);
+        }
+}
+
 void bolt_out_free(struct bolt_out *o) {
-        if (o)
-                free(o->v);
+        if (!o)
+                return;
+        for (size_t i = 0; i < ARRAY_SIZE(o->levels); i++)
+                free_items(o->levels[i].v, o->levels[i].n);
+        free_items(o->buckets, o->n_buckets);
         free(o);
 }
 
@@ -41,19 +56,18 @@ static void fail(struct bolt_out *o, int r) {
                 o->failed = r;
 }
 
-void bolt_out_put(struct bolt_out *o, struct span key, struct span value) {
-        if (o->n && span_compare(o->v[o->n - 1].key, key) >= 0)
-                fail(o, -EINVAL);
-        if (!o->failed && o->n == o->room) {
-                struct item *v = reallocarray(o->v, o->room = 2 * o->room + 64, sizeof *v);
+static bool copy_item(struct bolt_out *o, struct span key, struct span value, struct item *ret) {
+        uint8_t *memory = o->failed ? NULL : malloc(key.size + value.size + 1);
 
-                if (v)
-                        o->v = v;
-                else
-                        fail(o, -ENOMEM);
+        if (!memory) {
+                fail(o, -ENOMEM);
+                return false;
         }
-        if (!o->failed)
-                o->v[o->n++] = (struct item){ key, value, 0 };
+        memcpy(memory, key.data, key.size);
+        if (value.size)
+                memcpy(memory + key.size, value.data, value.size);
+        *ret = (struct item){ { memory, key.size }, { memory + key.size, value.size }, 0, memory };
+        return true;
 }
 
 static void write_at(struct bolt_out *o, uint64_t page, const void *data, size_t size) {
@@ -90,9 +104,11 @@ static void fill(uint8_t *page, const struct bolt_page *head, const struct item 
 }
 
 /* Returns its id. */
-static uint64_t write_page(struct bolt_out *o, enum bolt_kind kind, uint32_t flags, const struct item *v,
-                           size_t n) {
-        struct bolt_page head = { .id = o->pages, .kind = (uint16_t)kind, .count = (uint16_t)n };
+static uint64_t write_page(struct bolt_out *o, size_t depth, size_t n) {
+        struct bolt_page head = { .id = o->pages,
+                                  .kind = depth ? BOLT_BRANCH : BOLT_LEAF,
+                                  .count = (uint16_t)n };
+        const struct item *v = o->levels[depth].v;
         CLEANUP(freep) uint8_t *page = NULL;
         size_t size = sizeof head, pages;
 
@@ -104,7 +120,7 @@ static uint64_t write_page(struct bolt_out *o, enum bolt_kind kind, uint32_t fla
                 return 0;
         }
         head.overflow = (uint32_t)(pages - 1);
-        fill(page, &head, v, flags);
+        fill(page, &head, v, o->flags);
         write_at(o, head.id, page, pages * PAGE);
         explicit_bzero(page, size);
         o->pages += pages;
@@ -123,42 +139,64 @@ static size_t fitting(const struct item *v, size_t n) {
         return i + 1 == n ? n : i;
 }
 
-/* The items become pages, and these the items of the level above. */
-static void write_level(struct bolt_out *o, enum bolt_kind kind, uint32_t flags) {
-        size_t above = 0;
+static void push(struct bolt_out *o, size_t depth, struct span key, struct span value, uint64_t page);
 
-        for (size_t i = 0, n; i < o->n; i += n) {
-                struct item parent = { .key = o->v[i].key };
+/* Writes the first n items of a level as a page, which becomes an item of the level above. */
+static void flush(struct bolt_out *o, size_t depth, size_t n) {
+        struct level *l = &o->levels[depth];
 
-                n = fitting(o->v + i, o->n - i);
-                parent.page = write_page(o, kind, flags, o->v + i, n);
-                o->v[above++] = parent;
-        }
-        o->n = above;
+        push(o, depth + 1, l->v[0].key, (struct span){ 0 }, write_page(o, depth, n));
+        free_items(l->v, n);
+        l->n -= n;
+        memmove(l->v, l->v + n, l->n * sizeof *l->v);
 }
 
-/* Returns the id of its root. */
-static uint64_t write_tree(struct bolt_out *o, uint32_t flags) {
-        if (!o->n)
-                return write_page(o, BOLT_LEAF, flags, NULL, 0);
-        write_level(o, BOLT_LEAF, flags);
-        while (o->n > 1)
-                write_level(o, BOLT_BRANCH, 0);
-        o->n = 0;
-        return o->v[0].page;
+static void push(struct bolt_out *o, size_t depth, struct span key, struct span value, uint64_t page) {
+        struct level *l = &o->levels[depth];
+        size_t n;
+
+        if (depth + 1 == ARRAY_SIZE(o->levels))
+                fail(o, -E2BIG);
+        if (!copy_item(o, key, value, &l->v[l->n]))
+                return;
+        l->v[l->n++].page = page;
+        if ((n = fitting(l->v, l->n)) < l->n)
+                flush(o, depth, n);
+}
+
+void bolt_out_put(struct bolt_out *o, struct span key, struct span value) {
+        const struct level *leaves = &o->levels[0];
+
+        if (leaves->n && span_compare(leaves->v[leaves->n - 1].key, key) >= 0)
+                fail(o, -EINVAL);
+        push(o, 0, key, value, 0);
+}
+
+/* Writes the pending items of each level. Returns the id of the root. */
+static uint64_t end_tree(struct bolt_out *o) {
+        size_t depth = 0;
+        uint64_t root;
+
+        for (; !o->failed && o->levels[depth + 1].n; depth++)
+                flush(o, depth, o->levels[depth].n);
+        root = write_page(o, depth, o->levels[depth].n);
+        free_items(o->levels[depth].v, o->levels[depth].n);
+        o->levels[depth].n = 0;
+        return root;
 }
 
 void bolt_out_bucket(struct bolt_out *o, struct span name) {
-        uint64_t root = write_tree(o, 0);
+        const struct bolt_bucket head = { .root = end_tree(o) };
 
         if (o->n_buckets == MAX_BUCKETS)
                 fail(o, -E2BIG);
-        else
-                o->buckets[o->n_buckets++] = (struct bucket){ name, { .root = root } };
+        else if (copy_item(o, name, (struct span){ (const uint8_t *)&head, sizeof head },
+                           &o->buckets[o->n_buckets]))
+                o->n_buckets++;
 }
 
 static int by_name(const void *a, const void *b) {
-        return span_compare(((const struct bucket *)a)->name, ((const struct bucket *)b)->name);
+        return span_compare(((const struct item *)a)->key, ((const struct item *)b)->key);
 }
 
 static void write_meta(struct bolt_out *o, uint64_t id, uint64_t root) {
@@ -183,9 +221,10 @@ int bolt_out_end(struct bolt_out *o) {
         uint64_t root;
 
         qsort(o->buckets, o->n_buckets, sizeof *o->buckets, by_name);
-        for (const struct bucket *b = o->buckets; b < o->buckets + o->n_buckets; b++)
-                bolt_out_put(o, b->name, (struct span){ (const uint8_t *)&b->head, sizeof b->head });
-        root = write_tree(o, BOLT_IS_BUCKET);
+        o->flags = BOLT_IS_BUCKET;
+        for (size_t i = 0; i < o->n_buckets; i++)
+                bolt_out_put(o, o->buckets[i].key, o->buckets[i].value);
+        root = end_tree(o);
         write_at(o, FREELIST, &none_free, sizeof none_free);
         write_meta(o, 0, root);
         write_meta(o, 1, root);

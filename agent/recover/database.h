@@ -18,16 +18,26 @@ struct database_key {
 };
 struct database { /* borrows the file */
         struct bolt bolt;
-        /* The newest of each that is not deleted, in the order of their revisions; none below /triarch/. */
-        struct database_key *keys;
-        size_t n_keys, room;
+        uint64_t n_records; /* in the bucket "key", with history and deletions */
+        uint8_t *live;      /* a bit for each record: database_each() visits it */
+        size_t n_keys;      /* bits that are set */
         uint64_t revision;
         uint64_t term, index; /* of the last entry of the log that is in it; etcd 3.4 notes no term: 0 */
         struct etcd_members members;
+        /* The members that a CORRUPT alarm names. An id of 0 means that etcd could not tell which one. */
+        uint64_t corrupt[ETCD_MAX_MEMBERS];
+        size_t n_corrupt;
 };
-/* Pure. Reads all of it. -EBADMSG; -EPROTO: of a later etcd; -ENOMEM. database_done() is due in any case. */
-int database_read(struct span file, struct database *ret);
+/* Reads and validates the whole file, with at most 96 MiB and two bits for each record. Only -EBADMSG
+ * (damaged) and -EPROTO (written by a newer etcd) describe the data; any other errno is a failure of the
+ * machine. database_done() is due in any case. */
+int database_read(int fd, struct database *ret);
 void database_done(struct database *d);
+
+/* Visits the newest revision of each key that is not deleted and not below /triarch/, in the order of the
+ * revisions. The key is valid only during the call. A result other than 0 stops the walk and is returned. */
+typedef int (*database_key_fn)(void *userdata, const struct database_key *key);
+int database_each(const struct database *d, database_key_fn fn, void *userdata);
 
 struct database_fresh {
         uint64_t cluster, member; /* new ids, below INT64_MAX: no old member talks to this one */
@@ -48,6 +58,8 @@ int database_write(const struct database *d, const struct database_fresh *f, int
 int member_dir_write(const char *dir, const struct database *d, const struct database_fresh *f);
 /* Just what that has made, also in part. */
 void member_dir_remove(const char *dir);
+/* Returns the member id in the metadata record at the start of a WAL file, or 0. */
+uint64_t member_dir_wal_owner(struct span head);
 /* The member as etcd writes it down; malloc'ed, NULL without memory. */
 char *member_dir_json(const struct database_fresh *f);
 

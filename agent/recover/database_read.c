@@ -3,6 +3,8 @@
 #include <endian.h>
 #include <errno.h>
 
+enum { NAMES_PER_PASS = 2 << 20 };
+
 static int read_number(struct span s, uint64_t *ret) {
         if (s.size < sizeof *ret)
                 return -EBADMSG;
@@ -22,36 +24,26 @@ static int note_revision(struct database *d, struct span s) {
         return 0;
 }
 
-static int read_record(struct database_key *k) {
-        struct pb_in in = pb_in(k->record.data, k->record.size);
-        struct pb_value v;
-        int r;
+static int on_key(void *userdata, struct span key, struct span value) {
+        struct database *d = userdata;
+        struct database_key unused;
 
-        while ((r = pb_next(&in, &v)) > 0)
-                if (v.is_data && v.field == KV_KEY)
-                        k->name = (struct span){ v.data, v.size };
-                else if (v.is_data && v.field == KV_VALUE)
-                        k->value = (struct span){ v.data, v.size };
-        return r;
+        d->n_records++;
+        return note_revision(d, key) < 0 ? -EBADMSG : database_key_parse(key, value, &unused);
 }
 
-/* A record without a name is how etcdutl raises a revision. */
-static int on_key(void *userdata, struct span key, struct span value) {
-        struct database_key k = { .revision = key, .record = value };
+/* The key is an etcdserverpb.AlarmMember. */
+static int on_alarm(void *userdata, struct span key, struct span value) {
+        enum { MEMBER_ID = 1, ALARM_TYPE = 2, CORRUPT = 2 };
+        struct pb_value member = { 0 }, type = { 0 };
         struct database *d = userdata;
 
-        if (note_revision(d, key) < 0 || read_record(&k) < 0)
+        (void)value;
+        if (pb_find(pb_in(key.data, key.size), MEMBER_ID, &member) < 0 ||
+            pb_find(pb_in(key.data, key.size), ALARM_TYPE, &type) < 0)
                 return -EBADMSG;
-        if (!k.name.size || span_begins(k.name, "/triarch/"))
-                return 0;
-        if (d->n_keys == d->room) {
-                struct database_key *v = reallocarray(d->keys, d->room = 2 * d->room + 64, sizeof *v);
-
-                if (!v)
-                        return -ENOMEM;
-                d->keys = v;
-        }
-        d->keys[d->n_keys++] = k;
+        if (type.number == CORRUPT && d->n_corrupt < ARRAY_SIZE(d->corrupt))
+                d->corrupt[d->n_corrupt++] = member.number;
         return 0;
 }
 
@@ -76,13 +68,16 @@ static int on_meta(void *userdata, struct span key, struct span value) {
 
 /* The id within the JSON may be too large for its reader: the key has it, too. */
 static int on_member(void *userdata, struct span key, struct span value) {
+        json_error_t why;
         CLEANUP(jread_decref)
-        json_t *o = json_loadb((const char *)value.data, value.size, JSON_DECODE_INT_AS_REAL, NULL);
+        json_t *o = json_loadb((const char *)value.data, value.size, JSON_DECODE_INT_AS_REAL, &why);
         const char *url = json_string_value(json_array_get(json_object_get(o, "peerURLs"), 0));
         struct etcd_members *all = &((struct database *)userdata)->members;
         struct etcd_member *m = all->v + all->n;
         char id[17] = "";
 
+        if (!o && !*why.text) /* jansson describes every syntax error, but no failed allocation */
+                return -ENOMEM;
         if (!url || key.size >= sizeof id)
                 return -EBADMSG;
         if (all->n == ETCD_MAX_MEMBERS)
@@ -108,6 +103,7 @@ static int on_bucket(void *userdata, struct span name, struct span bucket) {
         bolt_fn fn = span_is(name, "key")       ? on_key
                      : span_is(name, "meta")    ? on_meta
                      : span_is(name, "members") ? on_member
+                     : span_is(name, "alarm")   ? on_alarm
                                                 : on_other;
 
         if (fn == on_key)
@@ -115,43 +111,16 @@ static int on_bucket(void *userdata, struct span name, struct span bucket) {
         return bolt_walk(&d->bolt, bucket, fn, d);
 }
 
-static int by_revision(const void *a, const void *b) {
-        return span_compare(((const struct database_key *)a)->revision,
-                            ((const struct database_key *)b)->revision);
-}
-
-static int by_name(const void *a, const void *b) {
-        int r = span_compare(((const struct database_key *)a)->name, ((const struct database_key *)b)->name);
-
-        return r ? r : by_revision(a, b);
-}
-
-static void compact(struct database *d) {
-        size_t n = 0;
-
-        qsort(d->keys, d->n_keys, sizeof *d->keys, by_name);
-        for (size_t i = 0; i < d->n_keys; i++) {
-                bool newest = i + 1 == d->n_keys || span_compare(d->keys[i].name, d->keys[i + 1].name) != 0;
-
-                if (newest && d->keys[i].revision.size == REVISION_SIZE)
-                        d->keys[n++] = d->keys[i];
-        }
-        d->n_keys = n;
-        qsort(d->keys, n, sizeof *d->keys, by_revision);
-}
-
-int database_read(struct span file, struct database *ret) {
+int database_read(int fd, struct database *ret) {
         int r;
 
         *ret = (struct database){ 0 };
-        if ((r = bolt_open(file, &ret->bolt)) < 0 || (r = bolt_buckets(&ret->bolt, on_bucket, ret)) < 0)
+        if ((r = bolt_open(fd, &ret->bolt)) < 0 || (r = bolt_buckets(&ret->bolt, on_bucket, ret)) < 0)
                 return r;
-        if (ret->n_keys)
-                compact(ret);
-        return ret->revision ? 0 : -EBADMSG;
+        return ret->revision ? database_find_live(ret, NAMES_PER_PASS) : -EBADMSG;
 }
 
 void database_done(struct database *d) {
-        free(d->keys);
+        free(d->live);
         *d = (struct database){ 0 };
 }

@@ -10,8 +10,14 @@ struct writer {
         struct span revision;
 };
 
+static int put_key(void *userdata, const struct database_key *key) {
+        bolt_out_put(userdata, key->revision, key->record);
+        return 0;
+}
+
 static int write_keys(const struct writer *w) {
         CLEANUP(pb_out_done) struct pb_out record = { 0 };
+        int r;
 
         pb_text(&record, KV_KEY, w->fresh->key);
         pb_number(&record, KV_CREATED, w->fresh->revision);
@@ -20,8 +26,8 @@ static int write_keys(const struct writer *w) {
         pb_text(&record, KV_VALUE, w->fresh->value);
         if (record.failed)
                 return -ENOMEM;
-        for (size_t i = 0; i < w->from->n_keys; i++)
-                bolt_out_put(w->out, w->from->keys[i].revision, w->from->keys[i].record);
+        if ((r = database_each(w->from, put_key, w->out)) < 0)
+                return r;
         bolt_out_put(w->out, w->revision, (struct span){ record.data, record.size });
         bolt_out_bucket(w->out, span_of("key"));
         return 0;

@@ -74,16 +74,26 @@ static bool is_encrypted(struct span value, struct used *ret) {
         return sscanf(head, MARK "%31[^:]:%7[^:]:%199[^:]", ret->provider, ret->version, ret->name) == 3;
 }
 
-bool encryption_covers(const struct database *d, const char *have, const char *had,
-                       char ret_missing[ENCRYPTION_TEXT]) {
+struct search {
+        const struct ydocs *now, *then;
+        struct used used;
+};
+
+static int lacks_key(void *userdata, const struct database_key *key) {
+        struct search *s = userdata;
+
+        return is_encrypted(key->value, &s->used) && !find(s->now, &s->used, find(s->then, &s->used, NULL));
+}
+
+int encryption_find_missing(const struct database *d, const char *have, const char *had,
+                            char ret_missing[ENCRYPTION_TEXT]) {
         CLEANUP(forget) struct ydocs now = parse(have);
         CLEANUP(forget) struct ydocs then = parse(had);
-        struct used u;
+        struct search s = { .now = &now, .then = &then };
+        int r = database_each(d, lacks_key, &s);
 
-        for (size_t i = 0; i < d->n_keys; i++)
-                if (is_encrypted(d->keys[i].value, &u) && !find(&now, &u, find(&then, &u, NULL))) {
-                        snprintf(ret_missing, ENCRYPTION_TEXT, "%s:%s:%s", u.provider, u.version, u.name);
-                        return false;
-                }
-        return true;
+        if (r > 0)
+                snprintf(ret_missing, ENCRYPTION_TEXT, "%s:%s:%s", s.used.provider, s.used.version,
+                         s.used.name);
+        return r;
 }

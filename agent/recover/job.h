@@ -13,7 +13,7 @@
 struct recover {
         /* The order; borrowed. */
         const char *root;
-        const char *from;         /* a snapshot; NULL: the newest of this member and `disks` */
+        const char *from;         /* a snapshot or backup; NULL: the newest of this member and `disks` */
         const uint8_t *key;       /* of a sealed one */
         const char *lost, *disks; /* with commas between them, or NULL */
         bool go_back;             /* also where this machine alone is etcd's quorum */
@@ -28,6 +28,7 @@ struct recover {
         struct source *source;                      /* NULL: a run goes on */
         uint64_t own_revision;                      /* of this machine's member; 0: it cannot be read */
         struct etcd_members own_members;
+        struct snapshot_remarks warnings; /* about data that was not used, and why */
         struct recover_journal journal;
 };
 void recover_done(struct recover *x);

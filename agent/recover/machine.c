@@ -29,11 +29,24 @@ char *recover_file(const struct recover *x, const char *path) {
         return text || !f ? text : strdup(f->text);
 }
 
+int recover_check_readable(const struct recover *x, const char *path, struct error *e) {
+        char real[PATH_MAX];
+
+        if (root_path(real, x->root, path) < 0 || access(real, R_OK) == 0 || errno == ENOENT ||
+            errno == ENOTDIR)
+                return 0;
+        return error_file(e, -errno, real, "cannot be read: %s%s", strerror(errno),
+                          geteuid() ? ". Run this command as root" : "");
+}
+
 int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e) {
         CLEANUP(pki_wipe_freep) char *text = NULL;
         char path[PATH_MAX];
+        int r;
 
         snprintf(path, sizeof path, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if ((r = recover_check_readable(x, path, e)) < 0)
+                return r;
         if (!(text = recover_file(x, path)))
                 return error_file(e, -ENOENT, path,
                                   "is not there. Put it back: recover stops and starts the pods itself");
@@ -80,7 +93,14 @@ static int check_bare(const struct recover *x, struct error *e) {
         return 0;
 }
 
-static int no_master(struct error *e) {
+static int no_master(const struct recover *x, struct error *e) {
+        if (x->source)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "%s does not contain the configuration and keys of a master, and this "
+                                 "machine has none. Run "
+                                 "this on a surviving master, or first restore " KUBE_DIR
+                                 " and " TRIARCH_CONFIG_DIR " from a backup",
+                                 x->from);
         return error_set(
                 e, EXIT_PREFLIGHT,
                 "this machine has no configuration or no keys of a master. Run this on a master that lives, "
@@ -89,11 +109,14 @@ static int no_master(struct error *e) {
 
 static int read_config(struct recover *x, struct error *e) {
         CLEANUP(pki_wipe_freep) char *text = NULL;
-        int r;
+        char ca[PATH_MAX];
+        int r = recover_check_readable(x, TRIARCH_CONFIG_FILE, e);
 
+        if (r < 0)
+                return r;
         x->bare = root_has(x->root, RECOVER_BARE) || !root_has(x->root, TRIARCH_CONFIG_FILE);
         if (!(text = recover_file(x, TRIARCH_CONFIG_FILE)))
-                return no_master(e);
+                return no_master(x, e);
         if ((r = config_parse(text, strlen(text), TRIARCH_CONFIG_FILE, NULL, &x->config, e)) < 0)
                 return r;
         if (!x->config->cluster || !x->config->advertise_address)
@@ -103,8 +126,12 @@ static int read_config(struct recover *x, struct error *e) {
                 return error_set(e, EXIT_PREFLIGHT,
                                  "the cluster's data is in an external etcd, not on the masters. Restore "
                                  "that etcd with its own tools");
+        snprintf(ca, sizeof ca, "%s/ca.crt", x->config->cert_dir);
+        if ((r = recover_check_readable(x, ca, e)) < 0)
+                return r;
         x->bare |= !root_has_below(x->root, x->config->cert_dir, "ca.crt");
-        if (x->bare && !*x->journal.next && (r = x->source ? check_bare(x, e) : no_master(e)) < 0)
+        if (x->bare && !*x->journal.next &&
+            (r = x->source && x->source->kind == SOURCE_SNAPSHOT ? check_bare(x, e) : no_master(x, e)) < 0)
                 return r;
         return *x->root ? 0 : config_resolve(x->config, e);
 }

@@ -130,6 +130,29 @@ static int write_snap(FILE *file, const struct database *d, const struct databas
         return 0;
 }
 
+/* A frame is a little-endian length, whose top byte gives the padding, and a walpb.Record. */
+uint64_t member_dir_wal_owner(struct span head) {
+        enum { RECORD_TYPE = 1, RECORD_DATA = 3, TYPE_METADATA = 1, METADATA_NODE = 1 };
+
+        for (size_t at = 0; at + sizeof(uint64_t) <= head.size;) {
+                struct pb_value type = { 0 }, data = { 0 }, node = { 0 };
+                uint64_t frame, size;
+
+                memcpy(&frame, head.data + at, sizeof frame);
+                frame = le64toh(frame);
+                size = frame & (UINT64_MAX >> 8);
+                at += sizeof frame;
+                if (size > head.size - at)
+                        break;
+                if (pb_find(pb_in(head.data + at, size), RECORD_TYPE, &type) > 0 &&
+                    type.number == TYPE_METADATA &&
+                    pb_find(pb_in(head.data + at, size), RECORD_DATA, &data) > 0)
+                        return pb_find(pb_within(&data), METADATA_NODE, &node) > 0 ? node.number : 0;
+                at += size + (frame >> 56 & 7);
+        }
+        return 0;
+}
+
 /* ---- the directory ---- */
 
 static int write_db(FILE *file, const struct database *d, const struct database_fresh *f) {

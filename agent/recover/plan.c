@@ -26,24 +26,72 @@ static bool is_ours(const struct recover *x, const struct etcd_members *theirs) 
         return false;
 }
 
+static void PRINTF_LIKE(2, 3) warn(struct recover *x, const char *fmt, ...) {
+        va_list ap;
+
+        if (x->warnings.n == SNAPSHOT_REMARKS)
+                return;
+        va_start(ap, fmt);
+        vsnprintf(x->warnings.v[x->warnings.n++], sizeof *x->warnings.v, fmt, ap);
+        va_end(ap);
+}
+
+/* etcd accepts no writes during a CORRUPT alarm. So another member that has recorded the alarm has all
+ * writes. */
+static bool replaces_corrupt(const struct source *s, const struct source *other) {
+        return source_is_corrupt(other) && s->db.n_corrupt && s->member && !source_is_corrupt(s);
+}
+
 /* A database has committed entries only. So the highest index has the highest term, too. */
+static bool is_better(struct recover *x, const struct source *s) {
+        bool better = replaces_corrupt(s, x->source);
+
+        if (!better && !replaces_corrupt(x->source, s))
+                return s->db.index > x->source->db.index;
+        warn(x, "%s is not used: etcd raised a CORRUPT alarm for that member",
+             better ? x->source->name : s->name);
+        return better;
+}
+
 static int read_disk(struct recover *x, const char *dir, struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
         int r = source_from_member(NULL, dir, &s, e);
 
-        if (r == -ENOENT || r == -ENOTDIR)
+        if (r == -ENOENT)
                 return error_at(e, dir, 0, 0,
                                 "has no member/snap/db. --disk takes what was " KUBE_ETCD_DIR
-                                " on a lost master");
+                                " on a lost master. For a backup file, use --from");
         if (r < 0)
                 return r;
         if (!is_ours(x, &s->db.members))
                 return error_at(e, dir, 0, 0,
                                 "is of another cluster, or from before a recovery. Leave it out");
-        if (!x->source || s->db.index > x->source->db.index) {
+        if (!x->source || is_better(x, s)) {
                 source_free(x->source);
                 x->source = TAKE_PTR(s);
         }
+        return 0;
+}
+
+/* Only absent or damaged data may give way to a disk, which could be older. With --from the operator has
+ * chosen the data, so a failing local disk is no obstacle. A lack of space, memory or permission always is.
+ */
+static int skip_own(struct recover *x, int r, const struct error *why, struct error *e) {
+        bool unusable = r == -ENOENT || r == -EBADMSG || r == -ENODATA;
+
+        if (!unusable && (!x->from || r == -ENOSPC || r == -ENOMEM || r == -EACCES)) {
+                *e = *why;
+                return r;
+        }
+        if (!x->from && !x->disks)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the data of this machine's etcd is of no use (%s: %s). Give a snapshot by "
+                                 "--from FILE; "
+                                 "`triarch snapshot list` shows the daily ones",
+                                 why->file, why->message);
+        if (!x->from || r != -ENOENT)
+                warn(x, "this machine's etcd data is ignored, and may have been newer (%s: %s)", why->file,
+                     why->message);
         return 0;
 }
 
@@ -53,20 +101,18 @@ static int read_own(struct recover *x, struct error *e) {
         struct error why = { 0 };
         int r = source_from_member(*x->root ? NULL : &x->client, x->data_dir, &s, &why);
 
-        if (r == 0 && s->db.n_keys) {
-                x->own_revision = s->db.revision;
-                x->own_members = s->db.members;
-                if (!x->source)
-                        x->source = TAKE_PTR(s);
-                return 0;
-        }
-        if (x->from || (x->disks && r != -EAGAIN))
-                return 0;
-        return error_set(
-                e, EXIT_PREFLIGHT,
-                "the data of this machine's etcd is of no use (%s: %s). Give a snapshot by --from FILE; "
-                "`triarch snapshot list` shows the daily ones",
-                r < 0 ? why.file : x->data_dir, r < 0 ? why.message : "has no keys");
+        if (r < 0)
+                return skip_own(x, r, &why, e);
+        if (!s->db.n_keys)
+                return skip_own(x, error_file(&why, -ENODATA, x->data_dir, "has no keys"), &why, e);
+        x->own_revision = s->db.revision;
+        x->own_members = s->db.members;
+        for (size_t i = 0; i < s->db.members.n && !s->member; i++) /* the WAL is in another directory */
+                if (!strcmp(s->db.members.v[i].peer_url, x->self.peer_url))
+                        s->member = s->db.members.v[i].id;
+        if (!x->source)
+                x->source = TAKE_PTR(s);
+        return 0;
 }
 
 static int read_members(struct recover *x, struct error *e) {
@@ -89,6 +135,8 @@ static int check_cluster(const struct recover *x, struct error *e) {
         char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
         struct pki_error pe;
 
+        if (x->source->kind == SOURCE_BACKUP)
+                return recover_check_origin(x, e);
         if (!x->from || root_path_below(crt, x->root, x->config->cert_dir, "ca.crt") < 0 ||
             access(crt, F_OK) < 0)
                 return 0;
@@ -129,11 +177,15 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
         const char *flag = static_pod_flag(api, "encryption-provider-config"), *had = keys_in(x->source);
         CLEANUP(pki_wipe_freep) char *have = NULL;
         char path[PATH_MAX] = "its --encryption-provider-config", missing[ENCRYPTION_TEXT];
+        int r;
 
-        if (flag && snapshot_files_on_host(api, flag, path))
+        if (flag && snapshot_files_on_host(api, flag, path)) {
+                if ((r = recover_check_readable(x, path, e)) < 0)
+                        return r;
                 have = recover_file(x, path);
-        if (encryption_covers(&x->source->db, have, had, missing))
-                return 0;
+        }
+        if ((r = encryption_find_missing(&x->source->db, have, had, missing)) <= 0)
+                return r < 0 ? source_read_failed(x->source, r, e) : 0;
         return error_set(e, EXIT_PREFLIGHT,
                          "the data is encrypted with the key %s, which this machine's API server has not. "
                          "Add it to %s%s%s",
@@ -155,12 +207,20 @@ static int check_fit(const struct recover *x, struct error *e) {
 static int check_snapshot(struct recover *x, struct error *e) {
         char key[ENCRYPTION_TEXT];
         struct snapshot_remarks *missing;
-        int r = source_from_snapshot(x->from, x->key, &x->source, e);
+        int r = source_from_file(x->from, x->key, &x->source, e);
 
         if (r < 0)
                 return r;
         missing = &x->source->verdict.missing;
-        if (!missing->n && !encryption_covers(&x->source->db, keys_in(x->source), NULL, key))
+        if (missing->n || (r = encryption_find_missing(&x->source->db, keys_in(x->source), NULL, key)) == 0)
+                return 0;
+        if (r < 0)
+                return source_read_failed(x->source, r, e);
+        if (x->source->kind == SOURCE_BACKUP)
+                warn(x,
+                     "the data is encrypted with the key %s. The master that recovers from it needs that key",
+                     key);
+        else
                 snprintf(missing->v[missing->n++], sizeof *missing->v,
                          "the data is encrypted with the key %s, which is not in it", key);
         return 0;
@@ -205,7 +265,7 @@ int recover_plan(struct recover *x, struct error *e) {
 
         if ((r = retired_refuse(x->root, e)) < 0)
                 return r;
-        if ((x->from && (r = source_from_snapshot(x->from, x->key, &x->source, e)) < 0) ||
+        if ((x->from && (r = source_from_file(x->from, x->key, &x->source, e)) < 0) ||
             (r = read_journal(x, e)) < 0 || (r = recover_machine_read(x, e)) < 0)
                 return r;
         if (*x->journal.next) {

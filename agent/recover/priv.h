@@ -15,9 +15,14 @@ void recover_say(const char *fmt, ...) PRINTF_LIKE(1, 2);
 int recover_machine_read(struct recover *x, struct error *e);
 /* A file as it will be: this machine's, or on a bare one the snapshot's. NULL: none. pki_wipe_free(). */
 char *recover_file(const struct recover *x, const char *path);
+/* Fails if the file exists but cannot be read. A permission error must not look like a lost file. */
+int recover_check_readable(const struct recover *x, const char *path, struct error *e);
 int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e);
 int recover_machine_fill(struct recover *x, struct error *e);
 int recover_machine_set_up(struct recover *x, struct error *e);
+
+/* origin.c: refuses a SOURCE_BACKUP of another cluster, and fills in its Kubernetes version. */
+int recover_check_origin(const struct recover *x, struct error *e);
 
 /* lost.c */
 int recover_refuse_quorum(const struct recover *x, struct error *e);

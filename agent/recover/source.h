@@ -1,6 +1,6 @@
-/* Where a cluster's data comes from: a snapshot's file, the member of this machine, or the disk of another.
- * The database is copied into a file without a name, below $TMPDIR or /var/tmp, and read there. Nothing else
- * is written. */
+/* The data that a recovery starts from: a triarch snapshot, a backup made with etcd's own tools, or a
+ * member's data directory. The database is copied into an unnamed scratch file below $TMPDIR or /var/tmp and
+ * read there. Nothing else is written. */
 #ifndef AGENT_RECOVER_SOURCE_H
 #define AGENT_RECOVER_SOURCE_H
 
@@ -14,26 +14,40 @@ struct source_file {
         unsigned mode;
         char path[]; /* absolute */
 };
+enum source_kind {
+        SOURCE_MEMBER,   /* a data directory */
+        SOURCE_SNAPSHOT, /* made by triarch: has `files`, and a complete `verdict` */
+        SOURCE_BACKUP,   /* from `etcdctl snapshot save`, or a copy of member/snap/db: only verdict.sha256 is
+                            set */
+};
 struct source {
+        enum source_kind kind;
         char name[PATH_MAX]; /* for people */
         int64_t time_s;      /* when it was taken, or last written */
-        struct span map;
+        int fd;              /* the scratch file */
+        uint64_t member;     /* id of the etcd member that wrote the database; 0: unknown */
         struct database db;
-        bool is_snapshot; /* then there are: */
         struct snapshot_verdict verdict;
         struct source_file *files;
 };
 void source_free(struct source *s);
 DEFINE_CLEANUP(struct source *, source_free)
 
-/* All: 0, or negative errno with *e. key: of a sealed one, or NULL. What it lacks is in the verdict. */
-int source_from_snapshot(const char *path, const uint8_t *key, struct source **ret, struct error *e);
+/* All return 0, or a negative errno with *e. Only -EBADMSG (damaged) and -ENOENT (absent) say that the data
+ * is unusable. Every failure of the scratch directory is -ENOSPC, whatever its cause. */
+
+/* Reads a snapshot or a backup, which may be compressed. key: of an encrypted snapshot, or NULL. */
+int source_from_file(const char *path, const uint8_t *key, struct source **ret, struct error *e);
 /* A member that serves gives its database without a quorum, too. One that has started without a quorum does
  * not serve, and writes nothing: then, and where `client` is NULL, the file in its data directory is read. */
 int source_from_member(const struct etcd_client *client, const char *data_dir, struct source **ret,
                        struct error *e);
 /* NULL: it has none of that path. */
 const struct source_file *source_file(const struct source *s, const char *path);
+/* Tells whether a CORRUPT alarm names the member that wrote this database. */
+bool source_is_corrupt(const struct source *s);
+/* Describes an errno that a walk over s->db returned. */
+int source_read_failed(const struct source *s, int r, struct error *e);
 /* Writes the new database into a scratch file, reads it again, and compares each key. */
 int source_try(const struct source *s, struct error *e);
 

@@ -1,5 +1,6 @@
 /* Databases of etcd, from any disk: what is accepted can be written anew, and then has the same keys. And the
- * journal of a recovery, and an encryption configuration. */
+ * journal of a recovery, an encryption configuration, the start of a WAL file, and a key file. */
+#include "agent/cli/snapshot_text.h"
 #include "agent/recover/encryption.h"
 #include "agent/recover/journal.h"
 #include <sys/mman.h>
@@ -10,31 +11,48 @@ static void write_and_read(const struct database *d) {
         const struct database_fresh fresh = { 1, 1, "a", "https://a", d->revision + 1, "/triarch/a", "a" };
         CLEANUP(database_done) struct database again = { 0 };
         CLEANUP(closep) int fd = memfd_create("db", 0);
-        size_t size;
-        void *file;
 
         if (fresh.revision > INT64_MAX / 2 || database_write(d, &fresh, fd) < 0)
                 return;
-        size = (size_t)lseek(fd, 0, SEEK_END);
-        file = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
-        if (database_read((struct span){ file, size }, &again) < 0 || again.n_keys != d->n_keys ||
-            again.revision != fresh.revision || again.members.n != 1)
+        if (database_read(fd, &again) < 0 || again.n_keys != d->n_keys || again.revision != fresh.revision ||
+            again.members.n != 1)
                 abort();
-        munmap(file, size);
+}
+
+/* Returns a database with one encrypted value. */
+static const struct database *secret(void) {
+        static const uint8_t revision[17] = { [7] = 2, [8] = '_' };
+        static struct database d;
+        CLEANUP(bolt_out_freep) struct bolt_out *o = NULL;
+        int fd;
+
+        if (d.n_keys)
+                return &d;
+        if (bolt_out_new(fd = memfd_create("secret", 0), &o) < 0)
+                abort();
+        bolt_out_put(o, (struct span){ revision, sizeof revision },
+                     span_of("\x0a\x02/k\x2a\x17k8s:enc:aescbc:v1:one:x"));
+        bolt_out_bucket(o, span_of("key"));
+        if (bolt_out_end(o) < 0 || database_read(fd, &d) < 0)
+                abort();
+        return &d;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-        struct database_key secret = { .value = span_of("k8s:enc:aescbc:v1:one:x") };
         CLEANUP(freep) char *text = strndup(size ? (const char *)data : "", size);
         CLEANUP(database_done) struct database d = { 0 };
+        CLEANUP(closep) int fd = memfd_create("input", 0);
         struct recover_journal journal;
+        uint8_t key[PKI_X25519_SIZE];
         char missing[ENCRYPTION_TEXT];
 
-        if (database_read((struct span){ data, size }, &d) == 0) {
-                (void)encryption_covers(&d, NULL, NULL, missing);
+        if (write(fd, data, size) == (ssize_t)size && database_read(fd, &d) == 0) {
+                (void)encryption_find_missing(&d, NULL, NULL, missing);
                 write_and_read(&d);
         }
-        (void)encryption_covers(&(struct database){ .keys = &secret, .n_keys = 1 }, text, text, missing);
+        (void)encryption_find_missing(secret(), text, text, missing);
         (void)recover_journal_parse((const char *)data, size, &journal);
+        (void)member_dir_wal_owner((struct span){ data, size });
+        (void)snapshot_key_find(text, false, key);
         return 0;
 }

@@ -3,7 +3,7 @@
 # ETCD names another etcd than Debian's, ETCD_BEFORE the one that wrote the data.
 set -u
 . "$(dirname "$0")/alone.sh"
-needs etcd etcdctl zstd
+needs etcd etcdctl zstd gzip setpriv
 alone "$@"
 root=$dir/m pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
 ip address add $self/32 dev lo
@@ -59,6 +59,7 @@ ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
 	ctl put /registry/secrets/a k8s:enc:aescbc:v1:one:xyz
 	ctl put /triarch/enroll/token old
 	ctl role add reader
+	ctl snapshot save "$dir/etcdctl.db"
 	"$triarch" snapshot new-key >"$dir/key" 2>"$dir/public"
 	"$triarch" snapshot save "$dir/plain" --root "$root"
 	"$triarch" snapshot save "$dir/sealed" --root "$root" --seal-to "$(cat "$dir/public")"
@@ -107,6 +108,45 @@ mount -t tmpfs -o size=200k full "$data"
 refused 1 'No space left' --from "$dir/plain"
 umount "$data"
 
+# A failure of the machine says nothing about the data.
+mkdir "$dir/small"
+mount -t tmpfs -o size=200k small "$dir/small"
+TMPDIR=$dir/small refused 1 "small: cannot hold a temporary copy of $data: No space left.*TMPDIR$"
+TMPDIR=$dir/small refused 1 "copy of $data: No space left" --disk "$dir/behind"
+TMPDIR=$dir/none refused 1 "copy of $data: No such file" --disk "$dir/behind"
+unprivileged() { # FILE PATTERN OPTION...: FILE is unreadable
+	local mode
+	mode=$(stat -c %a "$1")
+	chmod 0 "$1"
+	out=$(setpriv --bounding-set -dac_override,-dac_read_search "$triarch" recover --root "$root" "${@:3}" 2>&1)
+	chmod "$mode" "$1"
+	expect "a permission error is reported as one" "^triarch: $1.*cannot be read: Permission denied$2"
+}
+unprivileged "$data/member" '$' --disk "$dir/behind"
+unprivileged "$root/etc/triarch/config.yaml" '$' --from "$dir/plain"
+unprivileged "$manifests/etcd.yaml" '$'
+unprivileged "$root/etc/kubernetes/pki/keys.yaml" '$'
+truncate -s 8192 "$data/member/snap/db"
+recovers --check --disk "$dir/behind/member"
+expect "damaged data gives way to a disk, with a warning" "warning: this machine's etcd data is ignored.*damaged"
+cp "$dir/ahead/member/snap/db" "$data/member/snap/db"
+
+# Backups made without triarch.
+gzip -1 <"$dir/etcdctl.db" >"$dir/gzipped"
+zstd -q <"$dir/behind/member/snap/db" >"$dir/zstd"
+for backup in etcdctl.db gzipped zstd behind/member/snap/db behind; do
+	recovers --check --from "$dir/$backup"
+	expect "--from $backup" 'pods 2445, .*secrets 1,'
+done
+expect "... names the encryption key that it needs" 'warning: the data is encrypted with the key aescbc:v1:one'
+head -c 500000 "$dir/gzipped" >"$dir/cut"
+refused 1 'truncated or damaged' --from "$dir/cut"
+head -c 499712 "$dir/etcdctl.db" >"$dir/cut"
+refused 1 'truncated or damaged' --from "$dir/cut"
+sed 's/again/AGAIN/' "$dir/etcdctl.db" >"$dir/altered"
+refused 1 'SHA-256 does not match' --from "$dir/altered"
+refused 1 'is not a triarch snapshot' --from "$dir/key"
+
 # The newest of several disks.
 recovers --check --disk "$dir/behind"
 expect "an older disk is passed over" "^$data: "
@@ -120,6 +160,26 @@ is "a newer disk is taken" "$(all)" "$latest"
 first=$(revision)
 stop
 refused 3 'from before a recovery' --disk "$dir/ahead"
+
+# From etcdctl's snapshot. The number of the old maintenance lock would cause a wait of ten minutes.
+journal=$root/var/lib/triarch/upkeep/turn.json
+mkdir -p "${journal%/*}"
+echo '{"format": 1, "phase": "idle", "step": "command", "change": "", "can_take_back": false, "by_command": true, "again": false,
+	"reboots": false, "last_week": false, "id": "00000000000000ff", "boot": "", "outcome": "open", "tries": 0, "standby": false, "seen": 7}' >"$journal"
+recovers --from "$dir/gzipped"
+is "the number of the maintenance lock starts again" "$(python3 -c 'import json,sys; print(json.load(sys.stdin)["seen"])' <"$journal")" 0
+start host1 "$data" 2379
+is "etcd serves the keys of etcdctl's snapshot" "$(all)" "$saved"
+root_ca() { ctl put /registry/configmaps/kube-system/kube-root-ca.crt <"$1/etc/kubernetes/pki/ca.crt"; }
+{
+	root_ca "$dir/other" && ctl snapshot save "$dir/foreign.db"
+	printf 'kind: ClusterConfiguration\nkubernetesVersion: v1.99.0\n' | ctl put /registry/configmaps/kube-system/kubeadm-config
+	root_ca "$root" && ctl snapshot save "$dir/newer.db"
+} >/dev/null
+first=$(revision)
+stop
+refused 3 'belongs to another cluster.*kube-root-ca.crt' --from "$dir/foreign.db"
+refused 3 'is of Kubernetes v1.99.0' --from "$dir/newer.db"
 
 # From the snapshot.
 echo '# renewed' >>"$root/etc/kubernetes/pki/apiserver.crt"
@@ -155,8 +215,19 @@ stop
 mv "$root" "$dir/old"
 mkdir "$root"
 refused 2 'no keys of a master.*--from FILE'
+refused 2 'does not contain the configuration and keys' --from "$dir/gzipped"
 recovers --from "$dir/plain"
 is "a bare machine gets the keys" "$(cmp {"$root","$dir/old"}/etc/kubernetes/pki/ca.key && stat -c %a "$root/etc/kubernetes/pki/ca.key")" 600
 start host1 "$data" 2379
 is "... and the data" "$(all)" "$saved"
+
+# Memory does not grow with the database. Mapped pages would count as resident, too.
+head -c 1400000 /dev/urandom >"$dir/value"
+for i in {1..80}; do ctl put "/registry/pods/large$i" <"$dir/value"; done >/dev/null
+stop
+out=$(python3 -c 'import resource, subprocess, sys
+subprocess.run(sys.argv[1:])
+print("small" if resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss < 96 * 1024 else "large")' "$triarch" recover --root "$root" --check 2>&1)
+expect "107 MiB are restored" 'pods 2525,'
+expect "... in less than 96 MiB of memory" '^small$'
 exit $failed

@@ -9,6 +9,7 @@
 enum { PAGE = 4096, MOST = 30000, FIRST_LEAF = 3 * PAGE };
 
 struct tree {
+        int fd;
         uint8_t *file;
         size_t size, value_size, seen;
         struct bolt bolt;
@@ -18,12 +19,13 @@ static const uint8_t zeroes[3 * PAGE];
 
 static void tree_done(struct tree *t) {
         munmap(t->file, t->size);
+        close(t->fd);
 }
 
 static struct tree make(uint32_t n, size_t value_size) {
-        CLEANUP(closep) int fd = memfd_create("db", 0);
+        int fd = memfd_create("db", 0);
         CLEANUP(bolt_out_freep) struct bolt_out *o = NULL;
-        struct tree t = { .value_size = value_size };
+        struct tree t = { .fd = fd, .value_size = value_size };
 
         assert_int_equal(bolt_out_new(fd, &o), 0);
         for (uint32_t i = 0; i < n; i++) {
@@ -35,7 +37,7 @@ static struct tree make(uint32_t n, size_t value_size) {
         bolt_out_bucket(o, span_of("empty"));
         assert_int_equal(bolt_out_end(o), 0);
         t.size = (size_t)lseek(fd, 0, SEEK_END);
-        t.file = mmap(NULL, t.size, PROT_READ | PROT_WRITE, MAP_PRIVATE, fd, 0);
+        t.file = mmap(NULL, t.size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
         return t;
 }
 
@@ -54,7 +56,7 @@ static int on_bucket(void *userdata, struct span name, struct span bucket) {
 
 /* How many keys, or negative errno. */
 static int walk(struct tree t) {
-        int r = bolt_open((struct span){ t.file, t.size }, &t.bolt);
+        int r = bolt_open(t.fd, &t.bolt);
 
         return r < 0 || (r = bolt_buckets(&t.bolt, on_bucket, &t)) < 0 ? r : (int)t.seen;
 }
@@ -94,12 +96,19 @@ static void test_a_lost_page_is_noticed(void **state) {
         (void)state;
         for (size_t at = FIRST_LEAF, size = SIZE_MAX; at < size; at += PAGE) {
                 CLEANUP(tree_done) struct tree t = make(12, 1000);
-                struct tree cut = t;
 
                 size = t.size;
-                cut.size = at;
-                assert_int_equal(walk(cut), -EBADMSG);
                 memset(t.file + at, 0, PAGE);
+                assert_int_equal(walk(t), -EBADMSG);
+        }
+}
+
+static void test_a_truncated_file_is_noticed(void **state) {
+        CLEANUP(tree_done) struct tree t = make(12, 1000);
+
+        (void)state;
+        for (size_t size = t.size; size > 0;) {
+                assert_int_equal(ftruncate(t.fd, (off_t)(size -= PAGE)), 0);
                 assert_int_equal(walk(t), -EBADMSG);
         }
 }
@@ -119,6 +128,7 @@ int main(void) {
                 cmocka_unit_test(test_shapes),
                 cmocka_unit_test(test_one_whole_meta_page_is_enough),
                 cmocka_unit_test(test_a_lost_page_is_noticed),
+                cmocka_unit_test(test_a_truncated_file_is_noticed),
                 cmocka_unit_test(test_a_circle_ends),
         };
 

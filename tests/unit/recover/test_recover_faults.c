@@ -74,17 +74,21 @@ static size_t count(void *root, const char *pattern, char ret_first[PATH_MAX]) {
         return g.gl_pathc;
 }
 
+static int has_other_value(void *userdata, const struct database_key *key) {
+        (void)userdata;
+        return !span_is(key->value, "v");
+}
+
 /* Of the only database of that name, which has the key. */
 static uint64_t revision_of(void *root, const char *pattern) {
         CLEANUP(database_done) struct database d = { 0 };
-        CLEANUP(freep) char *file = NULL;
+        CLEANUP(closep) int fd = -1;
         char path[PATH_MAX];
-        size_t size;
 
         assert_int_equal(count(root, pattern, path), 1);
-        assert_int_equal(pki_file_read(path, 1 << 20, &file, &size), 0);
-        assert_int_equal(database_read((struct span){ (uint8_t *)file, size }, &d), 0);
-        assert_true(d.n_keys == 1 && span_is(d.keys[0].value, "v"));
+        fd = pki_file_open(path);
+        assert_int_equal(database_read(fd, &d), 0);
+        assert_true(d.n_keys == 1 && database_each(&d, has_other_value, NULL) == 0);
         return d.revision;
 }
 

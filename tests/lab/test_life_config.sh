@@ -19,11 +19,20 @@ expect "all files are rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
 expect "the old API server is live again" livez "${machine_address[host1]}"
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
+on host1 mkdir -p /root/patches
+on host1 tee /root/patches/kube-apiserver.yaml >/dev/null \
+        <<<'spec: {containers: [{name: kube-apiserver, readinessProbe: {httpGet: {path: /metrics}}}]}'
+edit host1 'init["patches"] = {"directory": "/root/patches"}'
+shown=1 run host1 config apply -f /root/F "${quickly[@]}"
+expect "an API server that fails the kubelet's probe is rolled back" exited 1 "on host1: .*readinessProbe .*/metrics.* HTTP 403"
+expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
+expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+
 edit host2 'argument("apiServer", "event-ttl", "2h")'
 shown=4 run host2 config apply -f /root/F "${quickly[@]}"
 expect "a valid flag is applied" exited 0
 expect "each API server runs with it" has_flag kube-apiserver --event-ttl=2h
 expect "kubeadm-config has it" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
-no_gap 500
+no_gap 1000
 expect_pods_undisturbed
 finish

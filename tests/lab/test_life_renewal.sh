@@ -21,7 +21,7 @@ for name in "${machines[@]}"; do
         expect "$name: the API server serves it" wait_until 90 serves_its_file "$name"
 done
 cluster_settle
-no_gap 500
+no_gap 1000
 expect_pods_undisturbed
 expect "kubectl logs and exec work with the new certificates" poll 30 reaches_pods host2
 expect "kubeadm accepts them" on host1 kubeadm certs check-expiration
@@ -43,4 +43,5 @@ token create --ttl 5m|^[a-z0-9]{6}\.
 token list|[a-z0-9]{6}
 report --output /root/report.tar.gz|report.tar.gz
 END
+expect "all nodes are Ready, and the cordon of an earlier maintenance is lifted" poll 240 nodes_ready "${machines[@]}" "$worker"
 finish

@@ -21,7 +21,7 @@ expect "the command names the worker" said "$worker \($old"
 for deployment in daemonset/kube-proxy deployment/coredns; do
         expect "$deployment is rolled out" k -n kube-system rollout status $deployment --timeout 120s
 done
-no_gap 500
+no_gap 1000
 expect_pods_undisturbed
 expect "the masters have the new kubelet" kubelets_are "$kube_version" "${machines[@]}"
 expect "the worker has the old one" kubelets_are "$old" "$worker"

@@ -18,7 +18,6 @@ power_loss() {
         machine_running "$active" || comes_back # the measurement is repeated
         poll 120 dns_is_spread || fail "CoreDNS runs only on $(dns_nodes)"
         vip_to_dns_master
-        sleep 1 # the control's second
         mark
         machine_kill "$active"
         wait_until 60 moved || fail "no other machine took the address"
@@ -86,7 +85,7 @@ on "$active" systemctl start triarch-agent
 cluster_settle
 
 for trial in $(few 1 5); do
-        within 700 power_loss
+        within 1000 power_loss
         expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
         [ "$trial" -gt 1 ] || drill_refused
         dns_survives

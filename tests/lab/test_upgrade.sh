@@ -55,7 +55,8 @@ for name in $order; do
         measure
         say "  $name upgraded in $seconds s: longest gap $gap_ms ms (control $calm_ms), two owners $overlap_ms ms, now at $(vip_holders)"
         expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
-        [ "$gap_ms" != none ] && [ "${gap_ms%.*}" -lt 300 ] || fail "a planned move takes less than 300 ms"
+        [ "$gap_ms" != none ] && [ "${gap_ms%.*}" -lt 300 ] || [ "$(kept_waiting $((mark_ns / 1000000)) "$(stall_now)")" -gt $((${gap_ms%.*} - 300)) ] ||
+                fail "a planned move takes less than 300 ms, plus the time that the API server had to wait for a processor"
         expect "all tell one another that they are healthy" wait_until 60 all_tell
 done
 

@@ -64,9 +64,9 @@ owners_since() {
 }
 
 # within MS COMMAND...: the command makes something happen and measures; a longer gap than MS is a failure, unless this
-# machine stood still meanwhile: then it happens again.
+# machine stood still meanwhile or kept processes such as the API server waiting: then it happens again.
 within() {
-        judged gap_below "$@" || fail "$gap_ms ms without an answer, $1 ms are allowed (with nothing happening: $calm_ms ms)"
+        judged busy gap_below "$@" || fail "$gap_ms ms without an answer, $1 ms are allowed (with nothing happening: $calm_ms ms)"
 }
 
 gap_below() {

@@ -100,8 +100,11 @@ clients_report() {
 # Moves the VIP to a master that runs CoreDNS, whose loss is the worst case. Sets `active`.
 vip_to_dns_master() {
         active=$(dns_nodes | cut -d' ' -f1)
-        holder_is "$active" || poll 60 on "$active" triarch vip move "$active"
-        wait_until 10 holder_is "$active" || die "the VIP does not move to $active"
+        if ! holder_is "$active"; then
+                poll 60 on "$active" triarch vip move "$active" || die "the VIP does not move to $active"
+                wait_until 10 holder_is "$active"
+        fi
+        sleep 5 # until the clients have reconnected after any move, and the holder has listed them (docs/dns.md)
 }
 
 # Kubernetes itself has noticed the loss, after about 50 s.

@@ -17,6 +17,9 @@ struct pki_bytes {
 
 int pki_hkdf(struct pki_bytes secret, struct pki_bytes salt, struct pki_bytes info, uint8_t out[32]);
 
+/* Derives a key for the purpose `label` from the private key in a PEM file (wrap.c). Errors of reading, too.
+ */
+int pki_derive_key(const char *key_path, const char *label, uint8_t out[PKI_AEAD_KEY]);
 /* out: nonce || ciphertext || tag, size + PKI_AEAD_EXTRA bytes; a new random nonce each time. */
 int pki_aead_seal(const uint8_t key[PKI_AEAD_KEY], struct pki_bytes ad, struct pki_bytes plain, uint8_t *out);
 /* out: sealed.size - PKI_AEAD_EXTRA bytes (-EBADMSG when there are fewer); all zero after an error. */

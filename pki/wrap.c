@@ -7,7 +7,7 @@
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 
-static const char label[] = "triarch kp wrap v1";
+#define WRAP_LABEL "triarch kp wrap v1"
 
 /* The private number itself, big-endian, as long as the modulus or the order of the curve: the same
  * however the file encodes the key. */
@@ -27,17 +27,17 @@ static int private_number(const EVP_PKEY *key, uint8_t *out, size_t size, size_t
         return r;
 }
 
-static int wrapping_key(const char *ca_key_path, uint8_t out[PKI_AEAD_KEY]) {
+int pki_derive_key(const char *key_path, const char *label, uint8_t out[PKI_AEAD_KEY]) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         uint8_t number[1024]; /* RSA-8192 */
         size_t n;
-        int r = pki_load_key(ca_key_path, 0600, &key, NULL);
+        int r = pki_load_key(key_path, 0600, &key, NULL);
 
         if (r < 0)
                 return r;
         r = private_number(key, number, sizeof number, &n);
         if (r == 0)
-                r = pki_hkdf((struct pki_bytes){ number, n }, (struct pki_bytes){ label, sizeof label - 1 },
+                r = pki_hkdf((struct pki_bytes){ number, n }, (struct pki_bytes){ label, strlen(label) },
                              (struct pki_bytes){ "", 0 }, out);
         pki_wipe(number, sizeof number);
         return r;
@@ -46,7 +46,7 @@ static int wrapping_key(const char *ca_key_path, uint8_t out[PKI_AEAD_KEY]) {
 int pki_kp_wrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1], const uint8_t kp[PKI_KP_SIZE],
                 uint8_t out[PKI_WRAPPED_SIZE]) {
         uint8_t key[PKI_AEAD_KEY];
-        int r = wrapping_key(ca_key_path, key);
+        int r = pki_derive_key(ca_key_path, WRAP_LABEL, key);
 
         if (r == 0)
                 r = pki_aead_seal(key, (struct pki_bytes){ id, strnlen(id, PKI_TOKEN_ID) },
@@ -58,7 +58,7 @@ int pki_kp_wrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1], const 
 int pki_kp_unwrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1],
                   const uint8_t in[PKI_WRAPPED_SIZE], uint8_t kp[PKI_KP_SIZE]) {
         uint8_t key[PKI_AEAD_KEY];
-        int r = wrapping_key(ca_key_path, key);
+        int r = pki_derive_key(ca_key_path, WRAP_LABEL, key);
 
         if (r == 0)
                 r = pki_aead_open(key, (struct pki_bytes){ id, strnlen(id, PKI_TOKEN_ID) },

@@ -1,11 +1,12 @@
 #include "agent/change/answer.h"
 #include "agent/change/credentials.h"
+#include "agent/change/files.h"
 #include "agent/change/images.h"
 #include "agent/change/inspect.h"
 
 enum { DIFFERENCES_MAX = 128 * 1024 };
 
-static void add_plan(json_t *answer, const json_t *plan) {
+static void add_plan(json_t *answer, const struct leg *l, const json_t *plan) {
         CLEANUP(freep) char *text = NULL;
         size_t size = 0;
         FILE *f = open_memstream(&text, &size);
@@ -13,6 +14,7 @@ static void add_plan(json_t *answer, const json_t *plan) {
         json_object_set_new(answer, "restarts", plan_restarts(plan));
         if (!f)
                 return;
+        change_files_print("", l, f);
         plan_print(plan, f);
         if (fclose(f) != 0)
                 return;
@@ -33,7 +35,8 @@ static void look(const struct leg *l, const struct question *q, json_t *answer) 
                 finding_add_error(l->findings, &e);
                 return;
         }
-        add_plan(answer, plan);
+        add_plan(answer, l, plan);
+        json_object_set_new(answer, "files", change_files_inspect("", l, plan));
         inspect_plan(l, plan);
         if (change_images(l, q->route, q->archive, q->fetch, &e) < 0)
                 finding_add_error(l->findings, &e);

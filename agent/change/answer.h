@@ -1,7 +1,7 @@
 /* What a change would mean on this master. Nothing of the machine changes, but that images may be had.
  *
  *      {"format": 1, "node", "done": true, "witness": false, "late": false, "differences": TEXT,
- *       "restarts": ["kube-apiserver"], "findings": [...],
+ *       "restarts": ["kube-apiserver"], "findings": [...], "files": {...} (files.h),
  *       "runs": {"apiServer": "v1.33.4", "etcd": "3.5.21-0", "kubelet": "v1.33.4", "runtime":
  * "containerd 2.1.4"}}
  *

@@ -3,6 +3,7 @@
 #include "agent/base/paths.h"
 #include "agent/change/addons.h"
 #include "agent/change/drain.h"
+#include "agent/change/files.h"
 #include "agent/change/images.h"
 #include "agent/change/kubelet.h"
 #include "agent/change/no_return.h"
@@ -55,6 +56,7 @@ static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) 
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
             finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0 ||
+            (r = change_files_prepare("", l, &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;
         json_object_set_new(plan, "id", json_integer(d->id));

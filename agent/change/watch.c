@@ -8,6 +8,7 @@
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/unit.h"
 #include "agent/health/kubelet_probe.h"
+#include "agent/render/file_set.h"
 
 /* The service may have been about to leave when it was started; who is waited for may have been removed. */
 enum { OWN_MS = 2000, OTHERS_MS = 10000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
@@ -44,11 +45,13 @@ static void wake_upkeep(void) {
                 (void)unit_start(b, UNIT_UPKEEP, START_S, NULL);
 }
 
-/* Who joins needs the patches, and after a recovery only this master has them. */
+/* A joining master needs the patches, and after a recovery only this master has them. A rollback
+ * needs the original shared files, even if they are edited on disk before the first change. */
 static int restore(struct session *s, struct error *e) {
         int r;
 
-        if (s->declared.revision > 0 || !generation_owns_dir(s->own->patches_dir) ||
+        if (s->declared.revision > 0 ||
+            (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir)) ||
             declared_assume(&s->declared, s->own, e) < 0)
                 return 0;
         r = declared_store(&s->etcd.client, &s->declared, e);

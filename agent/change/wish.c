@@ -29,6 +29,7 @@ static void reading_done(struct reading *x) {
 void wish_done(struct wish *w) {
         config_free(w->config);
         json_decref(w->patches);
+        file_set_done(&w->files);
 }
 
 int wish_set(char **text, const char *value) {
@@ -321,6 +322,22 @@ static int read_config(struct reading *x, struct config **ret) {
         return keep_fixed(x, c, text, ret);
 }
 
+/* Shared files stay if the text omits them, or names the current ones and this master has lost its copy. */
+static int read_files(const struct reading *x, struct wish *w, struct error *e) {
+        const struct ynode *at = given(x, "AgentConfiguration", "files.directory");
+        const char *dir = w->config->files_dir, *current = x->proven->files_dir;
+        int r;
+
+        if (!at || (dir && current && !strcmp(dir, current) && access(dir, F_OK) < 0))
+                return wish_set(&w->config->files_dir, current) < 0 ? error_memory(e) : 0;
+        if ((r = file_set_import("", w->config, &w->files, e)) < 0 && !*e->file) {
+                snprintf(e->file, sizeof e->file, "%s", x->name);
+                e->line = at->line;
+                e->column = at->column;
+        }
+        return r;
+}
+
 int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
                struct wish *ret, json_t *findings, struct error *e) {
         CLEANUP(reading_done) struct reading x = { .name = name, .own = own, .e = e };
@@ -334,7 +351,8 @@ int wish_parse(const char *text, const char *name, const json_t *proven, const s
                 return r;
         if (config_render(x.proven, true, &x.proven_text, &size) < 0)
                 return error_memory(e);
-        if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0)
+        if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0 ||
+            (r = read_files(&x, ret, e)) < 0)
                 return r;
         tell_own(&x, findings);
         if (!given(&x, "InitConfiguration", "patches.directory")) {

@@ -3,19 +3,21 @@
 #define AGENT_CHANGE_WISH_H
 
 #include "agent/declared/record.h"
+#include "agent/render/file_set.h"
 
 #define WISH_GENERATION "# generation: " /* the line by which a file tells what it was made from */
 
 struct wish {
         struct config *config;
-        json_t *patches; /* as a generation has them; may be NULL */
+        json_t *patches;       /* as a generation has them; may be NULL */
+        struct file_set files; /* empty unless the text gives files.directory */
 };
 void wish_done(struct wish *w);
 
-/* Pure, but that the file's directory of patches is read. What the text lacks stays as `proven` has it: whole
- * documents, the address, the pod network, the patches, and each field that is fixed. A fixed field that it
- * has otherwise is refused with its line (EXIT_INPUT), as is a text that was made from another generation.
- * What is one master's own is passed over, and told in `findings`, which may be NULL. */
+/* Pure, but that the directories of patches and files are read. What the text lacks stays as `proven` has it:
+ * whole documents, the address, the pod network, the patches, the shared files, and each field that is fixed.
+ * A fixed field that it has otherwise is refused with its line (EXIT_INPUT), as is a text that was made from
+ * another generation. What is one master's own is passed over, and told in `findings`, which may be NULL. */
 int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
                struct wish *ret, json_t *findings, struct error *e);
 

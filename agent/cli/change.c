@@ -10,6 +10,7 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/declared/files.h"
 #include <errno.h>
 #include <sys/random.h>
 
@@ -75,9 +76,13 @@ static int preview(const struct session *s, const struct proposal *p, const stru
         const struct question q = { p->kind,          f->overwrite,       f->pull,
                                     options->archive, s->declared.proven, p->route };
         size_t errors;
-        int r = preview_make(s, &q, p->findings, ret, e);
+        int r = 0;
 
-        if (r < 0 || (f->json && (r = print_json(json_incref(*ret), e)) < 0))
+        for (size_t i = 0; i < json_array_size(p->route) && r == 0; i++)
+                r = generation_files_attach(json_array_get(p->route, i), p->files, &s->declared, "", s->own,
+                                            e);
+        if (r < 0 || (r = preview_make(s, &q, p->findings, ret, e)) < 0 ||
+            (f->json && (r = print_json(json_incref(*ret), e)) < 0))
                 return r;
         if (!f->json)
                 preview_print(*ret, stdout);

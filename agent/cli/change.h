@@ -4,6 +4,7 @@
 
 #include "agent/change/question.h"
 #include "agent/change/session.h"
+#include "agent/render/file_set.h"
 
 /* Of the command line; borrowed. */
 struct change_flags {
@@ -24,6 +25,7 @@ struct proposal {
         enum declared_kind kind;
         json_t *route, *findings; /* owned */
         bool undoes;
+        const struct file_set *files; /* new shared files; borrowed, may be NULL */
 };
 void proposal_done(struct proposal *p);
 

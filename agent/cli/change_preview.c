@@ -1,5 +1,6 @@
 #include "agent/cli/change_preview.h"
 #include "agent/base/clean.h"
+#include "agent/change/files.h"
 #include "agent/change/side.h"
 #include "agent/change/survey.h"
 #include "agent/clients/unit.h"
@@ -102,6 +103,7 @@ int preview_make(const struct session *s, const struct question *q, json_t *find
                 return r;
         survey_make(s, q, &survey);
         warn_of_few(answers, findings);
+        change_files_compare(answers, findings);
         if (!(o = preview_versions(q->from)))
                 return error_memory(e);
         route = json_array();

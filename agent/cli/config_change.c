@@ -73,6 +73,7 @@ static int propose(const struct session *s, const struct input *in, struct wish 
         json_t *again = NULL;
         int r;
 
+        p->files = &w->files;
         if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
             json_array_size(p->route) > 0 || !in->flags.overwrite ||
             (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)

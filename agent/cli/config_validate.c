@@ -3,6 +3,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/settings.h"
+#include "agent/render/named_files.h"
 #include "agent/setup/phase.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -22,7 +23,7 @@ static void take_warning(void *userdata, const char *text) {
 }
 
 /* A file name or a cut-off message need not be UTF-8, which JSON wants. */
-static json_t *json_text(const char *s) {
+static json_t *json_ascii(const char *s) {
         CLEANUP(freep) char *ascii = NULL;
         json_t *text = json_string(s);
 
@@ -40,9 +41,9 @@ static int invalid(const char *file, bool json, const struct error *e) {
 
         if (!json)
                 return error_print(e);
-        o = json_pack("{s:o, s:b, s:o, s:i, s:i, s:o}", "file", json_text(file), "valid", 0, "at",
-                      json_text(*e->file ? e->file : file), "line", (int)e->line, "column", (int)e->column,
-                      "message", json_text(e->message));
+        o = json_pack("{s:o, s:b, s:o, s:i, s:i, s:o}", "file", json_ascii(file), "valid", 0, "at",
+                      json_ascii(*e->file ? e->file : file), "line", (int)e->line, "column", (int)e->column,
+                      "message", json_ascii(e->message));
         if (print_json(o, &unprinted) < 0)
                 error_print(&unprinted);
         return (int)e->status;
@@ -92,9 +93,40 @@ static int guess_address(struct config *c) {
         return set(&c->advertise_address, vrrp_ip_text(&ip).v);
 }
 
+/* The configuration may be for another machine, so only a missing shared file is certain to be an error. */
+static int check_files(const struct phase_ctx *ctx, struct report *report, struct error *e) {
+        CLEANUP(named_files_done) struct named_files list = { 0 };
+        char text[NAMED_TEXT_SIZE];
+        int r = named_files_of_config(ctx, &list, e);
+
+        for (size_t i = 0; i < list.n && r == 0; i++) {
+                const struct named_file *f = &list.v[i];
+
+                if (!named_file_problem(f, text) || (f->shared && !ctx->files))
+                        continue;
+                if (f->shared && !f->optional)
+                        return error_set(e, EXIT_INPUT, "%s", text);
+                take_warning(report, text);
+        }
+        return r;
+}
+
+/* Returns 1 if *ret holds the shared files, and 0 if they are unknown. */
+static int read_files(struct config *c, struct report *report, struct file_set *ret, struct error *e) {
+        char text[PATH_MAX + 128];
+
+        if (!c->files_dir || access(c->files_dir, R_OK) == 0)
+                return file_set_import("", c, ret, e) < 0 ? -EINVAL : 1;
+        snprintf(text, sizeof text, "files.directory: %s is not readable here, so its files were not checked",
+                 c->files_dir);
+        take_warning(report, text);
+        return 0;
+}
+
 /* All that init would write. */
 static int render(struct config *c, struct report *report, struct error *e) {
         struct phase_ctx ctx = { .config = c, .root = "", .guess = true };
+        CLEANUP(file_set_done) struct file_set files = { 0 };
         char text[PATH_MAX + 128];
         int r;
 
@@ -107,7 +139,11 @@ static int render(struct config *c, struct report *report, struct error *e) {
                 take_warning(report, text);
                 set(&c->patches_dir, NULL);
         }
-        if ((r = phase_check_skips(c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0)
+        if ((r = read_files(c, report, &files, e)) < 0)
+                return r;
+        ctx.files = r > 0 ? &files : NULL;
+        if ((r = phase_check_skips(c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
+            (r = check_files(&ctx, report, e)) < 0)
                 return r;
         return phase_warnings(&ctx, take_warning, report, e);
 }
@@ -131,6 +167,6 @@ int cmd_config_validate(const char *file, bool json) {
                 clean_line(stdout, "%s: valid", report.file);
                 return EXIT_DONE;
         }
-        o = json_pack("{s:o, s:b, s:O}", "file", json_text(report.file), "valid", 1, "warnings", warnings);
+        o = json_pack("{s:o, s:b, s:O}", "file", json_ascii(report.file), "valid", 1, "warnings", warnings);
         return print_json(o, &e) < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -5,6 +5,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/members/retired.h"
+#include "agent/render/file_set.h"
 #include "agent/render/in_force.h"
 #include "agent/setup/phase.h"
 #include "agent/setup/preflight.h"
@@ -210,6 +211,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
 
 static int init_run(struct init *in, const struct phase *p, const char *sub, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(file_set_done) struct file_set files = { 0 };
         CLEANUP(closep) int lock = -1;
         struct phase_ctx ctx = { .root = in->common.root,
                                  .skip_token = in->skip_token,
@@ -219,13 +221,15 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
 
         if (p && !placeless && (r = go_by_own_configuration(in, e)) < 0)
                 return r;
-        if ((r = load(in, placeless, &c, e)) < 0)
+        if ((r = load(in, placeless, &c, e)) < 0 ||
+            (!placeless && (r = file_set_import(ctx.root, c, &files, e)) < 0))
                 return r;
         if (c->witness && !p)
                 return error_set(e, EXIT_INPUT,
                                  "witness: true: a witness cannot begin a cluster; run `triarch init` on a "
                                  "master, then `triarch join --witness` here");
         ctx.config = c;
+        ctx.files = &files;
         ctx.placeless = placeless;
         ctx.one_phase = p != NULL;
         if (!placeless && ((r = in_force_upgraded(&ctx, &c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||

@@ -9,6 +9,7 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/enroll/token_command.h"
 #include "agent/members/retired.h"
+#include "agent/render/named_files.h"
 #include <errno.h>
 
 static const char usage[] =
@@ -121,6 +122,25 @@ static int remove_one(struct master *m, struct error *e) {
         return 0;
 }
 
+static void list_required_files(const struct config *c) {
+        CLEANUP(named_files_done) struct named_files list = { .root = "", .config = c };
+        bool first = true;
+
+        named_files_add_running(&list);
+        for (size_t i = 0; i < list.n; i++) {
+                const struct named_file *f = &list.v[i];
+
+                if (f->shared || !f->host)
+                        continue;
+                if (first)
+                        fputs("Copy these files to the new machine first. The join checks them before it "
+                              "removes a master:\n",
+                              stderr);
+                first = false;
+                clean_line(stderr, "  %s (%s, %s)", f->host, f->program, f->by);
+        }
+}
+
 /* Standard output has the line alone, for scripts. */
 static int replace(struct master *m, struct error *e) {
         struct token_terms terms = { .role = ENROLL_MASTER, .ttl_s = m->ttl_s, .uses = 1 };
@@ -143,6 +163,7 @@ static int replace(struct master *m, struct error *e) {
                 fputs("The new machine needs another name and another address, unless you give "
                       "--old-machine-destroyed.\n",
                       stderr);
+        list_required_files(m->r.x.config);
         duration_format(m->ttl_s * UINT64_C(1000000), ttl);
         fprintf(stderr, "On the new machine, as root, within %s:\n\n", ttl);
         return token_print_new("", m->r.x.config, &terms, "", true, e);

@@ -5,8 +5,11 @@
 
 #include "agent/config/settings.h"
 
+struct file_set;
+
 struct phase_ctx {
         const struct config *config;
+        const struct file_set *files; /* the shared files until init has stored them; may be NULL */
         const char *root; /* "" or DIR: under a root no service is started, nothing is asked of the network */
         const char *initial_cluster; /* NULL on init; the members' list on join */
         bool join;                   /* no super-admin.conf; etcd.yaml is for an existing cluster */

@@ -233,6 +233,7 @@ struct config {
         bool api_load_balancing;        /* apiServerLoadBalancing */
         char *snapshot_copies;          /* snapshotCopies: a directory, or NULL: no copies are made */
         char *snapshot_seal_to;         /* the public key that they are sealed to */
+        char *files_dir;                /* files.directory: agent/render/file_set.h; NULL: none */
         uint16_t enroll_port;           /* 7644 */
         uint16_t metrics_port;          /* 7645, on 127.0.0.1 */
         char *socket_path;              /* /run/triarch/agent.sock */

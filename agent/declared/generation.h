@@ -3,7 +3,8 @@
  *
  *      {"number": 4, "config": TEXT, "patches": [{"name": "etcd.yaml", "text": TEXT}], "by": NODE, "at": S}
  *
- * "config" is what config_render() shares. Without "patches" each master goes by a directory of its own. */
+ * "config" is what config_render() shares. Without "patches" each master goes by a directory of its own.
+ * files.h describes the optional field "files". */
 #ifndef AGENT_DECLARED_GENERATION_H
 #define AGENT_DECLARED_GENERATION_H
 

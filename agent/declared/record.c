@@ -1,5 +1,6 @@
 #include "agent/declared/record.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/declared/files.h"
 #include <errno.h>
 
 enum { NOTES_MAX = 64 };
@@ -181,6 +182,7 @@ int declared_store(const struct etcd_client *c, const struct declared *d, struct
 
 int declared_assume(struct declared *d, const struct config *own, struct error *e) {
         CLEANUP(jread_decref) json_t *patches = NULL;
+        struct error unused;
         int r;
 
         if (d->proven)
@@ -190,5 +192,9 @@ int declared_assume(struct declared *d, const struct config *own, struct error *
             (r = generation_patches_read(own->patches_dir, &patches, e)) < 0)
                 return r;
         d->last = 1;
-        return generation_new(d->last, own, patches, &d->proven, e);
+        if ((r = generation_new(d->last, own, patches, &d->proven, e)) < 0)
+                return r;
+        /* Lost files must not block every command: the change that needs them reports it. */
+        (void)generation_files_attach(d->proven, NULL, d, "", own, &unused);
+        return 0;
 }

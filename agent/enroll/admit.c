@@ -2,6 +2,7 @@
 #include "agent/base/ports.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/position.h"
+#include "agent/render/named_files.h"
 #include "pki/file.h"
 #include "pki/node.h"
 #include <errno.h>
@@ -279,6 +280,22 @@ static int find_config(const struct enroll_server *s, enum enroll_role role, cha
         return *ret ? 0 : -ENOMEM;
 }
 
+/* The joiner gets the shared files, and compares its own copies of the other files that flags name. */
+static int add_files(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        CLEANUP(named_files_done) struct named_files named = { .root = s->root, .config = s->config };
+        const char *dir = s->config->files_dir;
+
+        named_files_add_running(&named);
+        b->digests = named_files_digests(&named);
+        if (!file_set_is_stored(dir) || file_set_load(s->root, dir, &b->files, e) == 0)
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the shared files in %s are missing or edited on this master. Run `triarch config diff` "
+                  "there, or join through another master",
+                  dir);
+        return -ENOTSUP;
+}
+
 static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct error *e) {
         struct enroll_bundle b = { .role = x->token.role,
                                    .members = x->members,
@@ -287,7 +304,7 @@ static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct e
 
         if (r == 0 && b.role == ENROLL_WORKER)
                 r = sign_worker(x, &b, e);
-        else if (r == 0)
+        else if (r == 0 && (r = add_files(x->s, &b, e)) == 0)
                 r = enroll_position_take(&x->store,
                                          &(struct enroll_newcomer){ x->q.node_name, x->q.node_address,
                                                                     b.replaces.name, &x->members },

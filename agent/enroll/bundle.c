@@ -85,10 +85,12 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
                                  enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                                  b->config, "certificate", b->certificate);
-        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*}", "version", ENROLL_VERSION, "role",
-                         enroll_role_name(b->role), "entries", entries_to_json(b), "config", b->config,
-                         "position", (int)b->position, "members", members_to_json(&b->members), "replaces",
-                         leaver_to_json(&b->replaces));
+        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*}", "version", ENROLL_VERSION,
+                         "role", enroll_role_name(b->role), "entries", entries_to_json(b), "config",
+                         b->config, "position", (int)b->position, "members", members_to_json(&b->members),
+                         "replaces", leaver_to_json(&b->replaces), "files",
+                         b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
+                         json_object_size(b->digests) ? b->digests : NULL);
 }
 
 int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {
@@ -169,6 +171,10 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         if ((r = jread_object(o, fields, NULL)) < 0 ||
             (r = leaver_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
                 return r;
+        if (json_object_get(o, "files") &&
+            (r = file_set_from_json(json_object_get(o, "files"), &b->files)) < 0)
+                return r;
+        b->digests = json_incref(json_object_get(o, "digests"));
         b->position = (unsigned)position;
         return members_from_json(members, &b->members);
 }
@@ -233,4 +239,6 @@ void enroll_bundle_done(struct enroll_bundle *b) {
         free(b->config);
         free(b->certificate);
         b->config = b->certificate = NULL;
+        file_set_done(&b->files);
+        json_decref(TAKE_PTR(b->digests));
 }

@@ -181,6 +181,7 @@ int enroll_server_init(struct enroll_server *s, const char *root, const struct c
 
         *s = (struct enroll_server){ .root = root,
                                      .cert_dir = c->cert_dir,
+                                     .config = c,
                                      .external_etcd = &c->etcd_external,
                                      .max_offset_s = c->time_max_offset_s,
                                      .wrong_delay_ms = 1000,

@@ -22,6 +22,7 @@
  *   { "version": 2, "role": "master", "entries": { "ca.crt": PEM, ... },  (enroll_entry_place())
  *     "config": YAML without what is a machine's own, "position": N,
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
+ *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/render/named_files.h),
  *     "replaces": only by a token of `master replace` (agent/members/leaver.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
@@ -34,6 +35,7 @@
 #include "agent/clients/etcd.h"
 #include "agent/enroll/role.h"
 #include "agent/members/leaver.h"
+#include "agent/render/file_set.h"
 #include "pki/pki.h"
 #include "pki/proof.h"
 #include <limits.h>
@@ -156,6 +158,8 @@ struct enroll_bundle {
         unsigned position;             /* master: of the new member; 250 - 20 * position is its priority */
         struct etcd_members members;   /* master: as they are before the joiner */
         struct leaver replaces;        /* master: whom it is to take out */
+        struct file_set files;         /* master: the shared files; owned */
+        json_t *digests;               /* master: named_files_digests(); owned, may be NULL */
 };
 /* Does a bundle of that role have the entry? (Those of an external etcd: if they are configured.) */
 bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entry i);

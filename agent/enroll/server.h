@@ -45,6 +45,7 @@ struct enroll_server { /* constant while it serves */
         char ca_key[PATH_MAX];
         char cluster_id[PKI_CLUSTER_ID_SIZE];
         char *shared_config, *worker_config;       /* owned */
+        const struct config *config;               /* borrowed */
         const struct external_etcd *external_etcd; /* borrowed */
         double max_offset_s;
         unsigned wrong_delay_ms;         /* answers to wrong tries leave this long after the request came */

@@ -25,6 +25,23 @@ unsigned static_pod_probe_port(const struct static_pod *p);
 /* The path at which the kubelet asks whether it lives; NULL: it does not ask by HTTP. */
 const char *static_pod_liveness(const struct static_pod *p);
 
+enum pod_mount {
+        POD_MOUNT_NONE,      /* no volume contains the path */
+        POD_MOUNT_OTHER,     /* a volume that is not a hostPath */
+        POD_MOUNT_FILE,      /* the path is the mount point itself */
+        POD_MOUNT_DIRECTORY, /* the path is below the mount point */
+};
+/* Translates a path in the container to the host, by the longest mount that contains it. `out` is set for the
+ * last two results. */
+enum pod_mount static_pod_host_path(const struct static_pod *p, const char *path, char out[PATH_MAX]);
+
+struct pod_volume { /* borrowed; "" for what is not given */
+        const char *name, *host_path, *type;
+        bool writable; /* for any container of the pod */
+};
+/* Gets the i-th volume. Returns false past the end. */
+bool static_pod_volume(const struct static_pod *p, size_t i, struct pod_volume *ret);
+
 struct static_pod_image {
         char repository[256]; /* "registry.k8s.io", without the last part */
         char tag[128];        /* "v1.36.2", "3.6.8-0" */

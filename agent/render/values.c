@@ -2,6 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/config/patches.h"
 #include "agent/render/addon.h"
+#include "agent/render/file_set.h"
 #include "agent/render/no_proxy.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -36,6 +37,7 @@ static int copy_pairs(const struct name_values *from, const struct tmpl_pair **r
         return 0;
 }
 
+/* Leaves room for the volume of the shared files. */
 static int copy_volumes(const struct extra_volumes *from, const struct tmpl_volume **ret, size_t *ret_n) {
         struct tmpl_volume *to = calloc(from->n + 1, sizeof *to);
 
@@ -202,6 +204,39 @@ static int copy_patches(const struct config *c, struct phase_values *v, struct e
         return r;
 }
 
+static bool names_shared_file(const struct phase_values *v, const char *pod, const struct tmpl_extra *x) {
+        for (size_t i = 0; i < x->n_args; i++)
+                if (strstr(x->args[i].value, FILE_SET_MOUNT "/"))
+                        return true;
+        for (size_t i = 0; i < x->n_envs; i++)
+                if (x->envs[i].value && strstr(x->envs[i].value, FILE_SET_MOUNT))
+                        return true;
+        for (size_t i = 0; i < v->patches.n; i++)
+                if (!strcmp(v->patches.v[i].target, pod) && strstr(v->patches.v[i].text, FILE_SET_MOUNT))
+                        return true;
+        return false;
+}
+
+/* Only the pods that use the shared files mount them, so only those restart when a file changes. */
+static void mount_shared_files(const struct config *c, struct phase_values *v) {
+        const struct {
+                const char *name;
+                struct tmpl_extra *extra;
+        } pods[] = { { "etcd", &v->v.etcd },
+                     { "kube-apiserver", &v->v.apiserver },
+                     { "kube-controller-manager", &v->v.controller_manager },
+                     { "kube-scheduler", &v->v.scheduler } };
+
+        for (size_t i = 0; c->files_dir && i < ARRAY_SIZE(pods); i++) {
+                struct tmpl_extra *x = pods[i].extra;
+
+                if (names_shared_file(v, pods[i].name, x))
+                        ((struct tmpl_volume *)x->volumes)[x->n_volumes++] =
+                                (struct tmpl_volume){ FILE_SET_VOLUME, c->files_dir, FILE_SET_MOUNT, true,
+                                                      "Directory" };
+        }
+}
+
 bool phase_external_ca(const struct phase_ctx *ctx, const char *name) {
         char base[PATH_MAX], file[PATH_MAX + 4];
 
@@ -302,6 +337,7 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
                 return error_set(e, EXIT_FAILED, "out of memory"), r;
         if ((r = copy_patches(c, v, e)) < 0)
                 return r;
+        mount_shared_files(c, v);
         *ret = TAKE_PTR(v);
         return 0;
 }

@@ -93,6 +93,10 @@ int join_replace_end(struct join *j, struct error *e);
 int join_check_generation(struct join *j, struct error *e);
 /* The patches of the proven generation onto this machine, and into its configuration. */
 int join_patches(struct join *j, struct error *e);
+/* Stores the shared files of the bundle, and checks the files that flags name. */
+int join_files(struct join *j, struct error *e);
+/* Runs join_patches(), and checks the files that the patched manifests name. */
+int join_patches_checked(struct join *j, struct error *e);
 /* JOIN_CONFIG into j->config. */
 int join_load_config(struct join *j, struct error *e);
 

@@ -6,7 +6,7 @@
 static int step_host(struct join *j, struct error *e) {
         int r = preflight_run_joined(&j->ctx, e);
 
-        return r < 0 ? r : phase_run(&j->ctx, "host", e);
+        return r < 0 || (r = join_files(j, e)) < 0 ? r : phase_run(&j->ctx, "host", e);
 }
 
 static int step_runtime(struct join *j, struct error *e) {
@@ -37,7 +37,10 @@ static int step_etcd_add(struct join *j, struct error *e) {
         bool external = j->config->etcd_external.endpoints.n > 0;
         int r;
 
-        if ((!external && (r = join_check_generation(j, e)) < 0) || (r = join_replace_and_add(j, e)) < 0)
+        if ((!external || join_has(j->root, JOIN_REPLACES)) &&
+            ((r = join_check_generation(j, e)) < 0 || (r = join_patches_checked(j, e)) < 0))
+                return r;
+        if ((r = join_replace_and_add(j, e)) < 0)
                 return r;
         return external ? join_check_generation(j, e) : 0;
 }

@@ -1,6 +1,8 @@
 #include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/members/masters.h"
+#include "agent/render/file_set.h"
 #include "agent/setup/phase.h"
 #include "pki/file.h"
 #include <errno.h>
@@ -24,6 +26,23 @@ static int enlist(struct phase_ctx *ctx, struct error *e) {
         r = masters_enlist_first(ctx->root, ctx->config, &client, e);
         if (r > 0)
                 printf("[etcd] enlisted as a master in the external etcd at %s\n", client.endpoint);
+        return r < 0 ? r : 0;
+}
+
+/* A dry run names the shared files and never shows them, because they may be secrets. */
+static int store_files(struct phase_ctx *ctx, struct error *e) {
+        int r;
+
+        if (!ctx->files || ctx->files->n == 0)
+                return 0;
+        if (phase_is_dry(ctx)) {
+                if (!root_has(ctx->root, ctx->files->dir))
+                        phase_would(ctx, "control-plane", "stored %zu shared files in %s", ctx->files->n,
+                                    ctx->files->dir);
+                return 0;
+        }
+        if ((r = file_set_store(ctx->root, ctx->files, e)) > 0)
+                phase_report(ctx, "control-plane", true, ctx->files->dir);
         return r < 0 ? r : 0;
 }
 
@@ -70,7 +89,7 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
 
         if (ctx->config->witness)
                 return no_control_plane(ctx, e);
-        if ((r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))

@@ -38,6 +38,8 @@ static const struct preflight_check checks[] = {
         { "ExternalEtcdClientCertificates", PREFLIGHT_INIT | PREFLIGHT_LATE, E, preflight_external_etcd_files,
           0, NULL },
         { "ExternalEtcdVersion", PREFLIGHT_INIT | PREFLIGHT_LATE, E, preflight_external_etcd, 0, NULL },
+        { PREFLIGHT_FILE_CHECK, PREFLIGHT_INIT | PREFLIGHT_FILES | PREFLIGHT_ROOT, E, preflight_files, 0,
+          NULL },
         { "Swap", ALL, W, preflight_swap, 0, NULL },
         { "FileExisting", ALL, E, preflight_program, 0, "mount" },
         { "FileExisting", ALL, E, preflight_program, 0, "losetup" },
@@ -112,7 +114,7 @@ unsigned preflight_verdict(const struct config *c, const struct preflight_findin
 static void run_checks(struct preflight *p, unsigned column) {
         struct error e;
 
-        if (!*p->ctx->root && unit_bus_open(&p->bus, &e) < 0)
+        if (!*p->ctx->root && column != PREFLIGHT_FILES && unit_bus_open(&p->bus, &e) < 0)
                 preflight_add(p, PREFLIGHT_ERROR, "SystemBus", "%s", e.message);
         p->vrid_fd = -EBADF;
         if (column == PREFLIGHT_INIT && !*p->ctx->root)
@@ -154,22 +156,27 @@ int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e) {
         return give_verdict(p, "nothing was changed", e);
 }
 
-static int run_late(const struct phase_ctx *ctx, unsigned column, struct error *e) {
+static int run_late(const struct phase_ctx *ctx, unsigned column, const json_t *digests, struct error *e) {
         CLEANUP(freep) struct preflight *p = calloc(1, sizeof *p);
 
         if (!p)
                 return error_memory(e);
         p->ctx = ctx;
+        p->digests = digests;
         run_checks(p, column);
         return give_verdict(p, "`triarch join` again goes on from here", e);
 }
 
 int preflight_run_joined(const struct phase_ctx *ctx, struct error *e) {
-        return run_late(ctx, PREFLIGHT_JOINED, e);
+        return run_late(ctx, PREFLIGHT_JOINED, NULL, e);
 }
 
 int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e) {
-        return run_late(ctx, PREFLIGHT_LATE, e);
+        return run_late(ctx, PREFLIGHT_LATE, NULL, e);
+}
+
+int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, struct error *e) {
+        return run_late(ctx, PREFLIGHT_FILES, digests, e);
 }
 
 int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e) {

@@ -3,6 +3,7 @@
 #ifndef AGENT_SETUP_PREFLIGHT_H
 #define AGENT_SETUP_PREFLIGHT_H
 
+#include "agent/base/jread.h"
 #include "agent/clients/unit.h"
 #include "agent/setup/phase.h"
 #include "templates/versions.h"
@@ -24,6 +25,7 @@ struct preflight {
         struct unit_bus *bus; /* NULL: there is none (a finding of its own), or under a root */
         int vrid_fd; /* listens for other virtual routers since vrid_since_us; negative errno: it cannot */
         int64_t vrid_since_us;
+        const json_t *digests; /* of the enrolling master's files (named_files_digests()); may be NULL */
         struct preflight_finding v[PREFLIGHT_MAX_FINDINGS];
         size_t n;
 };
@@ -37,6 +39,9 @@ int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e);
  * alone, which need its client's files, too. As above. */
 int preflight_run_joined(const struct phase_ctx *ctx, struct error *e);
 int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e);
+/* Checks the files that flags name, for a joining machine. `digests` may be NULL. */
+#define PREFLIGHT_FILE_CHECK "FileRequired"
+int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, struct error *e);
 /* Pure: is this etcd ("3.5.26") new enough for that Kubernetes ("v1.36.2")? *ret_least: static. */
 bool preflight_etcd_version(const char *version, const char *kubernetes, const char **ret_least);
 /* Pure: may a kubelet of this minor version serve that Kubernetes? NULL, or why not. */
@@ -75,6 +80,7 @@ enum {
         PREFLIGHT_LATE = 16,   /* who joins as a master, once it has the external etcd's files */
         PREFLIGHT_JOINED = 32, /* who joins, once it has the cluster's configuration */
         PREFLIGHT_FULL = 64,   /* not on a witness */
+        PREFLIGHT_FILES = 128, /* preflight_run_files() */
 };
 void preflight_add(struct preflight *p, enum preflight_level level, const char *name, const char *fmt, ...)
         PRINTF_LIKE(4, 5);
@@ -92,6 +98,7 @@ void preflight_no_file(struct preflight *p, const struct preflight_check *c);
 void preflight_etcd_dir(struct preflight *p, const struct preflight_check *c);
 void preflight_external_etcd_files(struct preflight *p, const struct preflight_check *c);
 void preflight_external_etcd(struct preflight *p, const struct preflight_check *c);
+void preflight_files(struct preflight *p, const struct preflight_check *c);
 void preflight_swap(struct preflight *p, const struct preflight_check *c);
 void preflight_program(struct preflight *p, const struct preflight_check *c);
 void preflight_hostname(struct preflight *p, const struct preflight_check *c);

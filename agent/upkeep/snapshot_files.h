@@ -1,6 +1,7 @@
 /* Which files of a master belong into a snapshot, beside etcd's data: /etc/kubernetes and /etc/triarch, the
- * certificates wherever they lie, the kubelet's configuration, patches, and what the control plane's
- * arguments name, the encryption configuration with its keys before all. What the kubelet has for itself
+ * certificates wherever they lie, the kubelet's configuration, patches, the files that flags and
+ * fields name (agent/render/named_files.h), above all the encryption keys, and the configuration in the
+ * volumes of all static pods (snapshot_volumes.h). What the kubelet has for itself
  * (/var/lib/kubelet/pki) is this machine's alone, and made again. */
 #ifndef AGENT_UPKEEP_SNAPSHOT_FILES_H
 #define AGENT_UPKEEP_SNAPSHOT_FILES_H

@@ -159,6 +159,8 @@ static const struct config_case config_cases[] = {
           SEEN("net/test_kubeadm.sh", NULL, "allowNetworkOverlap") },
         { AGENT_KIND, "apiServerLoadBalancing", "true", "the VIP's owner spreads connections",
           SEEN("net/test_balance.sh", NULL, "apiServerLoadBalancing") },
+        { AGENT_KIND, "files.directory", "/root/files", "files that every master receives",
+          SEEN("unit/setup/test_shared_files.c", "test_init_stores_and_mounts", "files: ") },
         { AGENT_KIND, "snapshotCopies.directory", "/mnt/backup",
           "where sealed copies of the daily snapshots go",
           SEEN("net/test_snapshot.sh", NULL, "directory: ") },

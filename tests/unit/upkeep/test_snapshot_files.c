@@ -105,11 +105,72 @@ static void test_what_is_left_out_is_told(void **state) {
         assert_string_equal(warned, "/etc/kubernetes/backup.tar");
 }
 
+#define OTHER_POD(volume)                                                                                    \
+        "spec:\n  containers: [{name: a}, {name: b, volumeMounts: [{name: v, mountPath: /v}]}]\n"            \
+        "  volumes: [{name: v, hostPath: " volume "}]\n"
+
+static void test_everything_that_a_new_machine_needs(void **state) {
+        static const char *const files[] = { "/root/keys/conf.yaml", "/root/keys/sub/limits.yaml",
+                                             "/opt/proxy/proxy.cfg", "/etc/ssl/mirror.crt",
+                                             "/root/password" };
+        struct registry registry = { .ca_file = (char *)files[3], .password_file = (char *)files[4] };
+        const struct config c = { .cert_dir = (char *)"/etc/kubernetes/pki", .registries = { &registry, 1 } };
+        CLEANUP(snapshot_files_done) struct snapshot_files f = { 0 };
+        struct error e;
+
+        put(*state, "/etc/kubernetes/manifests/kube-apiserver.yaml", POD("/enc/conf.yaml"));
+        put(*state, "/etc/kubernetes/manifests/proxy.yml",
+            OTHER_POD("{path: /opt/proxy/proxy.cfg, type: File}"));
+        put(*state, "/etc/kubernetes/manifests/ca.yaml",
+            OTHER_POD("{path: /etc/ssl/certs, type: Directory}"));
+        put(*state, "/etc/ssl/certs/public.pem", "x");
+        put(*state, "/root/keys/audit-2030-01-01T00-00-00.000.log.gz", "x");
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+                put(*state, files[i], "x");
+        assert_int_equal(find(*state, &c, &f, &e), 0);
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+                if (!has(&f, files[i]))
+                        fail_msg("%s is missing", files[i]);
+        assert_int_equal(f.n, ARRAY_SIZE(files) + 3);
+        assert_int_equal(warnings, 0);
+}
+
+static void test_omitted_volumes_are_reported(void **state) {
+        static const char *const cases[][2] = {
+                { OTHER_POD("{path: /var/lib/database}"), "/var/lib/database" },
+                { OTHER_POD("{path: /var/log/audit/, type: Directory}"), "/var/log/audit" },
+                { OTHER_POD("{path: /srv/many}"), "/srv/many" },
+                { "hostPath: [", "/etc/kubernetes/manifests/other.yaml" },
+        };
+        const struct config c = { .cert_dir = (char *)"/etc/kubernetes/pki" };
+        char first[PATH_MAX], path[PATH_MAX], name[32];
+        struct error e;
+
+        put(*state, "/var/lib/database/data", "x");
+        put(*state, "/srv/many/first", "x");
+        for (unsigned i = 0; i < 256; i++) {
+                snprintf(name, sizeof name, "/srv/many/%u", i);
+                assert_int_equal(
+                        link(tmp_path(*state, "/srv/many/first", first), tmp_path(*state, name, path)), 0);
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(snapshot_files_done) struct snapshot_files f = { 0 };
+
+                put(*state, "/etc/kubernetes/manifests/other.yaml", cases[i][0]);
+                assert_int_equal(find(*state, &c, &f, &e), 0);
+                assert_int_equal(f.n, 1);
+                assert_int_equal(warnings, 1);
+                assert_string_equal(warned, cases[i][1]);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_what_belongs),
                 tmp_test(test_encryption_keys),
                 tmp_test(test_what_is_left_out_is_told),
+                tmp_test(test_everything_that_a_new_machine_needs),
+                tmp_test(test_omitted_volumes_are_reported),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,6 +6,7 @@
 #include "agent/change/credentials.h"
 #include "agent/change/host.h"
 #include "agent/declared/fields.h"
+#include "agent/declared/files.h"
 #include "agent/render/in_force.h"
 
 enum { LINES = 1500 };
@@ -193,11 +194,14 @@ static void check_fixed(const struct making *m, const struct side *before) {
 int plan_make(const struct leg *l, json_t **ret, struct error *e) {
         CLEANUP(side_done) struct side before = { 0 }, after = { 0 };
         CLEANUP(jread_decref) json_t *plan = NULL;
+        CLEANUP(file_set_done) struct file_set files = { 0 };
         struct making m = { .leg = l, .after = &after };
         int r;
 
         if ((r = side_before(l, &before, e)) < 0 || (r = side_after(l, &after, e)) < 0 ||
-            (r = phase_validate(&(struct phase_ctx){ .config = after.config, .root = "" }, e)) < 0)
+            (r = generation_files(l->to, "", l->own, &files, e)) < 0 ||
+            (r = phase_validate(&(struct phase_ctx){ .config = after.config, .files = &files, .root = "" },
+                                e)) < 0)
                 return r;
         m.before = *before.config;
         if (l->kind == DECLARED_ADOPT && !l->own->witness) { /* kubeadm has brought these to each master */

@@ -1,5 +1,6 @@
 #include "agent/render/anonymous.h"
 #include "agent/base/rootpath.h"
+#include "agent/render/file_set.h"
 #include "agent/render/pod_probe.h"
 #include "pki/file.h"
 #include <strings.h>
@@ -70,47 +71,18 @@ int anonymous_check_text(const struct static_pod *pod, const char *file, const c
         return 0;
 }
 
-/* Returns the innermost volume mount that contains `path`, and the length of its mount path. */
-static const struct ynode *mount_of(const struct static_pod *pod, const char *path, size_t *ret_length) {
-        const struct ynode *mount, *best = NULL;
-
-        for (size_t i = 0; (mount = pod_item(ynode_get(pod->container, "volumeMounts"), i)); i++) {
-                const char *at = pod_text(mount, "mountPath");
-                size_t n = strlen(at);
-
-                while (n > 0 && at[n - 1] == '/')
-                        n--;
-                if (!strncmp(path, at, n) && (!path[n] || path[n] == '/') && (!best || n > *ret_length)) {
-                        best = mount;
-                        *ret_length = n;
-                }
-        }
-        return best;
-}
-
-static bool host_file(const struct static_pod *pod, const char *path, char ret[PATH_MAX]) {
-        const struct ynode *volumes = ynode_get(ynode_get(pod->docs.items[0], "spec"), "volumes"), *volume;
-        size_t n = 0;
-        const struct ynode *mount = mount_of(pod, path, &n);
-        const char *sub = pod_text(mount, "subPath");
-
-        for (size_t i = 0; mount && (volume = pod_item(volumes, i)); i++)
-                if (!strcmp(pod_text(volume, "name"), pod_text(mount, "name")) &&
-                    ynode_get(volume, "hostPath"))
-                        return snprintf(ret, PATH_MAX, "%s%s%s%s",
-                                        pod_text(ynode_get(volume, "hostPath"), "path"), *sub ? "/" : "", sub,
-                                        path + n) < PATH_MAX;
-        return false;
-}
-
-int anonymous_check(const char *root, const struct static_pod *pod, struct error *e) {
+int anonymous_check(const char *root, const struct file_set *shared, const struct static_pod *pod,
+                    struct error *e) {
         const char *path = static_pod_flag(pod, "authentication-config");
         CLEANUP(pki_wipe_freep) char *text = NULL;
         char file[PATH_MAX], real[PATH_MAX];
+        const char *given = path && shared ? file_set_text_at(shared, path) : NULL;
         size_t size;
 
-        if (!path || !host_file(pod, path, file) || root_path(real, root, file) < 0 ||
-            pki_file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
+        if (given)
+                return anonymous_check_text(pod, path, given, strlen(given), e);
+        if (!path || static_pod_host_path(pod, path, file) < POD_MOUNT_FILE ||
+            root_path(real, root, file) < 0 || pki_file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
                 return 0;
         return anonymous_check_text(pod, file, text, size, e);
 }

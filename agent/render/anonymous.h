@@ -9,7 +9,10 @@
  * Text that cannot be parsed passes: the API server reports that itself. Pure. */
 int anonymous_check_text(const struct static_pod *pod, const char *file, const char *text, size_t size,
                          struct error *e);
-/* Does the same for the host file behind --authentication-config, if there is one below `root`. */
-int anonymous_check(const char *root, const struct static_pod *pod, struct error *e);
+/* Does the same for the file behind --authentication-config, if it is in `shared` (may be NULL) or below
+ * `root`. */
+struct file_set;
+int anonymous_check(const char *root, const struct file_set *shared, const struct static_pod *pod,
+                    struct error *e);
 
 #endif

@@ -36,6 +36,12 @@ const char *file_set_text(const struct file_set *s, const char *name) {
         return NULL;
 }
 
+const char *file_set_text_at(const struct file_set *s, const char *path) {
+        const size_t n = strlen(FILE_SET_MOUNT "/");
+
+        return strncmp(path, FILE_SET_MOUNT "/", n) ? NULL : file_set_text(s, path + n);
+}
+
 /* ---- JSON ---- */
 
 json_t *file_set_to_json(const struct file_set *s) {

@@ -47,6 +47,8 @@ bool file_set_is_stored(const char *dir);
 
 /* Returns the text of a file, or NULL. */
 const char *file_set_text(const struct file_set *s, const char *name);
+/* Does the same for a path in a container. */
+const char *file_set_text_at(const struct file_set *s, const char *path);
 /* Converts to and from {NAME: TEXT}. -EBADMSG, -ENOMEM. */
 json_t *file_set_to_json(const struct file_set *s);
 int file_set_from_json(const json_t *o, struct file_set *ret);

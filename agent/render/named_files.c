@@ -118,7 +118,7 @@ static char *look_up(const struct search *s, struct named_file *f) {
         size_t size;
 
         if (f->shared && l->set && f->host) {
-                const char *shared = file_set_text(l->set, f->path + strlen(FILE_SET_MOUNT "/"));
+                const char *shared = file_set_text_at(l->set, f->path);
 
                 f->state = shared ? NAMED_PRESENT : NAMED_MISSING;
                 return shared ? strdup(shared) : NULL;

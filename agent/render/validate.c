@@ -107,7 +107,7 @@ static int check_pod(const struct phase_ctx *ctx, size_t i, const char *text, si
         if (r == 0 && pods[i].part == PART_ETCD)
                 r = check_metrics(ctx, &pod, e);
         if (r == 0 && pods[i].part == PART_API_SERVER)
-                r = anonymous_check(ctx->root, &pod, e);
+                r = anonymous_check(ctx->root, ctx->files, &pod, e);
         return r < 0 || ctx->join ? r : check_probes(pods[i].name, &pod, e);
 }
 

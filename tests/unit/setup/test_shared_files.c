@@ -88,6 +88,14 @@ static void test_a_missing_shared_file_is_an_error(void **state) {
         assert_null(strstr(out, "a.yaml"));
 }
 
+static void test_a_shared_file_cannot_lock_out_the_probes(void **state) {
+        configure(*state, true,
+                  "{extraArgs: [{name: authentication-config, value: " FILE_SET_MOUNT "/a.yaml}]}");
+        tree_put(*state, "/in/a.yaml", "kind: AuthenticationConfiguration\nanonymous: {enabled: false}\n");
+        assert_int_equal(validate(*state), EXIT_INPUT);
+        assert_contains(out, "anonymous.enabled is false");
+}
+
 static void test_files_on_the_host_are_named(void **state) {
         configure(*state, false,
                   "{extraArgs: [{name: audit-policy-file, value: /srv/triarch-test/policy.yaml},"
@@ -105,6 +113,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_init_stores_and_mounts),
                 tmp_test(test_a_missing_shared_file_is_an_error),
+                tmp_test(test_a_shared_file_cannot_lock_out_the_probes),
                 tmp_test(test_files_on_the_host_are_named),
         };
 

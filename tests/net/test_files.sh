@@ -91,7 +91,7 @@ echo keys >"$dir/host1/etc/audit/keys.yaml"
 echo other keys >"$dir/host2/etc/audit/keys.yaml"
 echo certificate >"$dir/host1/etc/audit/oidc.crt"
 echo '# edited' >>"$dir/host2/etc/audit/policy.yaml"
-diff_with encryption-provider-config=/audit/keys.yaml oidc-ca-file=/audit/oidc.crt authentication-config=/etc/elsewhere.yaml
+diff_with encryption-provider-config=/audit/keys.yaml oidc-ca-file=/audit/oidc.crt tracing-config-file=/etc/elsewhere.yaml
 expect_line "a file that one master lacks" '^error: host2: .*/etc/audit/oidc.crt on the host\), which does not exist'
 expect_not "is not reported for the other" '^error: host1: .*oidc.crt'
 expect_line "a file in no volume" '^error: host1: .*/etc/elsewhere.yaml, which is not in any volume'

@@ -10,7 +10,6 @@
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 
-DEFINE_CLEANUP(X509_REQ *, X509_REQ_free)
 
 static struct pki_params params(const char *root) {
         return (struct pki_params){ .root = root,

@@ -2,6 +2,7 @@
 #include "agent/base/ports.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/position.h"
+#include "agent/members/vip_key.h"
 #include "agent/render/named_files.h"
 #include "pki/file.h"
 #include "pki/node.h"
@@ -228,6 +229,13 @@ static int (*const checks[])(struct session *x) = {
 
 /* The bundle. */
 
+static bool uses_vip_key(const struct config *c) {
+        for (size_t i = 0; i < c->vips.n; i++)
+                if (c->vips.items[i].transport == VIP_TRANSPORT_SEALED)
+                        return true;
+        return false;
+}
+
 static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
         bool external = s->external_etcd->endpoints.n > 0;
 
@@ -241,7 +249,14 @@ static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, 
                 r = enroll_entry_path(i, s->root, s->cert_dir, s->external_etcd, path);
                 if (r == -ENOENT)
                         continue;
-                if (r < 0 || (r = pki_file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size)) < 0) {
+                if (r == 0)
+                        r = pki_file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size);
+                /* An adopted master on plain VRRP has no key, but the protocol requires one. It stays unused.
+                 */
+                if (r == -ENOENT && i == ENROLL_VIP_KEY && !uses_vip_key(s->config)) {
+                        if ((r = vip_key_new_text(&b->entries[i], e)) < 0)
+                                return r;
+                } else if (r < 0) {
                         error_set(e, EXIT_FAILED, "cannot read %s for the joiner: %s%s", path, strerror(-r),
                                   r == -ENOENT && i == ENROLL_VIP_KEY
                                           ? "; `triarch init phase certs vip-key` makes one"

@@ -23,6 +23,19 @@ int vip_key_add(struct vrrp_keys *k, uint16_t *ret_id, struct error *e) {
         return r;
 }
 
+int vip_key_new_text(char **ret, struct error *e) {
+        struct vrrp_keys k = { 0 };
+        char text[VRRP_KEYS_TEXT];
+        uint16_t id;
+        int r = vip_key_add(&k, &id, e);
+
+        if (r == 0 && (vrrp_keys_render(&k, text, sizeof text) < 0 || !(*ret = strdup(text))))
+                r = error_memory(e);
+        vrrp_keys_wipe(&k);
+        OPENSSL_cleanse(text, sizeof text);
+        return r;
+}
+
 static int put(const char *path, gid_t gid, const struct vrrp_keys *k, unsigned flags) {
         char text[VRRP_KEYS_TEXT];
         int r = vrrp_keys_render(k, text, sizeof text);

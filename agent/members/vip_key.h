@@ -11,6 +11,8 @@ enum { VIP_KEY_MODE = 0640 }; /* root:triarch */
 
 /* A fresh random key more. -ENOSPC, -EIO with *e. */
 int vip_key_add(struct vrrp_keys *k, uint16_t *ret_id, struct error *e);
+/* Returns the text of a key file with one new key. The caller wipes and frees *ret. Sets *e on failure. */
+int vip_key_new_text(char **ret, struct error *e);
 /* Makes the file: it has its mode and group from the first byte on. -EEXIST: there is one, which stays. */
 int vip_key_create(const char *path, gid_t gid, const struct vrrp_keys *k, struct error *e);
 /* In the place of the file that is there, with that one's group. */

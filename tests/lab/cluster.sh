@@ -291,7 +291,7 @@ cluster_join() {
         words=$(join_words "${2:-host1}")
         # shellcheck disable=SC2086 # words
         timed on "$1" triarch join $words "${join_options[@]}"
-        [ "$status" = 0 ] || { cat "$log"; die "join on $1 ended with $status"; }
+        [ "$status" = 0 ] || { cat "$log"; on "${2:-host1}" journalctl -q -n 5 -u triarch-enroll; die "join on $1 ended with $status"; }
 }
 
 # cluster_ensure [MACHINE...]: a cluster of these masters (all where none is named), the others running without one.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A configuration change that is rolled back and one that reaches all masters, while clients in a pod keep working.
+# Two configuration changes that are rolled back and one that reaches all masters, while clients in a pod keep working.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -28,11 +28,22 @@ expect "an API server that fails the kubelet's probe is rolled back" exited 1 "o
 expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
-edit host2 'argument("apiServer", "event-ttl", "2h")'
+on host2 mkdir -p /root/files
+on host2 tee /root/files/audit.yaml >/dev/null <<<'{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}'
+on host2 tee /root/files/tokens.csv >/dev/null <<<"$shared_token,lab,1,system:masters"
+edit host2 'agent["files"] = {"directory": "/root/files"}
+argument("apiServer", "audit-policy-file", "/etc/triarch/files/audit.yaml")
+argument("apiServer", "audit-log-path", "-")
+argument("apiServer", "token-auth-file", "/etc/triarch/files/tokens.csv")'
 shown=4 run host2 config apply -f /root/F "${quickly[@]}"
-expect "a valid flag is applied" exited 0
-expect "each API server runs with it" has_flag kube-apiserver --event-ttl=2h
-expect "kubeadm-config has it" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
+expect "flags and the files that they name are applied" exited 0 'tokens.csv: added'
+expect "the token is not printed" [ "$(grep -c "$shared_token" "$log" || true)" = 0 ]
+expect "and not in etcd as plain text" [ "$(etcd host1 get --prefix /triarch/ | grep -ac "$shared_token" || true)" = 0 ]
+expect "each API server has the audit policy" has_flag kube-apiserver --audit-policy-file=/etc/triarch/files/audit.yaml
+for name in "${machines[@]}"; do
+        expect "$name accepts the token" accepts_shared_token "$name"
+done
+expect "kubeadm-config has the flags" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config audit-policy-file
 no_gap 1000
 expect_pods_undisturbed
 finish

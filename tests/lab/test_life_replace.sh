@@ -37,6 +37,9 @@ expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
 no_gap 1000
 expect_pods_undisturbed
 expect "kubectl logs and exec work through the new master" poll 30 reaches_pods host5
+if accepts_shared_token "${others[0]}" >/dev/null 2>&1; then # after test_life_config.sh
+        expect "the new master has the shared files" accepts_shared_token host5
+fi
 
 machine_wipe host5
 poll 60 on "${others[0]}" triarch master remove host5 --dry-run || fail "host5 cannot be removed"

@@ -162,6 +162,14 @@ reaches_pods() { # MASTER
         k --server "$server" logs clients && [ "$(k --server "$server" exec clients -- echo hello)" = hello ]
 }
 
+# test_life_config.sh distributes a token file with this token.
+shared_token=lab-shared-token
+
+accepts_shared_token() { # MASTER
+        on "$1" kubectl --kubeconfig /dev/null --server "https://${machine_address[$1]}:6443" --certificate-authority /etc/kubernetes/pki/ca.crt \
+                --token "$shared_token" get nodes
+}
+
 # A new pod is scheduled, starts, and resolves a name.
 new_pod_works() {
         k run "check-$RANDOM" --image lab.invalid/workload:1 --restart Never --rm --attach --quiet --pod-running-timeout 2m \

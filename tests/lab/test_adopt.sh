@@ -1,6 +1,6 @@
 #!/bin/bash
 # A cluster whose address keepalived has is adopted while a client asks through it: backups first, the active machine last; back again; again.
-# The masters' files are kubeadm's as `init` and `join` make them (a stand-in for a cluster of kubeadm's own); systemd and keepalived are real.
+# The masters' files are those of `init` and `join`; test_life_adopt.sh adopts a cluster of the real kubeadm.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Kubernetes 1.33 with etcd 3.4 goes to 1.34: what stands against it, no registry, etcd's bridge, a disruption budget, the kubelet's
 # package, `undo` before the point of no return, and on again while the program is killed at every step and a machine loses its power.
-# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6. test_real_upgrade.sh has the real 3.6, and asks kubeadm.
+# Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6.
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_podrunner

@@ -10,7 +10,6 @@
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 
-
 static struct pki_params params(const char *root) {
         return (struct pki_params){ .root = root,
                                     .cert_dir = "/etc/kubernetes/pki",

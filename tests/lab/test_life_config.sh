@@ -29,7 +29,7 @@ expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" 
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
 on host2 mkdir -p /root/files
-on host2 tee /root/files/audit.yaml >/dev/null <<<'{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}'
+on host2 tee /root/files/audit.yaml >/dev/null <<<$'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]'
 on host2 tee /root/files/tokens.csv >/dev/null <<<"$shared_token,lab,1,system:masters"
 edit host2 'agent["files"] = {"directory": "/root/files"}
 argument("apiServer", "audit-policy-file", "/etc/triarch/files/audit.yaml")

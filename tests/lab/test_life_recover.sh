@@ -8,6 +8,11 @@ pods() {
         k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place
 }
 
+advises_recovery() {
+        timed on host3 triarch status
+        said '^quorum +lost' 'triarch recover --lost host1,host2'
+}
+
 workload_ensure
 masters='' kubectl_on=host3 cluster_ca=${cluster_ca/host1/host3}
 before=$(pods)
@@ -19,6 +24,7 @@ k create configmap after-snapshot >/dev/null
 mark
 machine_wipe host1
 machine_wipe host2
+expect "status says that the quorum is lost, and names recover" poll 30 advises_recovery
 shown=12 run host3 recover --from /root/snapshot --lost host1,host2
 expect "recover succeeds" exited 0
 cluster_settle 120 host3
@@ -33,6 +39,11 @@ clients_report
 experienced application
 expect "no request to the application failed" [ "$failed" = 0 ]
 expect "a new pod starts and resolves a name" new_pod_works
+
+on host3 triarch upkeep resume
+edit host3 'argument("scheduler", "v", "1")'
+timed on host3 timeout 180 triarch config apply -f /root/F "${quickly[@]}"
+expect "the first change does not wait for the lost masters: $seconds s" exited 0
 
 machine_boot host1
 wait_clocks host1

@@ -32,6 +32,5 @@ expect "dead, it still has the turn" wait_until 60 told 's["turn"]["node"] == "h
 expect "until a person takes it away" wait_until 60 on host3 triarch maintenance end --node host1
 on host2 systemctl restart triarch-upkeep # as the timer would start it
 expect "then the scheduler of host2 is restarted" wait_until 120 restarted host2 kube-scheduler "$scheduler"
-machine_boot host1
-cluster_settle
+masters=
 finish

@@ -1,5 +1,5 @@
+#include "agent/util/file.h"
 #include "pki/crypt.h"
-#include "pki/file.h"
 #include "pki/ossl.h"
 #include "pki/transcript.h"
 #include "pki/x25519.h"

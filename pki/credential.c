@@ -1,7 +1,7 @@
 #include "pki/credential.h"
+#include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
 #include "pki/trust.h"

@@ -1,6 +1,6 @@
 #include "pki/csr.h"
+#include "agent/util/file.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/san.h"
 #include <errno.h>

@@ -3,8 +3,8 @@
 #ifndef PKI_FAIL_H
 #define PKI_FAIL_H
 
+#include "agent/util/macros.h"
 #include "pki/pki.h"
-#include "pki/util.h"
 
 /* Returns r. file and remedy may be NULL. */
 int pki_fail(struct pki_error *e, int r, const char *file, const char *remedy, const char *fmt, ...)

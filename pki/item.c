@@ -1,9 +1,9 @@
 #include "pki/item.h"
+#include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/conf.h"
 #include "pki/csr.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include <errno.h>
 #include <sys/stat.h>

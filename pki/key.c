@@ -1,5 +1,5 @@
 #include "pki/key.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <limits.h>
 #include <openssl/err.h>

@@ -1,6 +1,6 @@
 #include "pki/kubeconfig.h"
+#include "agent/util/file.h"
 #include "pki/base64.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include <errno.h>
 #include <stdbool.h>

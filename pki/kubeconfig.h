@@ -2,7 +2,7 @@
 #ifndef PKI_KUBECONFIG_H
 #define PKI_KUBECONFIG_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdint.h>
 
 /* What current-context leads to. All strings are owned; key and token are secrets. */

@@ -1,8 +1,8 @@
 #include "pki/node.h"
+#include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/conf.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
 #include <errno.h>

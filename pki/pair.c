@@ -1,7 +1,7 @@
 #include "pki/pair.h"
+#include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/text.h"
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "pki/renew.h"
+#include "agent/util/file.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
 #include "pki/renew_priv.h"

@@ -1,6 +1,6 @@
 /* Renewal of a kubeconfig: its copy of the CA certificate, and its client certificate in any form. */
+#include "agent/util/file.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
 #include "pki/renew_priv.h"
@@ -28,7 +28,8 @@ static int edit(const struct renewal *r, const struct pki_kubeconfig_edit *chang
         return k < 0 ? pki_fail(e, k, r->path, NULL, "%s", why) : renewal_replace(r, text, e);
 }
 
-/* The modification time of a kubeconfig decides whether its component must restart (agent/upkeep/restart.h).
+/* The modification time of a kubeconfig decides whether its component must restart
+ * (agent/maintenance/restart.h).
  */
 static int touch_conf(const struct renewal *r, struct pki_error *e) {
         return utimensat(AT_FDCWD, r->want.path, NULL, 0) < 0

@@ -1,6 +1,6 @@
 /* Where what was renewed goes, and where the file before it stays. */
+#include "agent/util/file.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/renew_priv.h"
 #include "pki/signer.h"
 #include <errno.h>

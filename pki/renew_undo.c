@@ -1,6 +1,6 @@
+#include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/fail.h"
-#include "pki/file.h"
 #include "pki/pair.h"
 #include "pki/renew_priv.h"
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "pki/trust.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/key.h"
 #include "pki/pair.h"
 #include "pki/signer.h"

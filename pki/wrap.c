@@ -1,5 +1,5 @@
+#include "agent/util/file.h"
 #include "pki/crypt.h"
-#include "pki/file.h"
 #include "pki/pair.h"
 #include "pki/proof.h"
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "templates/lists.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "templates/args.h"
 #include "templates/etcd_dirs.h"
 #include "templates/yaml.h"

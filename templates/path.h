@@ -2,7 +2,7 @@
 #ifndef TEMPLATES_PATH_H
 #define TEMPLATES_PATH_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 struct tmpl_path {
         char text[256]; /* cut off when it is longer */

@@ -1,5 +1,5 @@
 #include "templates/yaml.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "templates/scalar.h"
 #include <errno.h>
 

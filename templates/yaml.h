@@ -7,7 +7,7 @@
 #ifndef TEMPLATES_YAML_H
 #define TEMPLATES_YAML_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 
 enum ynode_kind { YNODE_SCALAR, YNODE_LIST, YNODE_MAP };

@@ -3,7 +3,7 @@
 #include "agent/base/differences.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
 #include <ifaddrs.h>

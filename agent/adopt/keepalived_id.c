@@ -1,7 +1,7 @@
 /* Which id a keepalived compares its conditions with. */
 #include "agent/adopt/keepalived_lines.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 
 enum { FILE_MAX = 1 << 16 };
 

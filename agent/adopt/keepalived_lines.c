@@ -1,5 +1,5 @@
 #include "agent/adopt/keepalived_lines.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 
 enum { MAX_DEPTH = 64, MAX_STEPS = 1 << 13, MAX_LINE = 1 << 16, STEP_BYTES = 64 };

@@ -1,7 +1,7 @@
 #include "agent/adopt/keepalived_tree.h"
 #include "agent/adopt/keepalived_lines.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <glob.h>
 

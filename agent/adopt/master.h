@@ -10,8 +10,8 @@
 #include "agent/adopt/keepalived_conf.h"
 #include "agent/adopt/pod.h"
 #include "agent/base/opt.h"
-#include "agent/setup/phase.h"
-#include "agent/setup/preflight.h"
+#include "agent/init/phase.h"
+#include "agent/preflight/checks.h"
 
 #define ADOPT_FILE "/var/lib/triarch/adopt.json"
 
@@ -91,7 +91,7 @@ int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e)
 int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e);
 void adopt_state_remove(const char *root);
 
-/* keeper.c: `unit` is as in the state. state: "active" as unit_state(). end: for good, and without a
+/* supervisor.c: `unit` is as in the state. state: "active" as unit_state(). end: for good, and without a
  * word to the others where the agent has the address (`active`); waits until it is gone. */
 int adopt_keeper_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e);
 int adopt_keeper_end(struct unit_bus *bus, const char *unit, bool active, struct error *e);

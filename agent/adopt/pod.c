@@ -2,7 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/yaml.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

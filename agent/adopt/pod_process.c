@@ -1,6 +1,6 @@
 #include "agent/adopt/pod.h"
 #include "agent/base/yaml.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <dirent.h>
 #include <errno.h>
 #include <signal.h>

@@ -9,8 +9,8 @@
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/agent.h"
-#include "agent/clients/gauge.h"
-#include "pki/file.h"
+#include "agent/clients/gap_meter.h"
+#include "agent/util/file.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
 #include <signal.h>

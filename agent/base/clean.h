@@ -5,7 +5,7 @@
 #ifndef AGENT_BASE_CLEAN_H
 #define AGENT_BASE_CLEAN_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "agent/base/diff.h"
 #include "agent/base/clean.h"
 #include "agent/base/scrub.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 #include "agent/base/duration.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>

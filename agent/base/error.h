@@ -2,8 +2,8 @@
 #ifndef AGENT_BASE_ERROR_H
 #define AGENT_BASE_ERROR_H
 
+#include "agent/util/macros.h"
 #include "pki/pki.h"
-#include "pki/util.h"
 
 /* Exit status, as kubeadm's. */
 enum exit_status { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_PREFLIGHT = 2, EXIT_INPUT = 3 };

@@ -1,5 +1,5 @@
 #include "agent/base/jread.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <malloc.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #define TRIARCH_HEALTH_CRT   TRIARCH_PKI_DIR "/healthcheck-client.crt"
 #define TRIARCH_HEALTH_CSR   TRIARCH_PKI_DIR "/healthcheck-client.csr"
 #define TRIARCH_HEALTH_KEY   TRIARCH_PKI_DIR "/healthcheck-client.key"
-#define TRIARCH_PATCHES_DIR  "/etc/triarch/generations" /* their patches: agent/declared/generation.h */
+#define TRIARCH_PATCHES_DIR  "/etc/triarch/generations" /* their patches: agent/generation/document.h */
 #define TRIARCH_STATE_DIR    "/var/lib/triarch"
 #define TRIARCH_TOKEN_DIR    TRIARCH_STATE_DIR "/tokens"
 #define TRIARCH_SNAPSHOT_DIR TRIARCH_STATE_DIR "/snapshots"

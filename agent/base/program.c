@@ -1,6 +1,6 @@
 #include "agent/base/program.h"
 #include "agent/base/monotonic.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -1,6 +1,6 @@
 #include "agent/base/scrub.h"
 #include "agent/base/scrub_priv.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* Private keys, in PEM, in base64 of that and in hexadecimal digits. */
 #include "agent/base/scrub_priv.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* fstab(5) and /proc/mounts: of the options only what is known to be no secret stays. */
 #include "agent/base/scrub.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Which names say that their value is a secret, and which values are known to be none. */
 #include "agent/base/scrub_priv.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <strings.h>
 

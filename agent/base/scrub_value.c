@@ -1,7 +1,7 @@
 /* Values whose name says that they are a secret: everything goes that is not known to be harmless, on as many
  * lines as it has. */
 #include "agent/base/scrub_priv.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <strings.h>
 

@@ -2,7 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/cli/command.h"
 #include "agent/clients/curl.h"
-#include "agent/setup/phase_kube.h"
+#include "agent/init/phase_kube.h"
 #include <errno.h>
 
 static const char usage[] =

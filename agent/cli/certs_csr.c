@@ -1,7 +1,7 @@
 #include "agent/base/opt.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
-#include "agent/setup/phase.h"
+#include "agent/init/phase.h"
 #include <errno.h>
 #include <time.h>
 

@@ -3,10 +3,10 @@
 #include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/certs/renewal.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/context.h"
-#include "agent/upkeep/renewal.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 

@@ -1,16 +1,16 @@
 #include "agent/cli/change.h"
 #include "agent/base/duration.h"
-#include "agent/change/no_return.h"
-#include "agent/change/plan.h"
-#include "agent/change/stage.h"
-#include "agent/change/survey.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_kv.h"
-#include "agent/declared/files.h"
+#include "agent/generation/files.h"
+#include "agent/rollout/no_return.h"
+#include "agent/rollout/plan.h"
+#include "agent/rollout/stage.h"
+#include "agent/rollout/survey.h"
 #include <errno.h>
 #include <sys/random.h>
 

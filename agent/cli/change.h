@@ -2,9 +2,9 @@
 #ifndef AGENT_CLI_CHANGE_H
 #define AGENT_CLI_CHANGE_H
 
-#include "agent/change/question.h"
-#include "agent/change/session.h"
 #include "agent/render/file_set.h"
+#include "agent/rollout/preview.h"
+#include "agent/rollout/session.h"
 
 /* Of the command line; borrowed. */
 struct change_flags {

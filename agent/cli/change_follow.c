@@ -1,9 +1,9 @@
 #include "agent/cli/change_follow.h"
 #include "agent/base/clean.h"
 #include "agent/base/wait.h"
-#include "agent/change/stage.h"
 #include "agent/clients/etcd_own.h"
-#include "agent/upkeep/node_state.h"
+#include "agent/maintenance/node_state.h"
+#include "agent/rollout/stage.h"
 
 enum { PAUSE_MS = 500, STATUS_MS = 3000, LINE = 1200 };
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_CHANGE_FOLLOW_H
 #define AGENT_CLI_CHANGE_FOLLOW_H
 
-#include "agent/change/session.h"
+#include "agent/rollout/session.h"
 
 /* {"proven": 3, "wanted": 4 or null, "kind", "stage", "back", "passed", "master", "step", "why", "result",
  *  "refuted": {"node", "why"} or null, "notes"}. "master" is waited for, and says "step" and "why". */

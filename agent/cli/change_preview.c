@@ -1,10 +1,10 @@
 #include "agent/cli/change_preview.h"
 #include "agent/base/clean.h"
-#include "agent/change/files.h"
-#include "agent/change/side.h"
-#include "agent/change/survey.h"
 #include "agent/clients/unit.h"
-#include "agent/declared/fields.h"
+#include "agent/generation/fields.h"
+#include "agent/rollout/files.h"
+#include "agent/rollout/rendered.h"
+#include "agent/rollout/survey.h"
 #include "templates/versions.h"
 
 enum { START_S = 10 };

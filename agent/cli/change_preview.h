@@ -3,12 +3,13 @@
  *      {"generation": 3, "route": [{"generation": 4, "kubernetesVersion", "etcd"}], "kubernetesVersion",
  * "etcd", "masters": [ANSWER], "addons": TEXT, "workers": [...], "findings": [...], "wayBack": TEXT}
  *
- * The masters are in the order in which they change; agent/change/answer.h and survey.h have the rest. */
+ * The masters are in the order in which they change; agent/rollout/preview_local.h and survey.h have the
+ * rest. */
 #ifndef AGENT_CLI_CHANGE_PREVIEW_H
 #define AGENT_CLI_CHANGE_PREVIEW_H
 
-#include "agent/change/question.h"
-#include "agent/change/session.h"
+#include "agent/rollout/preview.h"
+#include "agent/rollout/session.h"
 
 /* findings: those so far; it gains more. */
 int preview_make(const struct session *s, const struct question *q, json_t *findings, json_t **ret,

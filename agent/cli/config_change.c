@@ -1,12 +1,12 @@
 /* `triarch config show | diff | apply | undo | adopt`. */
 #include "agent/base/opt.h"
-#include "agent/change/route.h"
-#include "agent/change/side.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
-#include "pki/file.h"
+#include "agent/rollout/rendered.h"
+#include "agent/rollout/route.h"
+#include "agent/util/file.h"
 
 static const char usage[] =
         "Usage: triarch config show [-o json]\n"

@@ -2,7 +2,7 @@
 #include "agent/cli/command.h"
 #include "agent/config/migrate.h"
 #include "agent/config/settings.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 static int write_output(const char *file, const char *text, size_t size, struct error *e) {

@@ -3,9 +3,9 @@
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/settings.h"
+#include "agent/init/phase.h"
 #include "agent/render/named_files.h"
-#include "agent/setup/phase.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 struct report {

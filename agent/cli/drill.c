@@ -9,7 +9,7 @@
 #include "agent/clients/agent.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_own.h"
-#include "agent/clients/gauge.h"
+#include "agent/clients/gap_meter.h"
 #include <errno.h>
 
 static const char usage[] =

@@ -1,6 +1,6 @@
 #include "agent/cli/expiration.h"
 #include "agent/base/jread.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdlib.h>
 #include <string.h>
 

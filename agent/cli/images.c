@@ -4,9 +4,9 @@
 #include "agent/base/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
-#include "agent/render/in_force.h"
+#include "agent/preflight/checks.h"
+#include "agent/render/live_config.h"
 #include "agent/runtime/oci.h"
-#include "agent/setup/preflight.h"
 #include <errno.h>
 
 static const char usage[] =

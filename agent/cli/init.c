@@ -4,11 +4,11 @@
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/init/phase.h"
 #include "agent/members/retired.h"
+#include "agent/preflight/checks.h"
 #include "agent/render/file_set.h"
-#include "agent/render/in_force.h"
-#include "agent/setup/phase.h"
-#include "agent/setup/preflight.h"
+#include "agent/render/live_config.h"
 #include <errno.h>
 
 #define USAGE                                                                                                \

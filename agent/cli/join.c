@@ -4,10 +4,10 @@
 #include "agent/base/ports.h"
 #include "agent/cli/command.h"
 #include "agent/config/fields.h"
-#include "agent/setup/join.h"
-#include "agent/setup/join_token.h"
-#include "agent/upkeep/forget.h"
-#include "agent/upkeep/replace.h"
+#include "agent/join/run.h"
+#include "agent/join/token.h"
+#include "agent/remove/forget.h"
+#include "agent/remove/replace.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <signal.h>

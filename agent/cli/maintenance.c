@@ -1,14 +1,14 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
 #include "agent/base/wait.h"
-#include "agent/change/vacate.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
+#include "agent/cli/upkeep_request.h"
 #include "agent/cli/upkeep_status.h"
-#include "agent/cli/upkeep_wish.h"
 #include "agent/clients/etcd_kv.h"
-#include "agent/upkeep/command.h"
-#include "agent/upkeep/state.h"
+#include "agent/maintenance/command.h"
+#include "agent/maintenance/state.h"
+#include "agent/rollout/vacate.h"
 #include <errno.h>
 
 static const char usage[] =

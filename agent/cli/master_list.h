@@ -3,7 +3,7 @@
 #define AGENT_CLI_MASTER_LIST_H
 
 #include "agent/members/gone.h"
-#include "agent/upkeep/removal.h"
+#include "agent/remove/removal.h"
 
 void master_list_text(const struct removal *r, const struct gone *lost);
 json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL: no memory */

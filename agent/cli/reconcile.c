@@ -6,9 +6,9 @@
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
 #include "agent/host/parts.h"
-#include "agent/setup/retire.h"
-#include "agent/upkeep/space_alarm.h"
-#include "agent/upkeep/witness.h"
+#include "agent/join/retire.h"
+#include "agent/maintenance/nospace_alarm.h"
+#include "agent/maintenance/witness.h"
 #include <errno.h>
 
 static const char usage[] =

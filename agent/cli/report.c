@@ -2,7 +2,7 @@
 #include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/cli/command.h"
-#include "agent/cli/support.h"
+#include "agent/report/collect.h"
 #include <time.h>
 
 static const char usage[] =

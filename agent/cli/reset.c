@@ -1,4 +1,4 @@
-#include "agent/setup/reset.h"
+#include "agent/join/reset.h"
 #include "agent/adopt/master.h"
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
@@ -7,7 +7,7 @@
 #include "agent/cli/command.h"
 #include "agent/clients/unit.h"
 #include "agent/dns/move.h"
-#include "agent/setup/phase.h"
+#include "agent/init/phase.h"
 #include <errno.h>
 
 #define USAGE                                                                                                \

@@ -1,5 +1,4 @@
 /* triarch snapshot save | list | check | unseal | new-key */
-#include "agent/upkeep/snapshot.h"
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/base/opt.h"
@@ -8,7 +7,8 @@
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/upkeep/snapshot_daily.h"
+#include "agent/snapshot/daily.h"
+#include "agent/snapshot/save.h"
 #include <errno.h>
 #include <sys/stat.h>
 

@@ -2,8 +2,8 @@
 #ifndef AGENT_CLI_SNAPSHOT_TEXT_H
 #define AGENT_CLI_SNAPSHOT_TEXT_H
 
-#include "agent/upkeep/snapshot_check.h"
-#include "agent/upkeep/snapshot_store.h"
+#include "agent/snapshot/check.h"
+#include "agent/snapshot/store.h"
 
 enum { SNAPSHOT_TEXT = 48 };
 /* "38.1 MiB"; "3 hours", "-3 hours" when one of the two clocks was wrong. */

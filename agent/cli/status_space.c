@@ -2,9 +2,9 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/clients/etcd_care.h"
-#include "agent/upkeep/facts.h"
-#include "agent/upkeep/space_alarm.h"
+#include "agent/clients/etcd_maintenance.h"
+#include "agent/maintenance/facts.h"
+#include "agent/maintenance/nospace_alarm.h"
 
 enum { ASK_MS = 1000 };
 

@@ -1,10 +1,10 @@
 #include "agent/base/opt.h"
-#include "agent/change/route.h"
-#include "agent/change/side.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/command.h"
-#include "agent/render/in_force.h"
+#include "agent/render/live_config.h"
+#include "agent/rollout/rendered.h"
+#include "agent/rollout/route.h"
 
 static const char usage[] =
         "Usage: triarch upgrade plan [VERSION] [--pull] [--images FILE] [-o json]\n"

@@ -1,14 +1,14 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
 #include "agent/base/wait.h"
-#include "agent/change/watch.h"
+#include "agent/certs/peer_status.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/clients/etcd_kv.h"
-#include "agent/upkeep/dns_service.h"
-#include "agent/upkeep/news.h"
+#include "agent/remove/dns_service.h"
+#include "agent/rollout/watch.h"
 #include <errno.h>
 #include <jansson.h>
 #include <time.h>

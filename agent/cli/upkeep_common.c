@@ -1,10 +1,10 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/base/paths.h"
-#include "agent/change/guest.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/clients/etcd_care.h"
+#include "agent/clients/etcd_maintenance.h"
 #include "agent/clients/unit.h"
-#include "agent/upkeep/space.h"
+#include "agent/maintenance/defrag.h"
+#include "agent/rollout/steps.h"
 #include <errno.h>
 
 enum { START_S = 10 };

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_UPKEEP_COMMON_H
 #define AGENT_CLI_UPKEEP_COMMON_H
 
-#include "agent/upkeep/runner.h"
+#include "agent/maintenance/runner.h"
 
 /* The configuration of a master, for root on the machine itself. */
 int upkeep_config(struct config **ret, struct error *e);

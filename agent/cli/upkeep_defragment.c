@@ -1,8 +1,8 @@
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/base/clean.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/cli/upkeep_wish.h"
-#include "agent/upkeep/space.h"
+#include "agent/cli/upkeep_request.h"
+#include "agent/maintenance/defrag.h"
 #include <errno.h>
 #include <time.h>
 

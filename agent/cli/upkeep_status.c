@@ -2,14 +2,14 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/base/time_text.h"
+#include "agent/certs/peer_status.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_space.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/maintenance/facts.h"
+#include "agent/maintenance/node_state.h"
+#include "agent/maintenance/nospace_alarm.h"
 #include "agent/members/masters.h"
-#include "agent/upkeep/facts.h"
-#include "agent/upkeep/news.h"
-#include "agent/upkeep/node_state.h"
-#include "agent/upkeep/space_alarm.h"
 #include <errno.h>
 
 /* Whole seconds: nothing here is known better. */

@@ -1,6 +1,6 @@
 #include "agent/clients/chrony.h"
 #include "agent/base/monotonic.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/protocol/bytes.h"
 #include <arpa/inet.h>
 #include <errno.h>

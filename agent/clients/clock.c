@@ -1,7 +1,7 @@
 /* What chronyd's (or the kernel's) word about the clock is worth. */
 #include "agent/base/time_text.h"
 #include "agent/clients/chrony.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>

@@ -8,7 +8,7 @@
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_pb.h"
 #include "agent/clients/etcd_reply.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <arpa/inet.h>
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 #include "agent/clients/kube_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/kubeconfig.h"
 #include <errno.h>
 

@@ -2,7 +2,7 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/wait.h"
 #include "agent/clients/kube_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "version.h"
 #include <errno.h>
 

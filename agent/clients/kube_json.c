@@ -2,7 +2,7 @@
  * message, and the API server passes on characters that jansson rejects. One such pod must not make a whole
  * list unreadable, so these characters are replaced. */
 #include "agent/clients/kube_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <ctype.h>
 
 enum { ESCAPE = 6 }; /* the length of \uXXXX */

@@ -1,7 +1,7 @@
 /* The verbs: each makes one request and reads its reply. */
 #include "agent/base/jread.h"
 #include "agent/clients/kube_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <stdarg.h>
 

@@ -1,7 +1,7 @@
 #include "agent/clients/kube_token.h"
 #include "agent/base/jread.h"
+#include "agent/util/file.h"
 #include "pki/base64.h"
-#include "pki/file.h"
 #include "pki/proof.h"
 #include "templates/objects.h"
 #include <errno.h>

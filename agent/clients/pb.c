@@ -1,5 +1,5 @@
 #include "agent/clients/pb.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 enum { WIRE_VARINT, WIRE_64, WIRE_DATA, WIRE_32 = 5 };

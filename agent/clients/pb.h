@@ -6,7 +6,7 @@
 #ifndef AGENT_CLIENTS_PB_H
 #define AGENT_CLIENTS_PB_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 

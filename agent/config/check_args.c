@@ -1,7 +1,7 @@
 /* Extra arguments that go against what the rest is made from; each is blamed where it was given. */
 #include "agent/base/lookalike.h"
+#include "agent/config/effective.h"
 #include "agent/config/fields.h"
-#include "agent/config/in_force.h"
 
 static bool is_last(const struct name_values *args, size_t i) {
         for (size_t j = i + 1; j < args->n; j++)

@@ -19,7 +19,7 @@ struct phase_ctx {
         bool one_phase;              /* it may be made here for another machine, as certificates are */
         bool guess;                  /* not of this machine: its addresses say nothing (config validate) */
         /* `kubeadm upgrade` was here since: what is there is its work and stays, what is missing is made
-         * (agent/render/in_force.h). */
+         * (agent/render/live_config.h). */
         bool upgraded;
         unsigned verbose;
         unsigned made, kept;   /* files, counted by the phases */

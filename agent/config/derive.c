@@ -1,7 +1,7 @@
 /* Values that follow from others. */
 #include "agent/base/paths.h"
+#include "agent/config/effective.h"
 #include "agent/config/fields.h"
-#include "agent/config/in_force.h"
 #include "vrrp/protocol/seal.h"
 #include <ctype.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 #include "agent/base/yaml.h"
 #include "agent/config/fields.h"
 #include "agent/config/migrate.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 void config_join_done(struct config_join *j) {

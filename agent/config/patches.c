@@ -1,6 +1,6 @@
 #include "agent/config/patches.h"
+#include "agent/util/macros.h"
 #include "pki/text.h"
-#include "pki/util.h"
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>

@@ -1,7 +1,7 @@
 /* From text and flags to one constant struct. */
 #include "agent/base/paths.h"
 #include "agent/config/fields.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/text.h"
 #include <errno.h>
 

@@ -3,7 +3,7 @@
 #include "agent/base/decimal.h"
 #include "agent/base/duration.h"
 #include "agent/config/fields.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 static int want_scalar(struct config_reader *r, const struct ynode *n, const char *wanted) {

@@ -1,6 +1,6 @@
 /* What a cluster's configuration may say, but is worth a word. */
+#include "agent/config/effective.h"
 #include "agent/config/fields.h"
-#include "agent/config/in_force.h"
 #include "agent/config/warner.h"
 #include "templates/command.h"
 #include "templates/removed.h"

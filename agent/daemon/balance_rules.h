@@ -5,7 +5,7 @@
 #ifndef AGENT_DAEMON_BALANCE_RULES_H
 #define AGENT_DAEMON_BALANCE_RULES_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/protocol/ip.h"
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,7 +5,7 @@
 #ifndef AGENT_DAEMON_JOURNAL_H
 #define AGENT_DAEMON_JOURNAL_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <syslog.h>

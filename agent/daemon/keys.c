@@ -1,7 +1,7 @@
 /* The key files of the sealed transports: read at the start, and again on request, off the loop. */
 #include "agent/daemon/priv.h"
 #include "agent/members/keyfile.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 

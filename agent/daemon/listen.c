@@ -1,5 +1,5 @@
 #include "agent/daemon/listen.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <endian.h>
 #include <errno.h>
 #include <grp.h>

@@ -4,7 +4,7 @@
 #include "agent/base/paths.h"
 #include "agent/daemon/priv.h"
 #include "agent/members/list.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 enum { STATE_DIR_MODE = 0750 };

@@ -1,7 +1,7 @@
 /* The reader of KUBELET_PROBE_FILE. While that file exists, the API server check fails with its text. */
 #include "agent/daemon/priv.h"
 #include "agent/health/kubelet_probe.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 
 enum { EVERY_US = 5000000 };
 

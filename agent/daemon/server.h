@@ -4,7 +4,7 @@
 #ifndef AGENT_DAEMON_SERVER_H
 #define AGENT_DAEMON_SERVER_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>

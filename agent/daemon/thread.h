@@ -3,7 +3,7 @@
 #ifndef AGENT_DAEMON_THREAD_H
 #define AGENT_DAEMON_THREAD_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <systemd/sd-event.h>
 
 enum { WORKER_QUEUE = 64 };

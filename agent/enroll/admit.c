@@ -4,7 +4,7 @@
 #include "agent/enroll/position.h"
 #include "agent/members/vip_key.h"
 #include "agent/render/named_files.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/node.h"
 #include <errno.h>
 #include <syslog.h>

@@ -4,7 +4,7 @@
 #include "agent/config/settings.h"
 #include "agent/enroll/proto.h"
 #include "agent/members/vip_key.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 /* Names are those of kubeadm's upload-certs; modes those of its files. One field is named in each row, or

@@ -1,7 +1,7 @@
 #include "agent/enroll/client.h"
 #include "agent/config/settings.h"
 #include "agent/enroll/clock.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/pin.h"
 #include "vrrp/protocol/ip.h"
 #include <arpa/inet.h>

@@ -6,11 +6,11 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/etcd_tenant.h"
 #include "agent/clients/kube.h"
-#include "agent/declared/record.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/server.h"
+#include "agent/generation/record.h"
 #include "agent/members/masters.h"
-#include "agent/render/in_force.h"
+#include "agent/render/live_config.h"
 #include <errno.h>
 #include <openssl/rand.h>
 #include <systemd/sd-journal.h>

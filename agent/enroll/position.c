@@ -5,7 +5,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/config/settings.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>

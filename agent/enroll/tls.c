@@ -1,6 +1,6 @@
 #include "agent/enroll/tls.h"
 #include "agent/base/monotonic.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>

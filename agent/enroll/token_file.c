@@ -1,7 +1,7 @@
 #include "agent/enroll/token_file.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 #include "agent/health/checks.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 #define SEC(n) ((uint64_t)(n)*1000000)
 

@@ -1,5 +1,5 @@
 #include "agent/health/evidence.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 const struct evidence_params evidence_params_default = {
         .hold_us = 3000000,

@@ -4,7 +4,7 @@
  * time source, and the system clocks themselves, which tell one that was set wrongly, though its chronyd
  * knows better. */
 #include "agent/health/evidence.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <math.h>
 
 enum { COMPARABLE = 3, BETTER_FACTOR = 2 };

@@ -1,5 +1,5 @@
 #include "agent/health/exchange.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 enum { DELAY_MAX_US = 1000000, STEP_MAX_NS = 5000000 };
 

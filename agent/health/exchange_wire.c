@@ -1,5 +1,5 @@
 #include "agent/health/exchange_wire.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/protocol/bytes.h"
 
 enum { TEXT_MAX = EXCHANGE_REASON - 1, GROUPS_SIZE = EXCHANGE_GROUPS / 8, CLOCK_BITS = 62 };

@@ -1,6 +1,6 @@
 #include "agent/health/expiry.h"
 #include "agent/base/jread.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/leaf.h"
 #include <errno.h>
 

@@ -4,7 +4,7 @@
 #ifndef AGENT_HEALTH_HTTP_H
 #define AGENT_HEALTH_HTTP_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>

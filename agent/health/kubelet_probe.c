@@ -2,7 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/clients/curl.h"
 #include "agent/config/settings.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 
 enum { URL_SIZE = 1024, HEADER_SIZE = 8192, PUBLISH_TIMEOUT_MS = 1000 };
 /* A starting API server answers 403 until it has loaded the RBAC rules. */

@@ -1,5 +1,5 @@
 #include "agent/health/node.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <math.h>
 
 #define NS_PER_S 1e9

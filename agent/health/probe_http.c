@@ -1,7 +1,7 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/time_text.h"
 #include "agent/health/probe.h"
-#include "pki/ends.h"
+#include "pki/expiry.h"
 #include <errno.h>
 
 enum { AGAIN_US = 10000, AGAIN_MAX = 3, ACCURACY_US = 1, FLIGHTS = 3 };

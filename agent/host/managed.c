@@ -3,7 +3,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/host/managed_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <sys/stat.h>
 

@@ -3,7 +3,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/host/managed.h"
 #include "agent/host/managed_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <openssl/sha.h>
 

@@ -2,7 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/host/managed.h"
 #include "agent/host/managed_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -53,7 +53,7 @@ static int put_back(const char *root, const char *real, const struct managed_ent
         return r < 0 ? error_errno(e, r, x->key, "cannot be put back") : 1;
 }
 
-/* Of a run that was killed while it wrote the file (pki/file.h). */
+/* Of a run that was killed while it wrote the file (agent/util/file.h). */
 static int remove_temp(const char *real) {
         char temp[PATH_MAX];
         const char *name = strrchr(real, '/') + 1;

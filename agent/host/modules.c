@@ -1,6 +1,6 @@
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <libkmod.h>
 #include <stdarg.h>

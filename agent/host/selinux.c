@@ -1,7 +1,7 @@
 #include "agent/base/paths.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 #include "agent/members/list.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <ctype.h>
 #include <errno.h>
 

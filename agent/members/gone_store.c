@@ -4,7 +4,7 @@
 #include "agent/clients/etcd_kv.h"
 #include "agent/members/gone.h"
 #include "agent/members/list.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <glob.h>
 #include <sys/random.h>

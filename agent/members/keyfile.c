@@ -1,5 +1,5 @@
 #include "agent/members/keyfile.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <sys/stat.h>
 

@@ -1,6 +1,6 @@
 #include "agent/members/leaver.h"
 #include "agent/base/jread.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/protocol/ip.h"
 #include <endian.h>
 #include <errno.h>

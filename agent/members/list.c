@@ -1,6 +1,6 @@
 #include "agent/members/list.h"
 #include "agent/base/jread.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 static int id_from_hex(const char *text, uint64_t *ret) {

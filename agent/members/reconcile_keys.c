@@ -5,7 +5,7 @@
 #include "agent/config/context.h"
 #include "agent/members/reconcile_priv.h"
 #include "agent/members/vip_key.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "vrrp/protocol/keyring.h"
 #include <errno.h>
 #include <openssl/rand.h>

@@ -3,7 +3,7 @@
 #define AGENT_MEMBERS_RECONCILE_PRIV_H
 
 #include "agent/members/reconcile.h"
-#include "agent/members/vip_box.h"
+#include "agent/members/vip_envelope.h"
 
 /* The record as etcd has it. */
 struct reconcile_current {
@@ -29,7 +29,7 @@ int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, 
 /* The present list and keys into this machine's files, and that they are there into etcd. */
 int reconcile_settle(struct reconcile *x, const struct vip_record *record, struct error *e);
 
-/* reconcile_fate.c: is this machine still wanted? */
+/* reconcile_removed.c: is this machine still wanted? */
 /* The masters; beside an external etcd this machine is put among them. -EOWNERDEAD: reconcile_ask_others().
  */
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e);
@@ -49,7 +49,7 @@ int reconcile_keys_newest(struct reconcile *x, struct error *e);
  * changed. */
 int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e);
 
-/* reconcile_box.c: the keys as they lie in etcd. */
+/* reconcile_envelope.c: the keys as they lie in etcd. */
 struct reconcile_box {
         uint64_t revision; /* 0: etcd has none */
         char *text;        /* NULL: sealed, and not to this machine */

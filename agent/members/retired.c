@@ -2,7 +2,7 @@
 #include "agent/base/jread.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 enum { FILE_MAX = 4096 };

@@ -1,5 +1,5 @@
 /* TRIARCH_RETIRED_FILE: the cluster goes on without this master. While the file is there, whatever it holds,
- * the machine takes no part. triarch-reconcile writes it, agent/setup/retire.h acts on it, `reset` removes
+ * the machine takes no part. triarch-reconcile writes it, agent/join/retire.h acts on it, `reset` removes
  * it.
  *
  *   {"reason": for people, "toldBy": URL of an etcd, "confirmed": bool} */

@@ -1,6 +1,6 @@
 #include "agent/members/vip_key.h"
 #include "agent/members/keyfile.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>

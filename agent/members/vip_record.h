@@ -10,7 +10,7 @@
 #define VIP_ETCD_MEMBERS VIP_ETCD_PREFIX "members"
 #define VIP_ETCD_KEYS    VIP_ETCD_PREFIX "keys"
 #define VIP_ETCD_SEEN    VIP_ETCD_PREFIX "seen/" /* + member id: struct vip_seen */
-#define VIP_ETCD_BOXES   VIP_ETCD_PREFIX "box/"  /* + member id: its public half of vip_box.h */
+#define VIP_ETCD_BOXES   VIP_ETCD_PREFIX "box/"  /* + member id: its public half of vip_envelope.h */
 
 struct vip_record {
         struct vrrp_list list;

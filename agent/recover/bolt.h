@@ -4,7 +4,7 @@
 #ifndef AGENT_RECOVER_BOLT_H
 #define AGENT_RECOVER_BOLT_H
 
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* etcd's data directory. The new data is made, and the old set aside, within it: it is often a mount point.
  */
+#include "agent/maintenance/facts.h"
 #include "agent/recover/priv.h"
-#include "agent/upkeep/facts.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>

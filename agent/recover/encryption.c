@@ -1,5 +1,5 @@
 #include "agent/recover/encryption.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "templates/manifest.h"
 
 #define MARK "k8s:enc:"

@@ -1,7 +1,7 @@
 #include "agent/recover/journal.h"
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 
 int recover_journal_parse(const char *text, size_t size, struct recover_journal *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);

@@ -2,9 +2,9 @@
  * configuration or no CA, gets files from the snapshot, and so becomes the master that the snapshot was taken
  * on. */
 #include "agent/clients/etcd_own.h"
+#include "agent/init/phase.h"
 #include "agent/recover/priv.h"
-#include "agent/setup/phase.h"
-#include "agent/upkeep/snapshot_files.h"
+#include "agent/snapshot/files.h"
 #include "pki/kubelet.h"
 #include <libgen.h>
 

@@ -4,7 +4,7 @@
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
 #include "agent/recover/database_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <endian.h>
 #include <fcntl.h>
 #include <inttypes.h>

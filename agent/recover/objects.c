@@ -1,8 +1,8 @@
 /* What is put right in Kubernetes once its API answers again. */
 #include "agent/base/jread.h"
+#include "agent/init/phase_kube.h"
 #include "agent/members/traces.h"
 #include "agent/recover/priv.h"
-#include "agent/setup/phase_kube.h"
 #include <inttypes.h>
 
 /* They keep the nodes' rules and routes by what they have cached. */

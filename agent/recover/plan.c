@@ -3,8 +3,8 @@
 #include "agent/members/retired.h"
 #include "agent/recover/encryption.h"
 #include "agent/recover/priv.h"
-#include "agent/render/in_force.h"
-#include "agent/upkeep/snapshot_files.h"
+#include "agent/render/live_config.h"
+#include "agent/snapshot/files.h"
 
 void recover_done(struct recover *x) {
         config_free(x->config);

@@ -4,10 +4,10 @@
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_snapshot.h"
 #include "agent/clients/unit.h"
+#include "agent/init/phase.h"
+#include "agent/preflight/checks.h"
 #include "agent/recover/priv.h"
 #include "agent/runtime/cri_container.h"
-#include "agent/setup/phase.h"
-#include "agent/setup/preflight.h"
 #include <sys/stat.h>
 
 #define PARKED RECOVER_DIR KUBE_MANIFESTS_DIR

@@ -2,11 +2,11 @@
 #include "agent/base/clean.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
+#include "agent/maintenance/lock_journal.h"
 #include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
 #include "agent/recover/priv.h"
-#include "agent/upkeep/snapshot_daily.h"
-#include "agent/upkeep/turn_journal.h"
+#include "agent/snapshot/daily.h"
 #include <ftw.h>
 
 enum { UNIT_S = 90 };

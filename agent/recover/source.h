@@ -5,7 +5,7 @@
 #define AGENT_RECOVER_SOURCE_H
 
 #include "agent/recover/database.h"
-#include "agent/upkeep/snapshot_check.h"
+#include "agent/snapshot/check.h"
 
 struct source_file {
         struct source_file *next;

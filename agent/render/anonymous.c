@@ -2,7 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/render/file_set.h"
 #include "agent/render/pod_probe.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <strings.h>
 
 static bool is_anonymous(const struct static_pod *pod, const struct pod_probe *p) {

@@ -1,6 +1,6 @@
 #include "agent/render/file_set.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <dirent.h>
 #include <openssl/evp.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 #include "agent/render/named_files.h"
 #include "agent/base/rootpath.h"
 #include "agent/render/references.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <sys/stat.h>
 
 enum { MAX_FILES = 256, MAX_NESTING = 4, MAX_LINKS = 8 };

@@ -1,5 +1,5 @@
 #include "agent/render/references.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "templates/manifest.h"
 #include <fnmatch.h>
 

@@ -2,7 +2,7 @@
 #include "agent/base/decimal.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 static const struct ynode *first(const struct ynode *n) {

@@ -1,6 +1,6 @@
 /* What can be known to be wrong before the first byte is written: everything is rendered, and what the files
  * say in the end must fit what else is made from the configuration. */
-#include "agent/config/in_force.h"
+#include "agent/config/effective.h"
 #include "agent/render/anonymous.h"
 #include "agent/render/startable.h"
 #include "agent/render/values.h"

@@ -4,7 +4,7 @@
 #include "agent/render/addon.h"
 #include "agent/render/file_set.h"
 #include "agent/render/no_proxy.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <strings.h>
 

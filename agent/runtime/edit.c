@@ -1,6 +1,6 @@
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/files.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 /* The files whose settings count together, and what is wanted there. */

@@ -2,7 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/host/managed.h"
 #include "agent/runtime/containerd_config.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <glob.h>
 

@@ -8,8 +8,8 @@
 #ifndef AGENT_RUNTIME_FILES_H
 #define AGENT_RUNTIME_FILES_H
 
-#include "agent/base/toml.h"
 #include "agent/config/context.h"
+#include "agent/runtime/toml.h"
 
 struct runtime_file {
         char *path; /* without the root */

@@ -1,7 +1,7 @@
 #include "agent/base/clean.h"
-#include "agent/base/toml_scan.h"
 #include "agent/runtime/files.h"
-#include "pki/util.h"
+#include "agent/runtime/toml_scan.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 
 enum { NEWEST = 4 };

@@ -1,5 +1,5 @@
-#include "agent/base/toml.h"
 #include "agent/runtime/containerd_config.h"
+#include "agent/runtime/toml.h"
 #include <errno.h>
 
 static const struct registry *find_registry(const struct config *c, const char *host, size_t n) {

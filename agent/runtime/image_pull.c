@@ -2,7 +2,7 @@
 #include "agent/base/wait.h"
 #include "agent/runtime/images.h"
 #include "agent/runtime/oci.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/text.h"
 #include <errno.h>
 #include <pthread.h>

@@ -9,7 +9,7 @@
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/cri.h"
 #include "agent/runtime/files.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/text.h"
 #include <errno.h>
 #include <openssl/err.h>

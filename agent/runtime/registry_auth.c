@@ -1,7 +1,7 @@
 #include "agent/runtime/registry_auth.h"
 #include "agent/base/jread.h"
+#include "agent/util/file.h"
 #include "pki/base64.h"
-#include "pki/file.h"
 #include "pki/text.h"
 #include <errno.h>
 

@@ -2,7 +2,7 @@
  * memory, without its real-time policy and with it. Prints "name figure unit"; asserts nothing. */
 #include "agent/daemon/memory.h"
 #include "agent/daemon/realtime.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/link/clock.h"
 
 #include <errno.h>

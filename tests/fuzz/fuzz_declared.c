@@ -1,9 +1,9 @@
 /* The record of what is declared, a question, a kubelet's flags, and configurations that are merged. What is
  * accepted as a record can be gone on with, and is read again as the same. */
-#include "agent/change/inspect.h"
-#include "agent/change/question.h"
-#include "agent/declared/merge.h"
-#include "agent/declared/progress.h"
+#include "agent/rollout/inspect.h"
+#include "agent/rollout/preview.h"
+#include "agent/generation/merge.h"
+#include "agent/generation/progress.h"
 #include "tests/fuzz/exact.h"
 
 static void again(struct declared *d) {

@@ -3,7 +3,7 @@
 #include "agent/base/jread.h"
 #include "agent/clients/kube_node.h"
 #include "agent/clients/kube_priv.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

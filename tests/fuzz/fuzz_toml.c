@@ -1,7 +1,7 @@
 /* What can be set is then read back, setting it again changes nothing, and the bytes around it stay. So for
  * lists and names. */
-#include "agent/base/toml.h"
-#include "pki/util.h"
+#include "agent/runtime/toml.h"
+#include "agent/util/macros.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

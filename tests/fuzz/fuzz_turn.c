@@ -1,8 +1,8 @@
 /* The turn's record and journal, and the trial of a certificate: what is accepted is written again, and read
  * as the same. */
 #include "agent/base/jread.h"
-#include "agent/upkeep/trial_file.h"
-#include "agent/upkeep/turn_journal.h"
+#include "agent/certs/verify_file.h"
+#include "agent/maintenance/lock_journal.h"
 #include "tests/fuzz/exact.h"
 
 static void again_record(const struct turn_record *r) {

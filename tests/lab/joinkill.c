@@ -10,7 +10,7 @@
  *   joinkill promoting join ...            no kill: it stops itself just before it asks for its vote */
 #include "agent/cli/command.h"
 #include "agent/clients/unit.h"
-#include "agent/setup/join.h"
+#include "agent/join/run.h"
 #include <signal.h>
 
 #define WRAP(name, ...)                                                                                      \

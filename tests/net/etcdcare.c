@@ -1,11 +1,11 @@
-/* agent/clients/etcd_care.h and agent/upkeep/forget.h from the command line, for a real etcd without TLS.
+/* agent/clients/etcd_maintenance.h and agent/remove/forget.h from the command line, for a real etcd without TLS.
  *
  * etcdcare ENDPOINT space | sending | compact | defragment | end-nospace | lead-by ENDPOINT | holder | forget
  * NODE */
-#include "agent/clients/etcd_care.h"
+#include "agent/clients/etcd_maintenance.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_status.h"
-#include "agent/upkeep/forget.h"
+#include "agent/remove/forget.h"
 #include <inttypes.h>
 
 static int space(const struct etcd_client *c, struct error *e) {

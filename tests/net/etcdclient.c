@@ -17,8 +17,8 @@
 #include "agent/clients/etcd_kv.h"
 #include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
-#include "agent/setup/join.h"
-#include "agent/setup/reset.h"
+#include "agent/join/run.h"
+#include "agent/join/reset.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <time.h>

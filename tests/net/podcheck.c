@@ -3,9 +3,9 @@
  * podcheck ready POD [BASELINE]   the outcome of readiness_check(), and its reason
  * podcheck drain                  the result of one drain_node() on this node */
 #include "agent/base/paths.h"
-#include "agent/change/drain.h"
-#include "agent/change/readiness.h"
-#include "agent/change/side.h"
+#include "agent/rollout/drain.h"
+#include "agent/rollout/readiness.h"
+#include "agent/rollout/rendered.h"
 #include <errno.h>
 
 static int ready(const struct config *c, const char *pod, unsigned baseline, struct error *e) {

@@ -23,10 +23,10 @@ set_target_properties(clockshift PROPERTIES PREFIX "")
 add_executable(flood net/flood.c)
 target_link_libraries(flood PRIVATE triarch-flags)
 
-# A full etcd, through agent/clients/etcd_care.h.
+# A full etcd, through agent/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
-target_link_libraries(etcdcare PRIVATE triarch-agent-upkeep)
+target_link_libraries(etcdcare PRIVATE triarch-agent-maintenance)
 
-# Probes and a drain against a real API server, through agent/change.
+# Probes and a drain against a real API server, through agent/rollout.
 add_executable(podcheck net/podcheck.c)
 target_link_libraries(podcheck PRIVATE triarch-agent-cli)

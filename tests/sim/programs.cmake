@@ -21,23 +21,23 @@ add_executable(lease_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/lease_mutants.c ${s
 target_compile_definitions(lease_mutants PRIVATE VRRP_LEASE_SWITCHES)
 target_link_libraries(lease_mutants PRIVATE triarch-flags)
 
-# Upkeep's turn on virtual time (agent/upkeep/turn_rules.h), in the same two forms.
+# Upkeep's turn on virtual time (agent/maintenance/lock_rules.h), in the same two forms.
 set(turn_world batch fate history look oracle orders perform person space world)
 list(TRANSFORM turn_world PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_)
 list(TRANSFORM turn_world APPEND .c)
 add_executable(turn_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_sim.c ${turn_world})
-target_link_libraries(turn_sim PRIVATE triarch-agent-upkeep)
+target_link_libraries(turn_sim PRIVATE triarch-agent-maintenance)
 add_test(NAME turn_sim COMMAND turn_sim --no-orders --seeds 1-200)
 set_tests_properties(turn_sim PROPERTIES LABELS unit TIMEOUT 300)
 
-set(turn_sources turn turn_budget turn_hold turn_journal turn_prove turn_record turn_rescue turn_why)
-list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/upkeep/)
+set(turn_sources lock lock_budget lock_hold lock_journal lock_reason lock_record lock_rescue lock_verify)
+list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/maintenance/)
 list(TRANSFORM turn_sources APPEND .c)
 add_executable(turn_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_mutants.c ${turn_world} ${turn_sources})
 target_compile_definitions(turn_mutants PRIVATE TURN_SWITCHES)
 target_link_libraries(turn_mutants PRIVATE triarch-flags)
 
-# The renewal of leaves (agent/upkeep/leaf_rules.h): so small that one program does both.
-add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/upkeep/due.c ../agent/upkeep/trial.c)
+# The renewal of leaves (agent/certs/leaf_rules.h): so small that one program does both.
+add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/certs/due.c ../agent/certs/verify_state.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
 target_link_libraries(leaf_sim PRIVATE triarch-flags)

@@ -12,8 +12,8 @@
 #include "agent/enroll/server.h"
 #include "agent/enroll/token_file.h"
 #include "agent/members/vip_key.h"
-#include "agent/setup/phase.h"
-#include "pki/file.h"
+#include "agent/init/phase.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>

@@ -7,7 +7,7 @@
 #define TESTS_HEALTH_WORLD_H
 
 #include "agent/health/node.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <inttypes.h>
 #include <math.h>
 #include <setjmp.h>

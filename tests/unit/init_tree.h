@@ -3,8 +3,8 @@
 #define TESTS_INIT_TREE_H
 
 #include "agent/cli/command.h"
-#include "pki/file.h"
-#include "pki/util.h"
+#include "agent/util/file.h"
+#include "agent/util/macros.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/tmpdir.h"
 #include <sys/wait.h>

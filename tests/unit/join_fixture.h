@@ -5,13 +5,13 @@
 #include "agent/base/monotonic.h"
 #include "tests/unit/enroll_service.h"
 
-#include "agent/setup/join.h"
+#include "agent/join/run.h"
 #include <fts.h>
 #include <sys/prctl.h>
 
 enum {
         EMPTY = 2,     /* var, var/lib: what the tree has before */
-        STEP_ETCD = 7, /* in the table of join_steps.c */
+        STEP_ETCD = 7, /* in the table of agent/join/steps.c */
         PATIENCE_US = 100000000,
 };
 

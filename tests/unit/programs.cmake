@@ -13,10 +13,14 @@ add_purity_test(link_purity triarch-vrrp-link
   "[hn]to[hn][sl]|vrrp_(ip|notice|group|lease|fsm)[a-z0-9_]*"
   port_socket:setsockopt
   notice nd arp announce)
-add_purity_test(upkeep_purity triarch-agent-upkeep
-  "fabs|(turn|due)_[a-z_]*"
-  turn_text:json_dumpb
-  turn turn_budget turn_hold turn_journal turn_prove turn_record turn_why due trial)
+add_purity_test(lock_purity triarch-agent-maintenance
+  "(turn|lock)_[a-z_]*"
+  lock_text:json_dumpb
+  lock lock_budget lock_hold lock_journal lock_reason lock_record lock_verify)
+add_purity_test(renewal_purity triarch-agent-certs
+  "fabs|due_[a-z_]*"
+  clock:agent_status
+  due verify_state)
 add_purity_test(health_purity triarch-agent-health
   "snprintf|__snprintf_chk|fabs|(health|exchange|evidence)_[a-z_]*|vrrp_list_find"
   probe_http:http_get

@@ -2,7 +2,7 @@
 #ifndef TESTS_SNAPSHOT_SAMPLE_H
 #define TESTS_SNAPSHOT_SAMPLE_H
 
-#include "agent/upkeep/snapshot_check.h"
+#include "agent/snapshot/check.h"
 #include "pki/key.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "vrrp/link/accept.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/link/nlmsg.h"
 
 #include <errno.h>

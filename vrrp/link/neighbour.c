@@ -1,5 +1,5 @@
 #include "vrrp/link/neighbour.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/link/arp.h"
 #include "vrrp/link/filter.h"
 #include "vrrp/link/nd.h"

@@ -1,5 +1,5 @@
 #include "vrrp/link/sockdestroy.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/link/diagmsg.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "vrrp/protocol/keyring.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 
 #include <errno.h>
 #include <openssl/core_names.h>

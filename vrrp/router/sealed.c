@@ -1,4 +1,4 @@
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "vrrp/link/clock.h"
 #include "vrrp/protocol/bytes.h"
 #include "vrrp/router/sealed_priv.h"

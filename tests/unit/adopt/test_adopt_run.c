@@ -5,7 +5,7 @@
 #include "agent/adopt/master.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/unit.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 #include <fcntl.h>

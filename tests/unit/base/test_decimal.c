@@ -1,5 +1,5 @@
 #include "agent/base/decimal.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

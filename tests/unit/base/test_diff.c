@@ -1,6 +1,6 @@
 /* A dry run shows what would change, and no secret of it; by the same notion as a report for support. */
 #include "agent/base/diff.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>

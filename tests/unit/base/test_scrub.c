@@ -1,6 +1,6 @@
 /* What leaves the machine in a report for support has no secrets, and is still readable. */
 #include "agent/base/scrub.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
-#include "agent/base/toml.h"
-#include "pki/file.h"
-#include "pki/util.h"
+#include "agent/runtime/toml.h"
+#include "agent/util/file.h"
+#include "agent/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <spawn.h>

@@ -1,6 +1,6 @@
 /* Changes to a kube-proxy ConfigMap that kubeadm created. */
 #include "agent/base/jread.h"
-#include "agent/change/addons.h"
+#include "agent/rollout/addons.h"
 #include "agent/render/proxy_config.h"
 #include <errno.h>
 #include <setjmp.h>

@@ -1,11 +1,11 @@
 /* What is pure in a change: from a person's file to a route, one master's side of it, and what is found. */
-#include "agent/change/addons.h"
-#include "agent/change/inspect.h"
-#include "agent/change/kubelet.h"
-#include "agent/change/route.h"
-#include "agent/change/survey.h"
-#include "agent/declared/merge.h"
-#include "pki/file.h"
+#include "agent/rollout/addons.h"
+#include "agent/rollout/inspect.h"
+#include "agent/rollout/kubelet.h"
+#include "agent/rollout/route.h"
+#include "agent/rollout/survey.h"
+#include "agent/generation/merge.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* Shared files on their way from the operator's directory through a generation to another master's disk. The
  * two masters are the trees /a and /b. */
-#include "agent/change/files.h"
-#include "agent/change/route.h"
-#include "agent/declared/files.h"
+#include "agent/rollout/files.h"
+#include "agent/rollout/route.h"
+#include "agent/generation/files.h"
 #include "agent/render/values.h"
 #include "tests/unit/tree_file.h"
 #include <errno.h>

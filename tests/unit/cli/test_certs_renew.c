@@ -1,6 +1,6 @@
 /* `triarch certs renew` on a tree, as people run it. */
 #include "agent/base/jread.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "tests/unit/pki_misfit.h"
 #include "tests/unit/program.h"
 

@@ -2,7 +2,7 @@
  * field, where kubeadm has them. */
 #include "agent/base/jread.h"
 #include "agent/cli/expiration.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/pki_fixture.h"
 #include "tests/unit/program.h"
 #include <time.h>

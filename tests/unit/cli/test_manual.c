@@ -1,5 +1,5 @@
 /* The manual page and --help say the same: every command and option of the one is in the other. */
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <ctype.h>
 #include <setjmp.h>
 #include <spawn.h>

@@ -1,7 +1,7 @@
 /* How long certificates are still good for, as status tells it. */
 #include "agent/base/jread.h"
 #include "agent/cli/status_certs.h"
-#include "pki/ends.h"
+#include "pki/expiry.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 /* The codec and the verdict against a real chronyd (always -x: it never sets the clock), compared with
  * what chronyc says of the same daemon. Runs in a network namespace of its own. */
 #include "agent/clients/chrony.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* Which etcd is asked, and with which files. */
 #include "agent/clients/etcd_own.h"
 #include "agent/members/masters.h"
-#include "agent/setup/preflight.h"
-#include "pki/util.h"
+#include "agent/preflight/checks.h"
+#include "agent/util/macros.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <pthread.h>

@@ -3,7 +3,7 @@
 #include "agent/base/jread.h"
 #include "agent/clients/kube_apply.h"
 #include "agent/clients/kube_priv.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/kube_server.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "agent/clients/kube_node.h"
 #include "agent/clients/kube_token.h"
 #include "agent/config/settings.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "templates/cluster_config.h"
 #include "templates/objects.h"
 

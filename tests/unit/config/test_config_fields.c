@@ -2,7 +2,7 @@
  * the files that init makes, and what is refused is refused at its place. */
 #include "agent/base/yaml.h"
 #include "agent/cli/command.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_rows.h"
 #include "tests/unit/tmpdir.h"

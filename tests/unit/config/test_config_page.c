@@ -1,7 +1,7 @@
 /* docs/configuration.md: its tables are those that read the configuration. TRIARCH_WRITE_DOCS=1 in the
  * environment writes them anew; the text around them is written by hand. */
 #include "agent/base/error.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "templates/versions.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_rows.h"

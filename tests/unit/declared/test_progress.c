@@ -1,6 +1,6 @@
 /* How a change goes over the masters: some stories, and the claims of progress.h on random histories. The
  * record goes through its text after each event, as it does through etcd. */
-#include "agent/declared/progress.h"
+#include "agent/generation/progress.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

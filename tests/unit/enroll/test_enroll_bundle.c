@@ -9,7 +9,7 @@
 
 #include "agent/base/jread.h"
 #include "agent/enroll/proto.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 static struct enroll_bundle a_bundle(bool external) {

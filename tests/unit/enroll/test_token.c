@@ -3,7 +3,7 @@
 
 #include "agent/base/jread.h"
 #include "agent/enroll/token_store.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>

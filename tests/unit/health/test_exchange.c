@@ -1,7 +1,7 @@
 /* What agents tell one another: every field through the codec, what is refused, and conversations of two
  * tables on virtual time with clocks of their own. */
 #include "agent/health/exchange.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The file from which the agent knows when certificates end, and what it tells of them. */
 #include "agent/health/expiry.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 

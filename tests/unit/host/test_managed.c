@@ -1,5 +1,5 @@
 #include "agent/host/managed.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "agent/cli/status_voters.h"
 #include "agent/members/list.h"
 #include "agent/members/vip_record.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/lease_look.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* The virtual address's keys as etcd has them: each listed master opens them, nobody else does. */
-#include "agent/members/vip_box.h"
-#include "pki/util.h"
+#include "agent/members/vip_envelope.h"
+#include "agent/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -2,7 +2,7 @@
  * is not whole or not the agent's to read. */
 #include "agent/members/keyfile.h"
 #include "agent/members/vip_key.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

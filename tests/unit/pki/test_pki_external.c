@@ -2,7 +2,7 @@
  * program of the operator's would, and init goes on with the certificates. */
 #include "agent/cli/command.h"
 #include "pki/cert.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/key.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>

@@ -1,9 +1,9 @@
 /* The cryptography of enrolment: vectors of the bytes in pki/proof.h (computed by another implementation),
  * and that nothing that was tampered with is taken. */
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/proof.h"
 #include "pki/transcript.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "pki/x25519.h"
 #include "tests/unit/tmpdir.h"
 #include <ctype.h>

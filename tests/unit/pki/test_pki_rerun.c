@@ -1,8 +1,8 @@
 /* A second run keeps every file; a deleted file is made again, alone, or its loss is refused; what a
  * power cut leaves is completed. */
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "pki/table.h"
-#include "pki/util.h"
+#include "agent/util/macros.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 

@@ -3,7 +3,7 @@
  * same configuration: kubeadm-addons-1.36.2.json is its `init phase addon ... --print-manifest`. */
 #include "agent/render/addon.h"
 #include "agent/runtime/containerd_config.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

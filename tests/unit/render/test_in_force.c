@@ -2,9 +2,9 @@
  * kubeadm 1.36.2 wrote them (measured, kubeadm-objects-1.36.2.json), and the static pods that run. */
 #include "agent/base/jread.h"
 #include "agent/clients/kube.h"
-#include "agent/render/in_force.h"
+#include "agent/render/live_config.h"
 #include "agent/render/static_pod.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/kube_server.h"
 
 #include <errno.h>

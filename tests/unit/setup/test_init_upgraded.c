@@ -2,7 +2,7 @@
  * its phases put nothing back, what is missing is made for the version that runs, and joiners are sent that
  * one. */
 #include "agent/enroll/server.h"
-#include "pki/file.h"
+#include "agent/util/file.h"
 #include "tests/unit/program.h"
 
 #define MANIFESTS "/etc/kubernetes/manifests/"

@@ -4,7 +4,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/runtime/images.h"
-#include "agent/setup/preflight.h"
+#include "agent/preflight/checks.h"
 #include <sys/sysinfo.h>
 
 static unsigned long memory_mb = 4096;

@@ -2,8 +2,8 @@
 #include "agent/base/jread.h"
 #include "agent/clients/kube_node.h"
 #include "agent/clients/kube_token.h"
-#include "agent/setup/phase_kube.h"
-#include "pki/file.h"
+#include "agent/init/phase_kube.h"
+#include "agent/util/file.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/program.h"
 

@@ -1,6 +1,6 @@
 #include "agent/base/wait.h"
-#include "agent/setup/phase.h"
-#include "pki/file.h"
+#include "agent/init/phase.h"
+#include "agent/util/file.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <sys/wait.h>

@@ -1,6 +1,6 @@
 /* The kubelet's reason for a pod is told apart from the other lines that name the pod. */
-#include "agent/setup/pod_reason.h"
-#include "pki/util.h"
+#include "agent/runtime/pod_reason.h"
+#include "agent/util/macros.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

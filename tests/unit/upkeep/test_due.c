@@ -1,7 +1,7 @@
 /* When a leaf is signed again, and whether this clock may sign it. */
-#include "agent/upkeep/due.h"
-#include "agent/upkeep/leaves.h"
-#include "pki/util.h"
+#include "agent/certs/due.h"
+#include "agent/certs/leaves.h"
+#include "agent/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Which files of a master belong into a snapshot. */
-#include "agent/upkeep/snapshot_files.h"
-#include "pki/file.h"
+#include "agent/snapshot/files.h"
+#include "agent/util/file.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* How often a member is defragmented. */
-#include "agent/upkeep/space.h"
+#include "agent/maintenance/defrag.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

@@ -1,5 +1,5 @@
 /* What the turn writes into etcd and onto the disk, and what it makes of texts of other releases. */
-#include "agent/upkeep/turn_journal.h"
+#include "agent/maintenance/lock_journal.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

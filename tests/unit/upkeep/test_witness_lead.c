@@ -1,5 +1,5 @@
-#include "agent/upkeep/look.h"
-#include "agent/upkeep/witness.h"
+#include "agent/maintenance/probe.h"
+#include "agent/maintenance/witness.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

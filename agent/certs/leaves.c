@@ -1,0 +1,39 @@
+#include "agent/certs/leaves.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/members/list.h"
+#include "agent/render/values.h"
+
+struct pki_params leaves_params(const char *root, const struct config *c) {
+        const struct phase_ctx ctx = { .root = root, .config = c, .placeless = true };
+        struct pki_params p = { 0 };
+
+        (void)phase_pki_params(&ctx, &p, NULL); /* only a missing place fails it */
+        return p;
+}
+
+/* Without a list, as with plain VRRP: names that are numbered get places of their own. */
+static unsigned place_by_name(const char *name) {
+        enum { PLACES = 5 };
+        unsigned sum = 0;
+
+        for (; name && *name; name++)
+                sum += (unsigned char)*name;
+        return sum % PLACES;
+}
+
+static unsigned find_place(const char *root, const char *name) {
+        struct vrrp_list list;
+        char path[PATH_MAX];
+
+        if (root_path(path, root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, NULL) < 0)
+                return place_by_name(name);
+        for (unsigned i = 0; i < list.n; i++)
+                if (name && strcmp(list.v[i].name, name) == 0)
+                        return i;
+        return 0;
+}
+
+struct due leaves_due(const char *root, const struct config *c) {
+        return (struct due){ .life_s = c->certificate_validity_s, .place = find_place(root, c->node_name) };
+}

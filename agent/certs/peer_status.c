@@ -1,0 +1,153 @@
+#include "agent/certs/peer_status.h"
+#include "agent/base/jread.h"
+#include "agent/base/state_file.h"
+#include "agent/base/wait.h"
+#include "agent/certs/leaves.h"
+#include "agent/certs/verify_file.h"
+#include "agent/clients/etcd_kv.h"
+#include "agent/clients/unit.h"
+#include "agent/members/masters.h"
+
+#define HEARD_FILE   "refused.json" /* {"apiserver": NODE} */
+#define RENEWED_FILE "renewed.json"
+
+enum { KEY_SIZE = sizeof NEWS_KEYS + TURN_NODE, PAUSE_MS = 100, LEAVING_MS = 2000 };
+
+/* ---- a renewal's side ---- */
+
+static void wait_for_end(struct unit_bus *b, unsigned limit_ms) {
+        struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
+        char state[32];
+
+        while (unit_state(b, UNIT_UPKEEP, state, NULL) == 0 && !strcmp(state, "active") && wait_more(&w))
+                ;
+}
+
+/* One that is just leaving would miss the call. One that stays carries the news within a minute. */
+void news_ask(unsigned limit_ms) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) < 0)
+                return;
+        wait_for_end(b, LEAVING_MS);
+        if (unit_start(b, UNIT_UPKEEP, limit_ms / 1000, NULL) == 0)
+                wait_for_end(b, limit_ms);
+}
+
+void news_note_renewed(time_t at, size_t count) {
+        CLEANUP(jread_decref) json_t *o = json_pack("{s:I, s:i}", "at", (json_int_t)at, "count", (int)count);
+
+        (void)upkeep_json_store("", RENEWED_FILE, o);
+}
+
+struct news_due news_due(const struct config *c, const struct trial *t, const struct pki_leaf *leaf,
+                         const struct due *d) {
+        CLEANUP(jread_decref) json_t *heard = upkeep_json_load("", HEARD_FILE);
+        const char *other = json_text(heard, leaf->name);
+        struct news_due due = { .at = trial_due_at(t, leaf, d, *other) };
+
+        if (due.at > due_at(leaf, d)) {
+                due.here = trial_state(t, leaf) == TRIAL_BACK;
+                snprintf(due.by, sizeof due.by, "%s",
+                         !due.here      ? other
+                         : c->node_name ? c->node_name
+                                        : "this master");
+        }
+        return due;
+}
+
+/* ---- from the others ---- */
+
+static const char *key_of(const char *node, char out[KEY_SIZE]) {
+        snprintf(out, KEY_SIZE, NEWS_KEYS "%.*s", TURN_NODE - 1, node);
+        return out;
+}
+
+int news_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e) {
+        static const struct jread_field format_alone[] = { { 0 } };
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        CLEANUP(jread_decref) json_t *o = NULL;
+        char key[KEY_SIZE];
+        int r = etcd_get(client, key_of(node, key), &v, e);
+
+        if (r < 0)
+                return r;
+        o = v.data ? jread_parse(v.data, v.size) : NULL;
+        *ret = jread_object(o, format_alone, NULL) == 0 ? TAKE_PTR(o) : NULL;
+        return 0;
+}
+
+static int hear_one(const struct etcd_client *client, const char *node, json_t *heard, struct error *e) {
+        CLEANUP(jread_decref) json_t *news = NULL;
+        int r = news_load(client, node, &news, e);
+        const char *name;
+        json_t *why;
+
+        json_object_foreach(json_object_get(news, "refused"), name, why) {
+                json_object_set_new(heard, name, json_string(node));
+        }
+        return r;
+}
+
+static int hear(const struct config *c, const struct etcd_client *client, struct error *e) {
+        CLEANUP(jread_decref) json_t *heard = json_object(), *before = upkeep_json_load("", HEARD_FILE);
+        struct etcd_members members;
+        int r = masters_list(c, client, &members, e);
+
+        for (size_t i = 0; r == 0 && i < members.n; i++)
+                if (*members.v[i].name && strcmp(members.v[i].name, c->node_name) != 0)
+                        r = hear_one(client, members.v[i].name, heard, e);
+        if (r < 0)
+                return r;
+        if (json_object_size(heard) == 0)
+                upkeep_json_remove("", HEARD_FILE);
+        else if (!json_equal(heard, before))
+                (void)upkeep_json_store("", HEARD_FILE, heard); /* a full disk begins no trial either */
+        return 0;
+}
+
+/* ---- to the others ---- */
+
+static json_t *own_news(const struct config *c) {
+        json_t *refused = json_object(), *held = json_object();
+        struct pki_params p = leaves_params("", c);
+        struct due d = leaves_due("", c);
+        struct pki_leaf leaf;
+        time_t next = 0;
+
+        for (size_t i = 0; pki_leaf_at(&p, i, &leaf, NULL) != 0; i++) {
+                struct news_due due;
+                struct trial t;
+
+                if (!leaf.signer || leaf.missing || leaf.external)
+                        continue;
+                t = trial_load("", leaf.name);
+                due = news_due(c, &t, &leaf, &d);
+                if (trial_holds_others(&t, &leaf))
+                        json_object_set_new(refused, leaf.name,
+                                            json_string(*t.why ? t.why : "its trial has not ended"));
+                if (*due.by)
+                        json_object_set_new(
+                                held, leaf.name,
+                                json_pack("{s:s, s:I}", "by", due.by, "until", (json_int_t)due.at));
+                if (next == 0 || due.at < next)
+                        next = due.at;
+        }
+        return json_pack("{s:i, s:I, s:o?, s:o, s:o}", "format", 1, "due", (json_int_t)next, "renewed",
+                         upkeep_json_load("", RENEWED_FILE), "refused", refused, "held", held);
+}
+
+/* Compared with what etcd has, not with what was told before: etcd may have been set back. */
+static int tell(const struct config *c, const struct etcd_client *client, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = own_news(c);
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
+        char key[KEY_SIZE];
+
+        return text ? etcd_put_own(client, key_of(c->node_name, key), text, e) : error_memory(e);
+}
+
+int news_carry(const struct config *c, const struct etcd_client *client, struct error *e) {
+        int r = hear(c, client, e);
+
+        return r < 0 ? r : tell(c, client, e);
+}

@@ -1,0 +1,376 @@
+#include "agent/certs/renewal.h"
+#include "agent/base/jread.h"
+#include "agent/base/state_file.h"
+#include "agent/base/time_text.h"
+#include "agent/certs/clock.h"
+#include "agent/certs/leaves.h"
+#include "agent/certs/peer_status.h"
+#include "agent/certs/verify.h"
+#include "agent/clients/unit.h"
+#include "agent/health/expiry.h"
+#include "pki/renew.h"
+#include <errno.h>
+#include <systemd/sd-daemon.h>
+
+enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
+/* An API server that has missed a new file looks again after a minute. */
+enum { AT_ONCE_MS = 1000, TAKEN_S = 75, START_S = 165, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
+
+/* Is there from before the signing until the restart: no port shows which client certificate a kubelet has.
+ */
+#define KUBELET_NOTE "kubelet-restart.json"
+
+struct run {
+        const struct renewal_order *o;
+        struct pki_params p;
+        struct due due;
+        struct taken taken;
+        bool asked;       /* for the other masters' news */
+        bool news;        /* they wait for this master, or did */
+        bool kubelet_old; /* it goes on with a certificate that was renewed */
+        json_t *list;
+};
+
+/* A short-lived certificate has only a part of its life to wait in. */
+static unsigned limit_ms(const struct run *r, unsigned most_s, unsigned part) {
+        return 1000 * (r->due.life_s && r->due.life_s / part < most_s ? r->due.life_s / part : most_s);
+}
+
+/* False also while it waits for this very program. */
+static bool kubelet_runs(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        char state[32] = "";
+
+        return unit_bus_open(&b, NULL) < 0 || unit_state(b, UNIT_KUBELET, state, NULL) < 0 ||
+               strcmp(state, "active") == 0;
+}
+
+/* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. False: it is still owed. */
+static bool restart_kubelet(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
+
+        if (!kubelet_runs())
+                return true;
+        if (unit_bus_open(&b, NULL) < 0)
+                return false;
+        r = unit_restart(b, UNIT_KUBELET, 0, NULL);
+        return r == 0 || r == -ETIMEDOUT; /* the job is not waited for */
+}
+
+/* A disk without room for the note is no reason not to renew. */
+static void note_kubelet(void) {
+        CLEANUP(jread_decref) json_t *o = json_object();
+
+        (void)upkeep_json_store("", KUBELET_NOTE, o);
+}
+
+static bool kubelet_is_noted(void) {
+        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", KUBELET_NOTE);
+
+        return o != NULL;
+}
+
+/* It never reads its client certificate again. From 1.31 on it reads that of its port, but shows the new one
+ * only to clients that ask by name (SNI). */
+static bool is_kubelets(const struct pki_leaf *leaf) {
+        return !strcmp(leaf->name, PKI_LEAF_SERVING) || !strcmp(leaf->name, PKI_LEAF_KUBELET);
+}
+
+/* The unit may speak with localhost alone. The servers listen at this machine's address, which no unit file
+ * of a package can know. */
+static void reach_own_ports(const struct config *c) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (c->advertise_address && unit_bus_open(&b, NULL) == 0)
+                (void)unit_allow_address(b, UNIT_CERTS, c->advertise_address, NULL);
+}
+
+/* ---- what is told ---- */
+
+static void add(struct run *r, const struct pki_leaf *leaf, const char *result, const char *message) {
+        char text[TIME_TEXT_SIZE];
+        json_t *o = json_pack("{s:s, s:s, s:s}", "name", leaf->name, "file", leaf->path, "result", result);
+
+        if (leaf->ends)
+                json_object_set_new(o, "notAfter",
+                                    json_string(time_text((struct timespec){ .tv_sec = leaf->ends }, text)));
+        if (message)
+                json_object_set_new(o, "message", json_string(message));
+        json_array_append_new(r->list, o);
+}
+
+/* Marks the last entry if the operator has run out of time to renew the certificate elsewhere. The kubelet
+ * may rotate its serving certificate as late as nine tenths into its life. */
+static void mark_overdue(struct run *r, const struct pki_leaf *leaf) {
+        bool serving = strcmp(leaf->name, PKI_LEAF_SERVING) == 0;
+
+        if (r->p.now >= (serving ? due_last_days : due_last_weeks)(leaf, &r->due))
+                json_object_set_new(json_array_get(r->list, json_array_size(r->list) - 1), "overdue",
+                                    json_true());
+}
+
+static void add_request(struct run *r, const struct pki_leaf *leaf) {
+        json_t *o = json_array_get(r->list, json_array_size(r->list) - 1);
+        char path[PATH_MAX];
+
+        if (pki_renew_request(&r->p, leaf->name, path) == 0)
+                json_object_set_new(o, "request", json_string(path));
+        mark_overdue(r, leaf);
+}
+
+static void add_failure(struct run *r, const struct pki_leaf *leaf, const struct pki_error *pe) {
+        struct error e;
+        char text[sizeof e.file + sizeof e.message + 2];
+
+        error_from_pki(&e, EXIT_FAILED, pe);
+        snprintf(text, sizeof text, "%s%s%s", e.file, *e.file ? ": " : "", e.message);
+        add(r, leaf, "failed", text);
+}
+
+/* Warns about a certificate that triarch cannot renew, while there is still time. */
+static void tell_ending(struct run *r, const struct pki_leaf *leaf) {
+        long long days = (leaf->ends - r->p.now) / DAY_S;
+        char text[PATH_MAX + 200];
+
+        if (days >= (leaf->signer ? LEAF_SOON_DAYS : CA_SOON_DAYS))
+                return;
+        snprintf(text, sizeof text, "%s: %s %lld days%s. %s", leaf->path,
+                 leaf->ends < r->p.now ? "expired" : "expires in", days < 0 ? -days : days,
+                 leaf->ends < r->p.now ? " ago" : "",
+                 leaf->signer ? "triarch did not issue it. Have its issuer renew it"
+                              : "All certificates of this CA expire with it, and triarch does not renew CAs");
+        add(r, leaf, "ending", text);
+        mark_overdue(r, leaf);
+}
+
+/* Reports a CA, or the client certificate for an external etcd. */
+static void tell_missing(struct run *r, const struct pki_leaf *leaf) {
+        char text[PATH_MAX + 100];
+
+        snprintf(text, sizeof text, "%s: is missing. Restore it from another master or from a snapshot",
+                 leaf->path);
+        add(r, leaf, "failed", text);
+}
+
+static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct news_due *due) {
+        char text[PATH_MAX + 600], until[TIME_TEXT_SIZE];
+
+        snprintf(text, sizeof text,
+                 "%s: is due, and waits until %.10s: its server on %s has not taken a new one. Look at that "
+                 "server's log, then run there: triarch certs renew %s",
+                 leaf->path, time_text((struct timespec){ .tv_sec = due->at }, until), due->by, leaf->name);
+        add(r, leaf, due->here ? "failed" : "held", text);
+}
+
+/* In the place of "renewed". */
+static void tell_refused(struct run *r, const struct taken_one *x) {
+        char text[PATH_MAX + TAKEN_TEXT + 200];
+
+        for (size_t i = json_array_size(r->list); i-- > 0;)
+                if (!strcmp(json_text(json_array_get(r->list, i), "name"), x->leaf.name))
+                        json_array_remove(r->list, i);
+        snprintf(text, sizeof text,
+                 "%s: its server does not take it: %s. Look at that server's log; `triarch upkeep status` "
+                 "tells what comes next",
+                 x->leaf.path, x->refusal);
+        add(r, &x->leaf, "failed", text);
+}
+
+/* ---- one after the other ---- */
+
+static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
+        static const char *const results[] = {
+                [PKI_RENEW_KEPT] = "kept", [PKI_RENEW_DONE] = "renewed", [PKI_RENEW_REQUESTED] = "requested"
+        };
+        struct pki_error pe = { 0 };
+        int k;
+
+        if (!*r->o->root && is_kubelets(leaf))
+                note_kubelet();
+        k = taken_renew(&r->taken, leaf->name, &pe);
+        if (k == -EREMOTE && leaf->missing && !leaf->optional) {
+                tell_missing(r, leaf);
+        } else if (k == -EREMOTE && r->o->due && !leaf->missing && !leaf->unfit) {
+                tell_ending(r, leaf);
+        } else if (k < 0) {
+                add_failure(r, leaf, &pe);
+        } else if (k != PKI_RENEW_KEPT || !r->o->due) {
+                if (k == PKI_RENEW_DONE) {
+                        r->kubelet_old |= is_kubelets(leaf);
+                        pki_leaf_at(&r->p, i, leaf, &pe); /* its new end, and the kubelet's new file */
+                }
+                add(r, leaf, results[k], NULL);
+                if (k == PKI_RENEW_REQUESTED)
+                        add_request(r, leaf);
+        }
+}
+
+/* Of one that is due. */
+static bool is_held(struct run *r, const struct taken_one *x) {
+        struct news_due due;
+
+        if (r->p.now >= due_last_weeks(&x->leaf, &r->due))
+                return false;
+        if (!r->asked)
+                news_ask(limit_ms(r, NEWS_S, NEWS_PART));
+        r->asked = true;
+        due = news_due(r->o->config, &x->trial, &x->leaf, &r->due);
+        if (r->p.now < due.at)
+                tell_held(r, &x->leaf, &due);
+        return r->p.now < due.at;
+}
+
+static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
+        bool due = r->p.now >= due_at(leaf, &r->due);
+        const struct taken_one *x;
+        struct served_port port;
+
+        if (leaf->missing)
+                return r->o->name || !leaf->optional;
+        if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
+                taken_add(&r->taken, leaf, &port);
+        x = taken_find(&r->taken, leaf->name);
+        r->news |= x && trial_holds_others(&x->trial, leaf);
+        if (taken_is_open(x) && r->o->due && !due) { /* by an earlier run: this one ends its trial */
+                add(r, leaf, "renewed", NULL);
+                return false;
+        }
+        return !r->o->due || leaf->unfit || leaf->outdated_ca || (due && !(x && is_held(r, x)));
+}
+
+/* Looks at one; true: it is to be renewed. */
+static bool is_wanted(struct run *r, size_t i) {
+        struct pki_error pe = { 0 };
+        struct pki_leaf leaf;
+        int k = pki_leaf_at(&r->p, i, &leaf, &pe);
+
+        if (r->o->name && strcmp(r->o->name, leaf.name) != 0)
+                return false;
+        if (k < 0)
+                add_failure(r, &leaf, &pe);
+        else if (!leaf.signer && leaf.missing)
+                tell_missing(r, &leaf);
+        else if (!leaf.signer)
+                tell_ending(r, &leaf);
+        else
+                return is_leaf_wanted(r, &leaf);
+        return false;
+}
+
+static int check_name(const struct run *r, struct error *e) {
+        struct pki_leaf leaf;
+
+        for (size_t i = 0; pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
+                if (!r->o->name || (leaf.signer && strcmp(r->o->name, leaf.name) == 0))
+                        return 0;
+        return error_set(
+                e, EXIT_INPUT,
+                "there is no certificate \"%s\" that can be renewed; `triarch certs check-expiration` "
+                "lists them",
+                r->o->name);
+}
+
+static void prove(struct run *r) {
+        bool owed = !r->due.only_to_start &&
+                    (r->kubelet_old || taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING)));
+
+        if (!owed || restart_kubelet())
+                upkeep_json_remove("", KUBELET_NOTE);
+        if (taken_wait(&r->taken, AT_ONCE_MS))
+                news_ask(0); /* so that no other master begins meanwhile */
+        taken_wait(&r->taken, r->taken.limit_ms);
+        if (taken_is_starting(&r->taken))
+                taken_wait(&r->taken, limit_ms(r, START_S, TAKEN_PART));
+        taken_judge(&r->taken);
+        for (size_t i = 0; i < r->taken.n; i++)
+                if (*r->taken.v[i].refusal) {
+                        tell_refused(r, &r->taken.v[i]);
+                        r->news = true;
+                }
+}
+
+/* The service that carries it also restarts who reads a file only once. */
+static void send_news(const struct run *r) {
+        size_t renewed = 0;
+
+        for (size_t i = 0; i < json_array_size(r->list); i++)
+                renewed += !strcmp(json_text(json_array_get(r->list, i), "result"), "renewed");
+        if (renewed > 0)
+                news_note_renewed(r->p.now, renewed);
+        if (renewed > 0 || r->news)
+                news_ask(0);
+}
+
+static void renew_at(struct run *r, size_t i) {
+        struct pki_leaf leaf;
+
+        pki_leaf_at(&r->p, i, &leaf, NULL);
+        renew(r, i, &leaf);
+}
+
+/* Of those that are wanted, keeps those that are missing or expire soon even by a trusted clock. */
+static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
+        struct pki_leaf leaf;
+        size_t kept = 0;
+
+        for (size_t i = 0; i < n; i++)
+                if (pki_leaf_at(&r->p, wanted[i], &leaf, NULL) > 0 &&
+                    (leaf.missing || due_by_any_clock(&leaf, &r->due, r->p.now + (time_t)back_s)))
+                        wanted[kept++] = wanted[i];
+        return kept;
+}
+
+/* The kubelet's first: without it no static pod starts. */
+static int go_through(struct run *r, struct error *e) {
+        size_t wanted[MAX_LEAVES], n = 0;
+        struct pki_leaf leaf;
+        double back_s;
+        int k = 0;
+
+        for (size_t i = 0; n < MAX_LEAVES && pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
+                if (is_wanted(r, i)) {
+                        wanted[n++] = i;
+                        if (strcmp(leaf.name, PKI_LEAF_KUBELET) == 0) {
+                                wanted[n - 1] = wanted[0];
+                                wanted[0] = i;
+                        }
+                }
+        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &back_s, e)) < 0)
+                n = keep_ending(r, wanted, n, back_s);
+        for (size_t i = 0; i < n; i++)
+                renew_at(r, wanted[i]);
+        sd_notify(0, "READY=1"); /* the kubelet need not wait for the proof */
+        if (!*r->o->root) {
+                prove(r);
+                send_news(r);
+        }
+        return n > 0 ? 0 : k;
+}
+
+int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
+        struct run r = { .o = o,
+                         .p = leaves_params(o->root, o->config),
+                         .due = leaves_due(o->root, o->config) };
+        struct error unused;
+        int k = check_name(&r, e);
+
+        if (k < 0)
+                return k;
+        if (o->due && !*o->root)
+                reach_own_ports(o->config);
+        r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
+        r.kubelet_old = !*o->root && kubelet_is_noted();
+        r.taken = (struct taken){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
+        if (!(r.list = json_array()))
+                return error_memory(e);
+        k = go_through(&r, e);
+        if (!*o->root)
+                (void)expiry_write(&r.p, &unused); /* for the agent, whatever came of this */
+        if (k < 0) {
+                json_decref(r.list);
+                return k;
+        }
+        *ret = r.list;
+        return 0;
+}

@@ -1,0 +1,247 @@
+#include "agent/generation/progress.h"
+#include "agent/base/clean.h"
+
+enum { NOTES = 32 };
+
+static const char *name_at(const json_t *names, size_t i) {
+        return json_string_value(json_array_get(names, i));
+}
+
+static size_t place_of(const json_t *names, const char *name) {
+        size_t i = 0;
+
+        while (i < json_array_size(names) && strcmp(name_at(names, i), name) != 0)
+                i++;
+        return i;
+}
+
+bool names_have(const json_t *names, const char *name) {
+        return place_of(names, name) < json_array_size(names);
+}
+
+static void names_add(json_t *names, const char *name) {
+        if (!names_have(names, name))
+                json_array_append_new(names, json_string(name));
+}
+
+static void renew(json_t **list) {
+        json_decref(*list);
+        *list = json_array();
+}
+
+/* ---- whose go it is ---- */
+
+bool progress_descends(const struct declared *d) {
+        return d->back != (d->kind == DECLARED_DOWNGRADE);
+}
+
+/* The i-th of those that are listed: by the order, then who has come since. NULL past the end. */
+static const char *nth(const struct declared *d, const json_t *listed, size_t n) {
+        for (size_t i = 0; i < json_array_size(d->order); i++)
+                if (names_have(listed, name_at(d->order, i)) && n-- == 0)
+                        return name_at(d->order, i);
+        for (size_t i = 0; i < json_array_size(listed); i++)
+                if (!names_have(d->order, name_at(listed, i)) && n-- == 0)
+                        return name_at(listed, i);
+        return NULL;
+}
+
+/* Who does what one master does for all. */
+static bool is_speaker(const struct declared *d, const json_t *listed, const char *name) {
+        const char *first;
+
+        for (size_t i = 0; (first = nth(d, listed, i)); i++)
+                if (!names_have(d->witnesses, first))
+                        return !strcmp(first, name);
+        return false;
+}
+
+static bool takes_part(const struct declared *d, const json_t *listed, const char *name) {
+        bool moves = !d->back || (names_have(d->touched, name) && (!d->alone || !strcmp(name, d->refuter)));
+
+        switch (d->stage) {
+        case DECLARED_PREPARE:
+                return !d->back;
+        case DECLARED_SNAPSHOT:
+                return !d->back && d->first_leg && d->kind >= DECLARED_UPGRADE && is_speaker(d, listed, name);
+        case DECLARED_MASTERS:
+                return moves;
+        case DECLARED_KUBELETS:
+                return moves && d->kind >= DECLARED_UPGRADE && names_have(d->late, name);
+        case DECLARED_PUBLISH:
+                return (!d->back || (d->published && !d->alone)) && is_speaker(d, listed, name);
+        case DECLARED_HALTED:
+        case DECLARED_STAGES:
+                break;
+        }
+        return false;
+}
+
+static bool is_awaited(const struct declared *d, const json_t *listed, const char *name) {
+        return name && declared_wanted(d) && takes_part(d, listed, name) && !names_have(d->done, name);
+}
+
+const char *progress_whose(const struct declared *d, const json_t *listed) {
+        size_t n = json_array_size(listed);
+
+        for (size_t i = 0; i < n; i++) {
+                const char *name = nth(d, listed, d->back ? n - 1 - i : i);
+
+                if (is_awaited(d, listed, name))
+                        return name;
+        }
+        return NULL;
+}
+
+bool progress_concerns(const struct declared *d, const json_t *listed, const char *name) {
+        const char *whose = progress_whose(d, listed);
+
+        if (!declared_wanted(d) || d->stage == DECLARED_HALTED || !names_have(listed, name))
+                return false;
+        return !whose || (d->stage == DECLARED_PREPARE ? is_awaited(d, listed, name) : !strcmp(whose, name));
+}
+
+bool progress_is_last(const struct declared *d, const json_t *listed, const char *name) {
+        for (size_t i = 0; i < json_array_size(listed); i++)
+                if (strcmp(name_at(listed, i), name) != 0 && is_awaited(d, listed, name_at(listed, i)))
+                        return false;
+        return true;
+}
+
+/* ---- what comes next ---- */
+
+static void enter(struct declared *d, enum declared_stage stage) {
+        d->stage = stage;
+        renew(&d->done);
+}
+
+static void begin_leg(struct declared *d) {
+        d->round = 0;
+        d->back = d->alone = d->published = d->passed = false;
+        *d->refuter = *d->why = '\0';
+        renew(&d->touched);
+        enter(d, DECLARED_PREPARE);
+}
+
+void progress_begin(struct declared *d, int64_t id) {
+        d->id = id;
+        d->last = generation_number(json_array_get(d->route, json_array_size(d->route) - 1));
+        d->result = DECLARED_OPEN;
+        d->first_leg = true;
+        renew(&d->notes);
+        begin_leg(d);
+}
+
+/* `undo` goes back over a whole route, but not over a bridge of etcd. */
+static void prove(struct declared *d) {
+        if (d->first_leg || d->kind >= DECLARED_UPGRADE) {
+                json_decref(d->previous);
+                d->previous = json_incref(d->proven);
+        }
+        json_decref(d->proven);
+        d->proven = json_incref(declared_wanted(d));
+        json_array_remove(d->route, 0);
+        d->first_leg = false;
+        begin_leg(d);
+        if (!declared_wanted(d))
+                d->result = DECLARED_PROVEN;
+}
+
+static bool others_touched(const struct declared *d, const json_t *listed, const char *name) {
+        for (size_t i = 0; i < json_array_size(d->touched); i++)
+                if (strcmp(name_at(d->touched, i), name) != 0 && names_have(listed, name_at(d->touched, i)))
+                        return true;
+        return d->published;
+}
+
+static void arrive_back(struct declared *d, const json_t *listed) {
+        if (d->alone && others_touched(d, listed, d->refuter)) {
+                json_array_remove(d->touched, place_of(d->touched, d->refuter));
+                enter(d, DECLARED_HALTED);
+                return;
+        }
+        d->result = d->alone ? DECLARED_REFUTED : DECLARED_UNDONE;
+        renew(&d->route);
+}
+
+/* DECLARED_STAGES: it was the last. */
+static enum declared_stage stage_after(const struct declared *d) {
+        bool down = progress_descends(d);
+
+        switch (d->stage) {
+        case DECLARED_PREPARE:
+                return DECLARED_SNAPSHOT;
+        case DECLARED_SNAPSHOT:
+                return down ? DECLARED_PUBLISH : DECLARED_MASTERS;
+        case DECLARED_MASTERS:
+                return down ? DECLARED_STAGES : DECLARED_KUBELETS;
+        case DECLARED_KUBELETS:
+                return down ? DECLARED_MASTERS : DECLARED_PUBLISH;
+        default:
+                return down ? DECLARED_KUBELETS : DECLARED_STAGES;
+        }
+}
+
+void progress_advance(struct declared *d, const json_t *listed) {
+        while (json_array_size(listed) && declared_wanted(d) && d->stage != DECLARED_HALTED &&
+               !progress_whose(d, listed))
+                if (stage_after(d) != DECLARED_STAGES)
+                        enter(d, stage_after(d));
+                else if (d->back)
+                        arrive_back(d, listed);
+                else
+                        prove(d);
+}
+
+bool progress_touch(struct declared *d, const char *name) {
+        bool publishes = d->stage == DECLARED_PUBLISH;
+        bool known = publishes ? d->published : names_have(d->touched, name);
+
+        if (publishes)
+                d->published = true;
+        else
+                names_add(d->touched, name);
+        return !known;
+}
+
+void progress_done(struct declared *d, const json_t *listed, const char *name) {
+        names_add(d->done, name);
+        progress_advance(d, listed);
+}
+
+static void turn_round(struct declared *d, bool back, bool alone) {
+        d->round++;
+        d->back = back;
+        d->alone = alone;
+        enter(d, DECLARED_PREPARE);
+}
+
+void progress_refute(struct declared *d, const json_t *listed, const char *name, const char *why) {
+        snprintf(d->refuter, sizeof d->refuter, "%s", name);
+        snprintf(d->why, sizeof d->why, "%s", why);
+        clean_blank(d->why);
+        /* No API server goes back below the kubelets of others, which may ask it. */
+        if (d->back || ((d->passed || (d->stage == DECLARED_KUBELETS && !progress_descends(d))) &&
+                        others_touched(d, listed, name))) {
+                d->round++;
+                enter(d, DECLARED_HALTED);
+                return;
+        }
+        turn_round(d, true, true);
+        progress_advance(d, listed);
+}
+
+void progress_undo(struct declared *d, const json_t *listed) {
+        turn_round(d, true, false);
+        progress_advance(d, listed);
+}
+
+void progress_again(struct declared *d) {
+        *d->refuter = *d->why = '\0';
+        turn_round(d, false, false);
+}
+
+void progress_note(struct declared *d, const char *text) {
+        if (json_array_size(d->notes) < NOTES)
+                names_add(d->notes, text);
+}

@@ -1,0 +1,129 @@
+#include "agent/base/diff.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/chrony.h"
+#include "agent/init/phase.h"
+#include "pki/kubelet.h"
+
+/* --- a dry run, while the authority is not there yet: files are named, never shown ------------------- */
+
+/* True when it is so, and all is said. */
+static bool only_kubeconfigs_named(struct phase_ctx *ctx, const char *sub) {
+        const char *name;
+
+        if (!phase_is_dry(ctx) || root_has_below(ctx->root, ctx->config->cert_dir, "ca.crt"))
+                return false;
+        for (size_t i = 0; (name = pki_kubeconfig_name(i)); i++) {
+                char path[64];
+
+                if (sub && strcmp(sub, "all") != 0 && strcmp(sub, name) != 0)
+                        continue;
+                if (ctx->join && !strcmp(name, "super-admin"))
+                        continue;
+                snprintf(path, sizeof path, "/etc/kubernetes/%s.conf", name);
+                phase_report(ctx, "kubeconfig", true, path);
+        }
+        return true;
+}
+
+static bool only_triarch_named(struct phase_ctx *ctx) {
+        char path[PATH_MAX];
+
+        if (!phase_is_dry(ctx) || root_has_below(ctx->root, ctx->config->cert_dir, "ca.crt"))
+                return false;
+        for (size_t i = 0; pki_triarch_path(i, path); i++)
+                phase_report(ctx, "certs", true, path);
+        return true;
+}
+
+bool phase_dry_kubelet(struct phase_ctx *ctx, const char *phase) {
+        if (!phase_is_dry(ctx) || root_has(ctx->root, KUBE_KUBELET_CONF))
+                return false;
+        phase_report(ctx, phase, true, PKI_KUBELET_CURRENT);
+        return true;
+}
+
+/* --- the phases ---------------------------------------------------------------------------------- */
+
+struct reporter {
+        struct phase_ctx *ctx;
+        const char *phase;
+};
+
+static void on_pki(void *userdata, enum pki_action action, const char *file) {
+        const struct reporter *r = userdata;
+
+        if (action == PKI_TEXT)
+                diff_print(stdout, "    ", "", file);
+        else
+                phase_report(r->ctx, r->phase, action == PKI_MADE, file);
+}
+
+static int certs_triarch(struct phase_ctx *ctx, const struct pki_params *p, struct error *e) {
+        struct reporter reporter = { ctx, "certs" };
+        struct pki_error pe = { 0 };
+        gid_t gid;
+        int r;
+
+        if (only_triarch_named(ctx))
+                return 0;
+        if ((r = phase_agent_gid(ctx, &gid, e)) < 0)
+                return r;
+        r = pki_triarch_ensure(p, gid, on_pki, &reporter, &pe);
+        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
+}
+
+int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        struct reporter reporter = { ctx, "certs" };
+        struct pki_error pe = { 0 };
+        struct pki_params p;
+        bool all = !sub || !strcmp(sub, "all");
+        int r;
+
+        if (sub && !strcmp(sub, "vip-key"))
+                return phase_vip_files(ctx, e);
+        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
+                return r;
+        if (all || strcmp(sub, "triarch") != 0) {
+                r = pki_certs_ensure(&p, all ? "all" : sub, on_pki, &reporter, &pe);
+                if (r < 0)
+                        return error_from_pki(e, EXIT_FAILED, &pe);
+        }
+        if ((all || !strcmp(sub, "triarch")) && (r = certs_triarch(ctx, &p, e)) < 0)
+                return r;
+        return all ? phase_vip_files(ctx, e) : 0;
+}
+
+int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        struct reporter reporter = { ctx, "kubeconfig" };
+        struct pki_error pe = { 0 };
+        struct pki_params p;
+        int r;
+
+        if (ctx->join && sub && !strcmp(sub, "super-admin")) /* that one is the first master's */
+                return 0;
+        if (only_kubeconfigs_named(ctx, sub))
+                return 0;
+        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
+                return r;
+        r = pki_kubeconfig_ensure(&p, sub ? sub : "all", on_pki, &reporter, &pe);
+        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
+}
+
+int phase_clock_gate(const struct phase_ctx *ctx, struct error *e) {
+        const struct config *c = ctx->config;
+        struct clock_state s;
+        struct timespec now;
+        char both[160];
+
+        clock_read(c->health.clock.port, 1000, c->time_max_offset_s, &s);
+        if (s.verdict != CLOCK_OFFSET || phase_ignored(c, "TimeSync"))
+                return 0;
+        clock_gettime(CLOCK_REALTIME, &now);
+        clock_both_times(&s, now, both, sizeof both);
+        return error_set(
+                e, EXIT_FAILED,
+                "nothing is signed while this machine's clock is known to be wrong (%s): %s; put the "
+                "time right, then run this again",
+                s.reason, both);
+}

@@ -1,0 +1,99 @@
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/etcd_own.h"
+#include "agent/init/phase.h"
+#include "agent/members/masters.h"
+#include "agent/render/file_set.h"
+#include "agent/util/file.h"
+#include <errno.h>
+
+enum { ETCD_MS = 9000 };
+
+/* The administrator's etcd has no member for this master. Who joins does this later. */
+static int enlist(struct phase_ctx *ctx, struct error *e) {
+        struct etcd_client client;
+        struct etcd_files files;
+        int r;
+
+        if (ctx->join || *ctx->root || !ctx->config->etcd_external.endpoints.n)
+                return 0;
+        if (phase_is_dry(ctx)) {
+                phase_would(ctx, "etcd", "enlisted this master in the external etcd");
+                return 0;
+        }
+        if ((r = etcd_own_client(ctx->config, ctx->root, ETCD_MS, &files, &client, e)) < 0)
+                return r;
+        r = masters_enlist_first(ctx->root, ctx->config, &client, e);
+        if (r > 0)
+                printf("[etcd] enlisted as a master in the external etcd at %s\n", client.endpoint);
+        return r < 0 ? r : 0;
+}
+
+/* A dry run names the shared files and never shows them, because they may be secrets. */
+static int store_files(struct phase_ctx *ctx, struct error *e) {
+        int r;
+
+        if (!ctx->files || ctx->files->n == 0)
+                return 0;
+        if (phase_is_dry(ctx)) {
+                if (!root_has(ctx->root, ctx->files->dir))
+                        phase_would(ctx, "control-plane", "stored %zu shared files in %s", ctx->files->n,
+                                    ctx->files->dir);
+                return 0;
+        }
+        if ((r = file_set_store(ctx->root, ctx->files, e)) > 0)
+                phase_report(ctx, "control-plane", true, ctx->files->dir);
+        return r < 0 ? r : 0;
+}
+
+int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        const char *dir = ctx->config->etcd_data_dir;
+        char real[PATH_MAX];
+        int r;
+
+        (void)sub;
+        if ((r = phase_values_new(ctx, &v, e)) < 0)
+                return r;
+        if (!phase_wanted(v, "etcd"))
+                return enlist(ctx, e);
+        r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : pki_mkdir_p(real, 0700);
+        if (r < 0)
+                return error_errno(e, r, dir, "make the directory");
+        if (phase_is_dry(ctx) && access(real, F_OK) < 0)
+                phase_would(ctx, "etcd", "made %s/", dir);
+        return phase_put_template(ctx, "etcd", v, "etcd", e);
+}
+
+static const struct {
+        const char *sub, *template;
+} pods[] = {
+        { "apiserver", "kube-apiserver" },
+        { "controller-manager", "kube-controller-manager" },
+        { "scheduler", "kube-scheduler" },
+};
+
+/* Beside an external etcd a witness has no static pod, and the kubelet complains of a missing directory. */
+static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
+        char dir[PATH_MAX];
+        int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
+                : phase_is_dry(ctx)                       ? 0
+                                                          : pki_mkdir_p(dir, 0700);
+
+        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "make the directory") : 0;
+}
+
+int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        int r;
+
+        if (ctx->config->witness)
+                return no_control_plane(ctx, e);
+        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
+                if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
+                        if ((r = phase_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
+                                return r;
+        return 0;
+}

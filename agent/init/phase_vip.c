@@ -1,0 +1,133 @@
+#include "agent/base/clean.h"
+#include "agent/base/jread.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/base/wait.h"
+#include "agent/init/phase.h"
+#include "agent/members/list.h"
+#include "agent/members/reconcile.h"
+#include "agent/members/vip_key.h"
+#include "agent/util/file.h"
+#include <errno.h>
+#include <sys/random.h>
+
+enum { FETCH_TRIES = 20, PAUSE_MS = 500 };
+
+/* What is made twice in the life of a cluster would part its masters: two keys, or two lists of one member
+ * each, who both had a majority. */
+static bool has_etcd(const struct phase_ctx *ctx) {
+        return root_has_below(ctx->root, ctx->config->etcd_data_dir, "member");
+}
+
+static int too_long(struct error *e, const char *path) {
+        return error_file(e, -ENAMETOOLONG, path, "the path is too long");
+}
+
+/* Who joins has the key from the master it asked. */
+static int key_file(struct phase_ctx *ctx, struct error *e) {
+        char path[PATH_MAX], dir[PATH_MAX];
+        bool made = false;
+        gid_t gid;
+        int r;
+
+        if (!ctx->join && has_etcd(ctx) && !root_has(ctx->root, TRIARCH_VIP_KEY))
+                return 0; /* lost: phase_vip_fetch() */
+        if (phase_is_dry(ctx)) {
+                if (!ctx->join || root_has(ctx->root, TRIARCH_VIP_KEY))
+                        phase_report(ctx, "certs", !root_has(ctx->root, TRIARCH_VIP_KEY), TRIARCH_VIP_KEY);
+                return 0;
+        }
+        if ((r = phase_agent_gid(ctx, &gid, e)) < 0)
+                return r;
+        if (!phase_path(ctx, TRIARCH_VIP_KEY, path) || !phase_path(ctx, TRIARCH_PKI_DIR, dir))
+                return too_long(e, TRIARCH_VIP_KEY);
+        if (!ctx->join && (r = pki_mkdir_p(dir, 0755)) < 0) {
+                return error_errno(e, r, NULL, "%s cannot be made", dir);
+        }
+        if ((r = ctx->join ? vip_key_check(path, gid, e) : vip_key_ensure(path, gid, &made, e)) < 0)
+                return r;
+        phase_report(ctx, "certs", made, TRIARCH_VIP_KEY);
+        return 0;
+}
+
+static int list_of_one(const struct config *c, struct vrrp_list *ret, struct error *e) {
+        struct vrrp_list_member *m = &ret->v[0];
+
+        *ret = (struct vrrp_list){ .gen = 1, .n = 1 };
+        if (!c->advertise_address || vrrp_ip_parse(c->advertise_address, &m->address) < 0)
+                return error_set(e, EXIT_INPUT, "no address of this machine is known");
+        if (getrandom(&m->id, sizeof m->id, 0) != sizeof m->id)
+                return error_set(e, EXIT_FAILED, "there is no randomness for a member's id");
+        m->id |= 1;                    /* never 0 */
+        m->id &= ~(UINT64_C(1) << 63); /* never UINT64_MAX */
+        snprintf(m->name, sizeof m->name, "%.*s", (int)sizeof m->name - 1, c->node_name);
+        return 0;
+}
+
+/* What an agent of an earlier life has heard of is worth nothing now. */
+static void forget_old_lists(const struct phase_ctx *ctx) {
+        char path[PATH_MAX];
+
+        if (root_path_below(path, ctx->root, ctx->config->state_dir, "members.json") == 0)
+                pki_file_remove(path);
+}
+
+static int members_file(struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        CLEANUP(freep) char *text = NULL;
+        struct phase_file f = { .path = TRIARCH_MEMBERS_FILE, .mode = 0644 };
+        struct vrrp_list list;
+        int r;
+
+        if (ctx->join || !config_by_majority(ctx->config) || root_has(ctx->root, TRIARCH_MEMBERS_FILE) ||
+            has_etcd(ctx))
+                return 0;
+        if ((r = list_of_one(ctx->config, &list, e)) < 0)
+                return r;
+        o = members_to_json(&list);
+        if (!(text = o ? json_dumps(o, JSON_INDENT(2)) : NULL))
+                return error_memory(e);
+        if (!phase_is_dry(ctx))
+                forget_old_lists(ctx);
+        f.text = text;
+        f.size = strlen(text);
+        return phase_put_file(ctx, "certs", &f, e);
+}
+
+int phase_vip_files(struct phase_ctx *ctx, struct error *e) {
+        int r = key_file(ctx, e);
+
+        return r < 0 ? r : members_file(ctx, e);
+}
+
+static void say(void *userdata, const char *text) {
+        (void)userdata;
+        clean_line(stdout, "[agent] %s", text);
+}
+
+static int fetch(struct phase_ctx *ctx, struct error *e) {
+        struct reconcile x;
+        int r = reconcile_init(&x, ctx->root, ctx->config, NULL, e);
+
+        x.say = say;
+        for (unsigned i = 0; r == 0 && i < FETCH_TRIES; i++) {
+                if ((r = reconcile_fetch(&x, e)) != -EAGAIN)
+                        return r;
+                wait_pause(PAUSE_MS);
+                r = 0;
+        }
+        return r < 0 ? r : -EAGAIN;
+}
+
+int phase_vip_fetch(struct phase_ctx *ctx, struct error *e) {
+        bool members = root_has(ctx->root, TRIARCH_MEMBERS_FILE), key = root_has(ctx->root, TRIARCH_VIP_KEY);
+        int r;
+
+        if (!config_by_majority(ctx->config) || (members && key))
+                return 0;
+        if ((r = fetch(ctx, e)) < 0)
+                return r;
+        phase_report(ctx, "agent", !members, TRIARCH_MEMBERS_FILE);
+        phase_report(ctx, "agent", !key, TRIARCH_VIP_KEY);
+        return 0;
+}

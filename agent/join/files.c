@@ -1,0 +1,21 @@
+/* The files that flags name, on a joining machine. They are checked before etcd gains or loses a member. */
+#include "agent/join/run.h"
+#include "agent/preflight/checks.h"
+#include <errno.h>
+
+int join_files(struct join *j, struct error *e) {
+        CLEANUP(enroll_bundle_done) struct enroll_bundle b = { 0 };
+        int r = join_bundle_load(j, &b, e);
+
+        if ((r < 0 && r != -ENOENT) || (r = file_set_store(j->root, &b.files, e)) < 0)
+                return r;
+        if (r > 0)
+                printf("[join] stored %zu shared files in %s\n", b.files.n, b.files.dir);
+        return preflight_run_files(&j->ctx, b.digests, e);
+}
+
+int join_patches_checked(struct join *j, struct error *e) {
+        int r = join_patches(j, e);
+
+        return r < 0 || !j->config->patches_dir ? r : preflight_run_files(&j->ctx, NULL, e);
+}

@@ -1,0 +1,79 @@
+/* A master that joins, and the proven generation. That comes from etcd: the bundle has a fixed list of
+ * entries, which masters of older releases share. */
+#include "agent/clients/etcd_own.h"
+#include "agent/generation/record.h"
+#include "agent/join/etcd.h"
+#include "agent/render/live_config.h"
+#include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
+
+static int ask(struct join *j, struct declared *ret, struct error *e) {
+        struct join_etcd x;
+        int r = join_etcd_begin(&x, j, "for the cluster's generation", j->config->timeouts.etcd_call_us, e);
+
+        if (r == 0 && join_etcd_is_external(j))
+                r = etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x.files, &x.client, e);
+        while (r == 0) {
+                if (join_etcd_is_external(j))
+                        etcd_own_pick(j->config, &x.client);
+                if ((join_etcd_is_external(j) || join_etcd_list(&x)) &&
+                    declared_load(&x.client, ret, &x.why) == 0)
+                        break;
+                r = join_etcd_pause(&x, e);
+        }
+        return r;
+}
+
+/* Enrolment has written that file, and has compared the clocks. A time that is still to come was a wrong
+ * clock's. */
+static bool came_since_enrolment(const json_t *generation) {
+        json_int_t at = json_integer_value(json_object_get(generation, "at"));
+        struct stat st;
+
+        return generation_number(generation) > 1 && stat(JOIN_DIR "/" JOIN_CONFIG, &st) == 0 &&
+               at > st.st_mtime && at <= time(NULL);
+}
+
+/* A change sees a joiner only once it is a member of etcd, and images may take long. */
+int join_check_generation(struct join *j, struct error *e) {
+        CLEANUP(config_freep) struct config *proven = NULL;
+        CLEANUP(declared_done) struct declared d = { 0 };
+        const struct config *c = j->config;
+        int r;
+
+        if (*j->root)
+                return 0;
+        if ((r = ask(j, &d, e)) < 0 || !d.proven || (r = generation_config(d.proven, c, &proven, e)) < 0)
+                return r;
+        if (!declared_wanted(&d) && !came_since_enrolment(d.proven) &&
+            in_force_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
+            (!config_vip(c) || !config_vip(proven) ||
+             config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the cluster's configuration has changed since this machine was let in, or is changing "
+                  "now; run "
+                  "`triarch reset` here, and join anew");
+        return -ESTALE;
+}
+
+int join_patches(struct join *j, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        char dir[PATH_MAX];
+        size_t size;
+        int r;
+
+        if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
+                return 0;
+        if ((r = ask(j, &d, e)) < 0 || !generation_patches_dir(generation_patches(d.proven), dir))
+                return r;
+        if ((r = generation_patches_write(generation_patches(d.proven), dir, e)) < 0)
+                return r;
+        printf("[join] the patches of generation %lld are in %s\n", (long long)generation_number(d.proven),
+               dir);
+        if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
+                return error_memory(e);
+        return join_file_put(j->root, JOIN_CONFIG, text, size, e);
+}

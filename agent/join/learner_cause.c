@@ -1,0 +1,164 @@
+#include "agent/join/learner_cause.h"
+#include "agent/base/paths.h"
+#include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/unit.h"
+#include "agent/config/fields.h"
+#include "agent/enroll/client.h"
+#include "agent/runtime/pod_reason.h"
+#include <dirent.h>
+#include <inttypes.h>
+#include <netinet/tcp.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+enum { PROBE_MS = 2000, MIB = 1 << 20, WAL_BYTES = 64 * MIB /* which etcd takes at once */ };
+
+static bool has_caller(const char *table) {
+        FILE *f = fopen(table, "re");
+        unsigned port, state;
+        bool found = false;
+        char line[256];
+
+        if (!f)
+                return false;
+        while (!found && fgets(line, sizeof line, f))
+                found = sscanf(line, "%*s %*[0-9A-F]:%x %*s %x", &port, &state) == 2 &&
+                        port == PORT_ETCD_MEMBERS && state == TCP_ESTABLISHED;
+        fclose(f);
+        return found;
+}
+
+bool learner_is_called(void) {
+        return has_caller("/proc/net/tcp") || has_caller("/proc/net/tcp6");
+}
+
+static void look_at_disk(const char *root, struct learner_facts *f) {
+        const struct dirent *entry;
+        char path[PATH_MAX];
+        struct statvfs fs;
+        struct stat st;
+        DIR *d;
+
+        if (root_path(path, root, f->data_dir) == 0 && statvfs(path, &fs) == 0 && fs.f_blocks > 0)
+                f->free_bytes = (uint64_t)fs.f_bfree * fs.f_frsize;
+        if (root_path_below(path, root, f->data_dir, "member/snap") < 0 || !(d = opendir(path)))
+                return;
+        while ((entry = readdir(d)))
+                if (fstatat(dirfd(d), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
+                        f->data_bytes += (uint64_t)st.st_size;
+        closedir(d);
+}
+
+static int try_connect(const char *url) {
+        char host[256], local[ENROLL_ADDRESS_SIZE];
+        const char *slashes = strstr(url, "//");
+        CLEANUP(closep) int fd = -1;
+        uint16_t port = 0;
+
+        if (!slashes || config_parse_host_port(slashes + 2, host, &port))
+                return -EINVAL;
+        fd = enroll_connect(host, port, NULL, PROBE_MS, local, NULL);
+        return fd < 0 ? fd : 0;
+}
+
+/* As one member calls another. A voter that dislikes the address in a certificate just hangs up. */
+static void look_at_peer(const struct etcd_files *files, const char *url, bool own, struct learner_facts *f) {
+        struct etcd_client peer = etcd_client_with(files, url, PROBE_MS);
+        struct etcd_version version;
+        struct error why = { 0 };
+        int r = try_connect(url);
+
+        if (r < 0) {
+                if (!own)
+                        snprintf(f->unreached, sizeof f->unreached, "%.255s (%.60s)", url, strerror(-r));
+                return;
+        }
+        r = etcd_version(&peer, &version, &why);
+        if (own) {
+                f->listens = true;
+                f->answers = r == 0;
+        }
+        if (r < 0 && !own && strstr(why.message, "time"))
+                snprintf(f->unreached, sizeof f->unreached, "%.255s (connected, but no answer)", url);
+        else if (r < 0 && (!own || strstr(why.message, "certificate")))
+                snprintf(f->refused, sizeof f->refused, "%.399s", why.message);
+}
+
+static void look_at_pod(const char *root, struct learner_facts *f) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        char manifest[PATH_MAX];
+        struct stat st;
+
+        if (root_path(manifest, root, KUBE_ETCD_MANIFEST) < 0 || stat(manifest, &st) < 0)
+                return;
+        last_words_of_pod(root, "etcd", st.st_mtime, f->etcd_said);
+        if (*root || f->listens || unit_bus_open(&b, NULL) < 0 ||
+            unit_state(b, UNIT_KUBELET, f->kubelet, NULL) < 0)
+                return;
+        if (strcmp(f->kubelet, "active") != 0)
+                last_words_of_kubelet(st.st_mtime, f->kubelet_said);
+        else
+                pod_reason_find("etcd", st.st_mtime, f->kubelet_said);
+}
+
+void learner_look(const char *root, const struct config *c, const struct etcd_client *voter,
+                  const struct etcd_members *members, const struct etcd_member *own,
+                  struct learner_facts *ret) {
+        struct etcd_files peer;
+
+        *ret = (struct learner_facts){ .data_dir = c->etcd_data_dir,
+                                       .free_bytes = UINT64_MAX,
+                                       .called = learner_is_called() };
+        if (learner_peer_files(root, c->cert_dir, &peer) == 0)
+                for (const struct etcd_member *m = members->v; m < members->v + members->n; m++)
+                        if (m == own || !m->learner)
+                                look_at_peer(&peer, m->peer_url, m == own, ret);
+        ret->behind = ret->answers ? learner_behind(voter, own) : LEARNER_SILENT;
+        look_at_disk(root, ret);
+        look_at_pod(root, ret);
+}
+
+#define SAY(...) snprintf(out, LEARNER_CAUSE_SIZE, __VA_ARGS__)
+
+static void why_not_running(const struct learner_facts *f, char out[LEARNER_CAUSE_SIZE]) {
+        const char *said = *f->kubelet_said ? f->kubelet_said : "nothing";
+
+        if (*f->kubelet && strcmp(f->kubelet, "active") != 0)
+                SAY("the kubelet does not run (%s), see `journalctl -u kubelet`; it said: %s", f->kubelet,
+                    said);
+        else if (strstr(f->etcd_said, "incompatible with") || strstr(f->etcd_said, "downgrade"))
+                SAY("the version of etcd's image does not fit the cluster's; its last words: %s",
+                    f->etcd_said);
+        else if (*f->etcd_said)
+                SAY("etcd starts and ends, its log is in /var/log/pods; its last words: %s", f->etcd_said);
+        else
+                SAY("the kubelet has not started etcd's pod, see `journalctl -u kubelet`; it said: %s", said);
+}
+
+/* What makes etcd end comes before the fact that it ends. */
+void learner_cause(const struct learner_facts *f, char out[LEARNER_CAUSE_SIZE]) {
+        if (f->free_bytes < WAL_BYTES || strstr(f->etcd_said, "no space left"))
+                SAY("the disk of %.256s is full (%" PRIu64 " MiB free); make room there", f->data_dir,
+                    f->free_bytes / MIB);
+        else if (*f->refused)
+                SAY("a peer certificate is not accepted; check the dates and addresses in etcd/peer.crt, and "
+                    "the clocks: %s",
+                    f->refused);
+        else if (*f->unreached)
+                SAY("no connection goes out to the member %s; open that port in the firewalls between",
+                    f->unreached);
+        else if (!f->listens)
+                why_not_running(f, out);
+        else if (!f->answers)
+                SAY("etcd is starting; its last line: %s", *f->etcd_said ? f->etcd_said : "none");
+        else if (!f->called)
+                SAY("no connection comes in from the other members; open TCP port %d of the new machine in "
+                    "the firewalls between",
+                    PORT_ETCD_MEMBERS);
+        else if (f->behind == LEARNER_SILENT)
+                SAY("etcd is connected and receives the cluster's data: %" PRIu64 " MiB so far",
+                    f->data_bytes / MIB);
+        else
+                SAY("etcd is connected and catches up: %" PRIu64 " entries behind", f->behind);
+}

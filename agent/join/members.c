@@ -1,0 +1,103 @@
+#include "agent/base/clean.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/base/wait.h"
+#include "agent/join/run.h"
+#include "agent/members/list.h"
+#include "agent/members/reconcile.h"
+#include <errno.h>
+
+enum { LIMIT_S = 120, PAUSE_MS = 300 };
+
+static void say(void *userdata, const char *text) {
+        (void)userdata;
+        clean_line(stdout, "[vip] %s", text);
+        fflush(stdout);
+}
+
+/* Who is asked: this machine's own etcd (NULL), or, while that does not serve yet, the others in turn. */
+static const char *ask_whom(const struct join *j, bool others, unsigned turn) {
+        if (!others || j->config->etcd_external.endpoints.n > 0 || j->state.n_endpoints == 0)
+                return NULL;
+        return j->state.endpoints[turn % j->state.n_endpoints];
+}
+
+static int try_once(struct join *j, const char *endpoint, int (*try)(struct reconcile *x, struct error *e),
+                    struct error *e) {
+        struct reconcile x;
+        int r = reconcile_init(&x, j->root, j->config, endpoint, e);
+
+        if (r < 0)
+                return r;
+        x.say = say;
+        x.agent = true;
+        return try(&x, e);
+}
+
+/* Until `try` says 1, with its reasons. */
+static int until(struct join *j, const char *what, bool others,
+                 int (*try)(struct reconcile *x, struct error *e), struct error *e) {
+        struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        unsigned turn = 0;
+        int r;
+
+        if (!config_by_majority(j->config))
+                return 0;
+        if ((r = config_resolve(j->config, e)) < 0)
+                return r;
+        while ((r = try_once(j, ask_whom(j, others, turn++), try, e)) == 0) {
+                if (wait_is_over(&w)) {
+                        char why[sizeof e->message];
+
+                        memcpy(why, e->message, sizeof why);
+                        error_set(e, EXIT_FAILED,
+                                  "gave up after %d s waiting %s: %.600s; `triarch join` goes on from here",
+                                  LIMIT_S, what, why);
+                        return -ETIMEDOUT;
+                }
+                if (wait_tells(&w)) {
+                        clean_line(stdout, "[vip] waiting %s, %u s more at most: %s", what, wait_left_s(&w),
+                                   e->message);
+                        fflush(stdout);
+                }
+                wait_pause(PAUSE_MS);
+        }
+        return r < 0 ? r : 0;
+}
+
+static int fetch(struct reconcile *x, struct error *e) {
+        int r = reconcile_fetch(x, e);
+
+        if (r == 0)
+                r = reconcile_note_id(x, e);
+        return r == -ENOENT || r == -EAGAIN ? 0 : r < 0 ? r : 1;
+}
+
+int join_members_fetch(struct join *j, struct error *e) {
+        return until(j, "for the list of the virtual address's members", true, fetch, e);
+}
+
+/* The list with this machine in it, as it was just stored. */
+static void warn_size(const struct join *j) {
+        const struct vip_config *v = config_vip(j->config);
+        struct vrrp_list list;
+        char path[PATH_MAX], text[256];
+        size_t witnesses = 0;
+        struct error unused;
+
+        if (!v || root_path(path, j->root, TRIARCH_MEMBERS_FILE) < 0 ||
+            members_load(path, &list, &unused) < 0)
+                return;
+        for (size_t i = 0; i < list.n; i++)
+                witnesses += list.v[i].witness;
+        if (config_size_warning(v->election, list.n, witnesses, text, sizeof text))
+                clean_line(stderr, "triarch: warning: %s", text);
+}
+
+int join_members_enter(struct join *j, struct error *e) {
+        int r = until(j, "to have a vote on the virtual address", false, reconcile_enter, e);
+
+        if (r == 0)
+                warn_size(j);
+        return r;
+}

@@ -1,0 +1,112 @@
+#include "agent/join/reset.h"
+#include "agent/base/clean.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/host/parts.h"
+#include "agent/join/journal.h"
+#include "agent/members/list.h"
+#include <openssl/crypto.h>
+#include <stdarg.h>
+
+void reset_warn(struct reset *r, const char *fmt, ...) {
+        va_list ap;
+
+        fflush(stdout);
+        fputs("triarch: warning: ", stderr);
+        va_start(ap, fmt);
+        clean_vline(stderr, fmt, ap);
+        va_end(ap);
+        r->warnings++;
+}
+
+void reset_done(struct reset *r) {
+        config_free(r->config);
+        free(r->found);
+}
+
+bool reset_keeps(const struct reset *r, const char *name) {
+        size_t n = strlen(name);
+
+        for (const char *at = r->found; n && at && (at = strstr(at, name)); at++)
+                if ((at == r->found || at[-1] == '\n') && at[n] == '\n')
+                        return true;
+        return false;
+}
+
+/* A worker has no config.yaml, and a master gets it late: the journal of its join tells what it was made
+ * from. */
+static void load_journal(struct reset *r) {
+        const struct config_flags none = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        struct join_state s;
+        struct error why;
+        size_t size;
+
+        if (join_state_load(r->root, &s, &why) < 0)
+                return;
+        OPENSSL_cleanse(s.key, sizeof s.key);
+        r->worker = s.role == ENROLL_WORKER;
+        snprintf(r->node_name, sizeof r->node_name, "%s", s.node_name);
+        if (r->config || join_file_get(r->root, JOIN_CONFIG, &text, &size, &why) < 0)
+                return;
+        if (config_parse(text, size, JOIN_CONFIG, &none, &r->config, &why) < 0)
+                reset_warn(r,
+                           "the configuration in the join journal cannot be read (%s); the usual places "
+                           "are reset",
+                           why.message);
+}
+
+static bool leaves_only_witnesses(const struct reset *r) {
+        struct vrrp_list list;
+        char path[PATH_MAX];
+        bool any = false;
+
+        if (!r->config || root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 ||
+            members_load(path, &list, NULL) < 0)
+                return false;
+        for (const struct vrrp_list_member *m = list.v; m < list.v + list.n; m++) {
+                if (!strncmp(m->name, r->config->node_name, sizeof m->name - 1))
+                        continue;
+                if (!m->witness)
+                        return false;
+                any = true;
+        }
+        return any;
+}
+
+/* A configuration that cannot be read must not keep anybody from resetting: then defaults serve. */
+int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e) {
+        const struct config_flags none = { 0 };
+        char path[PATH_MAX];
+        struct error why;
+
+        *ret = (struct reset){ .root = root };
+        if (root_path(path, root, TRIARCH_CONFIG_FILE) < 0)
+                return error_set(e, EXIT_INPUT, "--root is too long");
+        if (access(path, F_OK) == 0 && config_load(path, &none, &ret->config, &why) < 0)
+                reset_warn(ret, "%s cannot be read (%s); the usual places are reset", TRIARCH_CONFIG_FILE,
+                           why.message);
+        load_journal(ret);
+        ret->last_master = leaves_only_witnesses(ret);
+        snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s",
+                 cert_dir                               ? cert_dir
+                 : ret->config && ret->config->cert_dir ? ret->config->cert_dir
+                                                        : KUBE_PKI_DIR);
+        snprintf(ret->etcd_dir, sizeof ret->etcd_dir, "%s",
+                 ret->config && ret->config->etcd_data_dir ? ret->config->etcd_data_dir : KUBE_ETCD_DIR);
+        return 0;
+}
+
+static void on_warning(void *userdata, const char *text) {
+        reset_warn(userdata, "%s", text);
+}
+
+int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
+        unsigned n = 0;
+        int k = host_undo(r->root, b, on_warning, r, &n, e);
+
+        r->removed += n;
+        if (k < 0 || (k = reset_files(r, e)) < 0)
+                return k;
+        return b ? unit_daemon_reload(b, e) : 0;
+}

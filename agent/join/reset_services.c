@@ -1,0 +1,169 @@
+#include "agent/base/ports.h"
+#include "agent/base/wait.h"
+#include "agent/clients/unit.h"
+#include "agent/join/first_start.h"
+#include "agent/join/reset.h"
+#include "agent/preflight/checks.h"
+#include "vrrp/router/group.h"
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+
+#define KUBELET_PODS "/var/lib/kubelet/pods"
+
+enum { STOP_TIMEOUT_S = 90, PODS_TIMEOUT_S = 60 };
+
+static const struct {
+        const char *name;
+        bool agent; /* else the kubelet's turn, later */
+} units[] = {
+        { UNIT_UPKEEP, true },        { UNIT_RECONCILE, true }, { UNIT_RETIRE, true },   { UNIT_AGENT, true },
+        { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },    { UNIT_KUBELET, false },
+};
+
+/* A static unit file (the enrolment service) is never enabled, and a missing one is already off. */
+static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct error *e) {
+        bool changed, enabled;
+        char state[32];
+        int r;
+
+        if ((r = unit_state(b, unit, state, e)) < 0)
+                return r;
+        if (!strcmp(state, "not-found"))
+                return 0;
+        if (strcmp(state, "inactive") != 0 && strcmp(state, "failed") != 0) {
+                printf("[reset] stopping %s\n", unit);
+                fflush(stdout);
+                if ((r = unit_stop(b, unit, STOP_TIMEOUT_S, e)) < 0)
+                        return r;
+        }
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled || !disable)
+                return r;
+        return unit_disable(b, unit, &changed, e);
+}
+
+static int units_off(const struct reset *of, struct unit_bus *b, bool agent, struct error *e) {
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
+                if (units[i].agent == agent)
+                        r = unit_off(b, units[i].name, !reset_keeps(of, units[i].name), e);
+        return r;
+}
+
+static bool flush_address(const struct vrrp_ip *ip, struct error *e) {
+        unsigned removed = 0;
+        int k = vrrp_address_flush(ip, NULL, &removed);
+
+        if (k < 0) {
+                error_set(e, EXIT_FAILED, "the virtual address %s cannot be removed: %s", vrrp_ip_text(ip).v,
+                          strerror(-k));
+                return false;
+        }
+        if (removed)
+                printf("[reset] %s removed from the interface\n", vrrp_ip_text(ip).v);
+        return true;
+}
+
+static bool flush_addresses(const struct config *c, struct error *e) {
+        for (size_t i = 0; c && i < c->vips.n; i++)
+                for (size_t j = 0; j < c->vips.items[i].n_addresses; j++)
+                        if (!flush_address(&c->vips.items[i].addresses[j].ip, e))
+                                return false;
+        return true;
+}
+
+static int agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = units_off(r, b, true, e);
+
+        if (k < 0)
+                return k;
+        return flush_addresses(r->config, e) ? 0 : -EIO;
+}
+
+/* The first port of a static pod on which something listens, 0 when none. */
+static unsigned busy_port(const struct reset *r, bool etcd) {
+        const unsigned ports[] = { r->config ? r->config->bind_port : PORT_API_SERVER, PORT_SCHEDULER,
+                                   PORT_CONTROLLER_MANAGER, PORT_ETCD_CLIENTS, PORT_ETCD_MEMBERS };
+
+        for (size_t i = 0; i < ARRAY_SIZE(ports) - (etcd ? 0 : 2); i++)
+                if (preflight_try_listen((uint16_t)ports[i], (struct in_addr){ INADDR_ANY }) == -EADDRINUSE)
+                        return ports[i];
+        return 0;
+}
+
+/* The kubelet names a pod's directory by its uid: a static pod's is a hash without the dashes of a UUID. */
+unsigned reset_count_pods(const char *dir, bool of_static) {
+        DIR *d = opendir(dir);
+        const struct dirent *entry;
+        unsigned n = 0;
+
+        while (d && (entry = readdir(d)))
+                n += *entry->d_name != '.' && (strchr(entry->d_name, '-') == NULL) == of_static;
+        if (d)
+                closedir(d);
+        return n;
+}
+
+static bool kubelet_runs(struct unit_bus *b) {
+        char state[32];
+
+        return unit_state(b, UNIT_KUBELET, state, NULL) == 0 && !strcmp(state, "active");
+}
+
+static void warn_of_the_rest(struct reset *r, unsigned port) {
+        unsigned others = reset_count_pods(KUBELET_PODS, false);
+
+        if (port)
+                reset_warn(r,
+                           "something still listens on port %u: end the containers that are left through the "
+                           "container runtime",
+                           port);
+        if (others)
+                reset_warn(r,
+                           "%u other pods were on this machine (" KUBELET_PODS
+                           "): end their containers through the container runtime",
+                           others);
+}
+
+/* The kubelet ends a static pod when its manifest is gone, so it must still run here. Its ports are closed
+ * before its sandbox is gone; of that the pod's directory tells, which the kubelet removes last. */
+void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
+        bool runs = kubelet_runs(b);
+        unsigned port = 0, pods = 0;
+        struct error why;
+
+        if (etcd && join_first_end(r->root, &why) < 0)
+                reset_warn(r, "the pod of etcd's first start is left: %s", why.message);
+        for (unsigned tenths = 0; tenths < PODS_TIMEOUT_S * 10; tenths++) {
+                port = busy_port(r, etcd);
+                pods = etcd ? reset_count_pods(KUBELET_PODS, true) : 0;
+                if (!runs || (!port && !pods))
+                        break;
+                if (tenths % 100 == 0)
+                        printf("[reset] waiting for the static pods to end (%s %u; %u s of %d s)\n",
+                               port ? "port" : "pods left:", port ? port : pods, tenths / 10, PODS_TIMEOUT_S);
+                fflush(stdout);
+                wait_pause(100);
+        }
+        if (etcd)
+                warn_of_the_rest(r, port);
+}
+
+int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = b ? agent_off(r, b, e) : 0;
+
+        if (k < 0 || (k = reset_manifests(r, false, e)) < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, false);
+        return 0;
+}
+
+int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = reset_manifests(r, true, e);
+
+        if (k < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, true);
+        return units_off(r, b, false, e);
+}

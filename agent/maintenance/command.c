@@ -1,0 +1,91 @@
+#include "agent/maintenance/command.h"
+#include "agent/clients/shutdown.h"
+#include "agent/maintenance/facts.h"
+#include "agent/maintenance/state.h"
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+
+extern char **environ;
+
+int command_check(const char *program, struct error *e) {
+        const char *path = getenv("PATH"), *end;
+        char file[PATH_MAX];
+
+        if (strchr(program, '/'))
+                return access(program, X_OK) == 0 ? 0 : error_errno(e, -errno, program, "cannot be run");
+        for (const char *dir = path ? path : "/usr/sbin:/usr/bin:/sbin:/bin"; dir;
+             dir = *end ? end + 1 : NULL) {
+                end = strchrnul(dir, ':');
+                snprintf(file, sizeof file, "%.*s/%s", (int)(end - dir), dir, program);
+                if (access(file, X_OK) == 0)
+                        return 0;
+        }
+        error_set(e, EXIT_INPUT, "there is no program \"%s\"", program);
+        return -ENOENT;
+}
+
+/* SIGPIPE is ignored here, and not by the command. */
+static int spawn(struct command *c) {
+        posix_spawnattr_t attr;
+        sigset_t usual;
+        int r;
+
+        sigemptyset(&usual);
+        sigaddset(&usual, SIGPIPE);
+        if ((r = posix_spawnattr_init(&attr)))
+                return r;
+        posix_spawnattr_setsigdefault(&attr, &usual);
+        posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGDEF);
+        r = posix_spawnp(&c->pid, c->argv[0], NULL, &attr, c->argv, environ);
+        posix_spawnattr_destroy(&attr);
+        return r;
+}
+
+static enum turn_result give_up(void) {
+        upkeep_note_store(&(struct upkeep_note){ 0 }, NULL);
+        return TURN_FAILS;
+}
+
+enum turn_result command_begin(void *userdata, const struct turn_journal *j, uint64_t until_us,
+                               struct error *e) {
+        struct command *c = userdata;
+        struct upkeep_note note = { .id = j->id };
+        int r;
+
+        if ((r = boot_id(note.boot)) < 0) {
+                error_errno(e, r, NULL, "this boot has no id");
+                return TURN_FAILS;
+        }
+        if (upkeep_note_store(&note, e) < 0)
+                return TURN_FAILS;
+        if (upkeep_now_us() >=
+            until_us) { /* the disk took its time; what was seen of the others is too old */
+                error_set(e, EXIT_FAILED, "it took too long to begin");
+                return give_up();
+        }
+        if (c->argv && (r = spawn(c))) {
+                error_errno(e, -r, c->argv[0], "cannot be run");
+                c->refused = true;
+                return give_up();
+        }
+        c->begun = true;
+        if (c->pid > 0 && upkeep_note_process(&note, c->pid) == 0)
+                upkeep_note_store(&note, NULL); /* else its end is not waited for by others than us */
+        return TURN_WENT;
+}
+
+int command_wait(const struct command *c) {
+        int status = 0;
+
+        signal(SIGINT, SIG_IGN);
+        signal(SIGQUIT, SIG_IGN);
+        signal(SIGTERM, SIG_DFL);
+        if (signal(SIGHUP, SIG_DFL) == SIG_IGN) /* nohup */
+                signal(SIGHUP, SIG_IGN);
+        while (waitpid(c->pid, &status, 0) < 0)
+                if (errno != EINTR)
+                        return EXIT_FAILED;
+        return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}

@@ -1,0 +1,209 @@
+/* The record and the journal as JSON of format 1. Words, not numbers: each release may add some. */
+#include "agent/base/jread.h"
+#include "agent/maintenance/lock_journal.h"
+#include "agent/util/macros.h"
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Its place in a table of words, or n. */
+static unsigned find_word(const char *(*word)(unsigned), unsigned n, const char *text) {
+        for (unsigned i = 0; i < n; i++)
+                if (strcmp(word(i), text) == 0)
+                        return i;
+        return n;
+}
+
+static const char *stops_word(unsigned i) {
+        return turn_stops_word((enum turn_stops)i);
+}
+
+static const char *step_word(unsigned i) {
+        return turn_step_word((enum turn_step)i);
+}
+
+static const char *phase_word(unsigned i) {
+        return turn_phase_word((enum turn_phase)i);
+}
+
+static const char *outcome_word(unsigned i) {
+        static const char *const words[] = { "open", "proven", "refuted", "unknown" };
+
+        return words[i];
+}
+
+static void hex_of(uint64_t id, char out[17]) {
+        uint8_t b[8];
+
+        for (unsigned i = 0; i < 8; i++)
+                b[i] = (uint8_t)(id >> (56 - 8 * i));
+        hex_encode(b, sizeof b, out);
+}
+
+static uint64_t id_of(const uint8_t b[8]) {
+        uint64_t id = 0;
+
+        for (unsigned i = 0; i < 8; i++)
+                id = id << 8 | b[i];
+        return id;
+}
+
+/* Takes the reference. */
+static int render(json_t *o, char *out, size_t size) {
+        size_t n = o ? json_dumpb(o, out, size - 1, JSON_COMPACT) : 0;
+
+        json_decref(o);
+        if (n == 0 || n > size - 1)
+                return -ENOMEM;
+        out[n] = '\0';
+        return (int)n;
+}
+
+/* --- the record */
+
+static int refuted_from_json(const json_t *list, struct turn_record *r) {
+        for (r->n_refuted = 0; r->n_refuted < json_array_size(list); r->n_refuted++) {
+                struct turn_refuted *one = &r->refuted[r->n_refuted];
+                const struct jread_field fields[] = {
+                        { .name = "change",
+                          .type = JREAD_STRING,
+                          .target = one->change,
+                          .size = TURN_CHANGE },
+                        { .name = "node", .type = JREAD_STRING, .target = one->node, .size = TURN_NODE },
+                        { 0 },
+                };
+                int q = jread_object(json_array_get(list, r->n_refuted), fields, NULL);
+
+                if (q < 0)
+                        return q;
+        }
+        return 0;
+}
+
+int turn_record_parse(const char *text, size_t size, struct turn_record *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        int64_t number;
+        uint8_t id[8];
+        json_t *refuted = NULL;
+        char stops[TURN_WORD];
+        const struct jread_field fields[] = {
+                { .name = "number", .type = JREAD_INT, .target = &number, .min = 1, .max = INT64_MAX / 2 },
+                { .name = "node", .type = JREAD_STRING, .target = ret->node, .size = sizeof ret->node },
+                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
+                { .name = "step", .type = JREAD_STRING, .target = ret->step, .size = sizeof ret->step },
+                { .name = "stops", .type = JREAD_STRING, .target = stops, .size = sizeof stops },
+                { .name = "since",
+                  .type = JREAD_INT,
+                  .target = &ret->since_s,
+                  .min = INT64_MIN,
+                  .max = INT64_MAX },
+                { .name = "held", .type = JREAD_BOOL, .target = &ret->held },
+                { .name = "refuted", .type = JREAD_ARRAY, .target = &refuted, .size = TURN_REFUTED },
+                { 0 },
+        };
+        int r;
+
+        *ret = (struct turn_record){ 0 };
+        if ((r = jread_object(o, fields, NULL)) < 0 || (r = refuted_from_json(refuted, ret)) < 0) {
+                *ret = (struct turn_record){ 0 };
+                return r;
+        }
+        ret->number = (uint64_t)number;
+        ret->id = id_of(id);
+        ret->stops = (enum turn_stops)find_word(stops_word, TURN_STOPS_MACHINE, stops);
+        return 0;
+}
+
+int turn_record_render(const struct turn_record *r, char *out, size_t size) {
+        json_t *refuted = json_array();
+        char id[17];
+
+        hex_of(r->id, id);
+        for (size_t i = 0; i < r->n_refuted; i++)
+                if (json_array_append_new(refuted, json_pack("{s:s, s:s}", "change", r->refuted[i].change,
+                                                             "node", r->refuted[i].node)) < 0) {
+                        json_decref(refuted);
+                        return -ENOMEM;
+                }
+        return render(json_pack("{s:i, s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:o}", "format", 1, "number",
+                                (json_int_t)r->number, "node", r->node, "id", id, "boot", r->boot, "step",
+                                r->step, "stops", turn_stops_word(r->stops), "since", (json_int_t)r->since_s,
+                                "held", r->held, "refuted", refuted),
+                      out, size);
+}
+
+/* --- the journal */
+
+/* The first word that this release does not know is what people are told. */
+static bool journal_words(struct turn_journal *j, const char *phase, const char *step, const char *outcome) {
+        const char *strange = NULL;
+
+        j->phase = (enum turn_phase)find_word(phase_word, TURN_STRANGE, phase);
+        j->due.step = (enum turn_step)find_word(step_word, TURN_STEPS, step);
+        j->outcome = (enum turn_outcome)find_word(outcome_word, TURN_UNKNOWN + 1, outcome);
+        if (j->phase == TURN_STRANGE)
+                strange = phase;
+        else if (j->due.step == TURN_STEPS)
+                strange = step;
+        else if (j->outcome > TURN_UNKNOWN)
+                strange = outcome;
+        if (strange) {
+                *j = (struct turn_journal){ .phase = TURN_STRANGE };
+                snprintf(j->strange, sizeof j->strange, "%s", strange);
+        }
+        return !strange;
+}
+
+void turn_journal_parse(const char *text, size_t size, struct turn_journal *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        struct turn_due *d = &ret->due;
+        char phase[TURN_WORD], step[TURN_WORD], outcome[TURN_WORD];
+        uint8_t id[8];
+        int64_t tries, seen;
+        const struct jread_field fields[] = {
+                { .name = "phase", .type = JREAD_STRING, .target = phase, .size = sizeof phase },
+                { .name = "step", .type = JREAD_STRING, .target = step, .size = sizeof step },
+                { .name = "change", .type = JREAD_STRING, .target = d->change, .size = sizeof d->change },
+                { .name = "can_take_back", .type = JREAD_BOOL, .target = &d->can_take_back },
+                { .name = "by_command", .type = JREAD_BOOL, .target = &d->by_command },
+                { .name = "again", .type = JREAD_BOOL, .target = &d->again },
+                { .name = "reboots", .type = JREAD_BOOL, .target = &d->reboots },
+                { .name = "last_week", .type = JREAD_BOOL, .target = &d->last_week },
+                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
+                { .name = "outcome", .type = JREAD_STRING, .target = outcome, .size = sizeof outcome },
+                { .name = "tries", .type = JREAD_INT, .target = &tries, .max = INT32_MAX },
+                { .name = "standby", .type = JREAD_BOOL, .target = &ret->standby },
+                { .name = "seen", .type = JREAD_INT, .target = &seen, .max = INT64_MAX / 2 },
+                { 0 },
+        };
+
+        *ret = (struct turn_journal){ 0 };
+        if (jread_object(o, fields, NULL) < 0) {
+                *ret = (struct turn_journal){ .phase = TURN_STRANGE };
+                return;
+        }
+        if (!journal_words(ret, phase, step, outcome))
+                return;
+        ret->id = id_of(id);
+        ret->rescue = json_is_true(json_object_get(o, "rescue"));
+        ret->tries = (unsigned)tries;
+        ret->seen = (uint64_t)seen;
+}
+
+int turn_journal_render(const struct turn_journal *j, char *out, size_t size) {
+        const struct turn_due *d = &j->due;
+        char id[17];
+
+        hex_of(j->id, id);
+        return render(
+                json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:i, s:b, s:I, s:o*}",
+                          "format", 1, "phase", turn_phase_word(j->phase), "step", turn_step_word(d->step),
+                          "change", d->change, "can_take_back", d->can_take_back, "by_command", d->by_command,
+                          "again", d->again, "reboots", d->reboots, "last_week", d->last_week, "id", id,
+                          "boot", j->boot, "outcome", outcome_word(j->outcome), "tries", (int)j->tries,
+                          "standby", j->standby, "seen", (json_int_t)j->seen, "rescue",
+                          j->rescue ? json_true() : NULL),
+                out, size);
+}

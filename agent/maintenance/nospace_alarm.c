@@ -1,0 +1,45 @@
+#include "agent/maintenance/nospace_alarm.h"
+#include "agent/base/jread.h"
+#include "agent/clients/unit.h"
+#include "agent/maintenance/facts.h"
+#include "agent/maintenance/state.h"
+
+#define WHY_FILE "full.json"
+enum { ASK_MS = 1000, EVERY_US = 20000000 };
+
+static bool is_raised(const struct config *c) {
+        struct etcd_status status;
+        struct upkeep_etcd x;
+        struct error e;
+
+        if (!c->cluster || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
+                return false;
+        x.client.timeout_ms = ASK_MS;
+        return etcd_status(&x.client, &status, &e) == 0 && status.full;
+}
+
+void space_alarm_wake(const struct config *c, uint64_t *next_us) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (upkeep_now_us() < *next_us)
+                return;
+        *next_us = upkeep_now_us() + EVERY_US;
+        if (is_raised(c) && unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, UNIT_UPKEEP, 0, NULL);
+}
+
+void space_alarm_note(const char *why) {
+        CLEANUP(jread_decref) json_t *before = upkeep_json_load("", WHY_FILE);
+        CLEANUP(jread_decref) json_t *o = json_pack("{s:s?}", "why", why);
+
+        if (!why)
+                upkeep_json_remove("", WHY_FILE);
+        else if (!json_equal(o, before))
+                (void)upkeep_json_store("", WHY_FILE, o);
+}
+
+json_t *space_alarm_json(const struct config *c) {
+        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", WHY_FILE);
+
+        return is_raised(c) ? json_pack("{s:s}", "why", json_text(o, "why")) : json_null();
+}

@@ -1,0 +1,188 @@
+#include "agent/maintenance/restart.h"
+#include "agent/base/paths.h"
+#include "agent/certs/leaves.h"
+#include "agent/certs/verify_file.h"
+#include "agent/clients/unit.h"
+#include "agent/maintenance/facts.h"
+#include "agent/runtime/cri_container.h"
+#include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#define DAY_S INT64_C(86400)
+
+/* What the kubelet gives its pods, too. */
+enum { GRACE_S = 30 };
+/* Of the year that the loopback certificate lasts. */
+enum { API_DAYS = 270, API_SPREAD_DAYS = 45, API_ALL_DAYS = 365 };
+/* A server that reads its files again has done so by then. */
+enum { TAKE_UP_S = 300 };
+
+static const struct restart_row {
+        enum turn_step step;
+        const char *component;
+        const char *reads;     /* once, when it starts */
+        const char *serves[2]; /* leaves that it should take up by itself */
+} rows[RESTARTS] = {
+        { TURN_STEP_CONTROLLER_MANAGER, "kube-controller-manager",
+          .reads = KUBE_DIR "/controller-manager.conf" },
+        { TURN_STEP_SCHEDULER, "kube-scheduler", .reads = KUBE_DIR "/scheduler.conf" },
+        { TURN_STEP_APISERVER, "kube-apiserver", .serves = { "apiserver" } },
+        /* Last: with one or two masters it waits for a person, and would keep the others waiting. */
+        { TURN_STEP_ETCD, "etcd", .serves = { "etcd-server", "etcd-peer" } },
+};
+
+int64_t restart_api_due(const char *node, int64_t started_s) {
+        uint32_t hash = 2166136261; /* FNV-1a */
+
+        for (; *node; node++)
+                hash = (hash ^ (uint8_t)*node) * 16777619;
+        return started_s + (API_DAYS + hash % API_SPREAD_DAYS) * DAY_S;
+}
+
+/* A container that was started in the second in which the file was written may have read either. */
+static int64_t written_since(const char *path, int64_t started_s) {
+        struct stat st;
+
+        return stat(path, &st) == 0 && st.st_mtim.tv_sec >= started_s ? st.st_mtim.tv_sec : INT64_MAX;
+}
+
+/* What one restart has not mended, a second one will not: only a file that is younger than the server counts.
+ */
+static void look_at_port(const struct config *c, const char *name, struct restart *x) {
+        struct pki_params p = leaves_params("", c);
+        struct served_port port;
+        struct pki_leaf leaf;
+        struct served served;
+        struct trial trial;
+        int64_t due_s;
+
+        if (pki_leaf_named(&p, name, &leaf) <= 0 || !served_port_of(c, name, &port) ||
+            (due_s = written_since(leaf.path, x->started_s)) == INT64_MAX)
+                return;
+        served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
+        trial = trial_load("", name);
+        if (!trial_wants_restart(&trial, &leaf, &served, p.now))
+                return;
+        if (trial_state(&trial, &leaf) != TRIAL_OPEN)
+                due_s += TAKE_UP_S;
+        if (due_s < x->due_s)
+                x->due_s = due_s;
+        if (served.ends < x->ends_s)
+                x->ends_s = served.ends;
+}
+
+static void find_due(const struct config *c, const struct restart_row *row, struct restart *x) {
+        if (row->reads)
+                x->due_s = written_since(row->reads, x->started_s);
+        if (row->step == TURN_STEP_APISERVER) {
+                x->due_s = restart_api_due(c->node_name, x->started_s);
+                x->ends_s = x->started_s + API_ALL_DAYS * DAY_S;
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(row->serves) && row->serves[i]; i++)
+                look_at_port(c, row->serves[i], x);
+}
+
+static int find(const struct config *c, struct cri *cri, const struct restart_row *row, struct restart *ret,
+                struct cri_container *container, struct error *e) {
+        int r = cri_container_find(cri, row->component, c->node_name, container, e);
+
+        *ret = (struct restart){
+                .step = row->step, .component = row->component, .due_s = INT64_MAX, .ends_s = INT64_MAX
+        };
+        if (r <= 0)
+                return r;
+        ret->started_s = container->started_us / 1000000;
+        find_due(c, row, ret);
+        return 1;
+}
+
+int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_container container;
+        int r = cri_new(c->cri_socket, &cri, e);
+
+        for (size_t i = 0; i < RESTARTS && r >= 0; i++)
+                r = find(c, cri, &rows[i], &ret[i], &container, e);
+        return r < 0 ? r : 0;
+}
+
+/* Its name tells this occasion from the next one: what came to nothing today says nothing of next year. */
+static void name_change(const struct restart *x, char out[TURN_CHANGE]) {
+        time_t since = x->step == TURN_STEP_APISERVER ? x->started_s : x->due_s;
+        char day[16] = "";
+        struct tm tm;
+
+        if (gmtime_r(&since, &tm))
+                strftime(day, sizeof day, "%Y-%m-%d", &tm);
+        snprintf(out, TURN_CHANGE, "%s of %s", x->component, day);
+}
+
+void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct turn_due *ret) {
+        *ret = (struct turn_due){ 0 };
+        for (size_t i = 0; i < RESTARTS; i++) {
+                const struct restart *x = &list[i];
+
+                if (x->due_s > now_s)
+                        continue;
+                ret->step = x->step;
+                ret->last_week = now_s >= x->ends_s - 7 * DAY_S;
+                name_change(x, ret->change);
+                return;
+        }
+}
+
+/* 1: *ret runs; 0: none does; negative errno. */
+static int find_step(const struct config *c, struct cri *cri, enum turn_step step, struct restart *ret,
+                     struct cri_container *container, struct error *e) {
+        for (size_t i = 0; i < RESTARTS; i++)
+                if (rows[i].step == step)
+                        return find(c, cri, &rows[i], ret, container, e);
+        return error_set(e, EXIT_FAILED, "\"%s\" is no restart", turn_step_word(step));
+}
+
+enum turn_effect restart_effect(const struct config *c, enum turn_step step) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_container container;
+        struct restart now = { 0 };
+        struct error e;
+        int r;
+
+        if (step == TURN_STEP_NONE)
+                return TURN_DONE;
+        r = cri_new(c->cri_socket, &cri, &e);
+        if (r < 0 || (r = find_step(c, cri, step, &now, &container, &e)) < 0)
+                return TURN_RUNNING; /* nobody can tell: something may be stopped, so the turn stays */
+        if (r == 0)
+                return TURN_DONE;
+        return now.due_s <= time(NULL) ? TURN_NOT_DONE : TURN_DONE;
+}
+
+/* A server that does not start with its new certificate gets the old one back now, not tomorrow. */
+static void end_trials(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, UNIT_CERTS, 0, NULL);
+}
+
+enum turn_result restart_act(const struct config *c, enum turn_step step, uint64_t until_us,
+                             struct error *e) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_container container;
+        struct restart now = { 0 };
+        int r = cri_new(c->cri_socket, &cri, e);
+
+        if (r < 0 || (r = find_step(c, cri, step, &now, &container, e)) < 0)
+                return TURN_FAILS;
+        if (r == 0 || now.due_s > time(NULL))
+                return TURN_WENT;
+        if (upkeep_now_us() >= until_us) {
+                error_set(e, EXIT_FAILED, "it took too long to ask");
+                return TURN_FAILS;
+        }
+        r = cri_container_stop(cri, container.id, GRACE_S, e);
+        if (turn_step_stops(step) >= TURN_STOPS_APISERVER)
+                end_trials();
+        return r < 0 ? TURN_UNSURE : TURN_WENT;
+}

@@ -1,0 +1,304 @@
+#include "agent/maintenance/runner.h"
+#include "agent/base/wait.h"
+#include "agent/clients/curl.h"
+#include "agent/clients/etcd_kv.h"
+#include "agent/clients/etcd_maintenance.h"
+#include "agent/maintenance/defrag.h"
+#include "agent/maintenance/nospace_alarm.h"
+#include "agent/maintenance/restart.h"
+#include "agent/maintenance/standby.h"
+#include "agent/maintenance/state.h"
+#include <errno.h>
+#include <time.h>
+
+enum { REST_MS = 1000 }; /* between two looks at *stop */
+enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
+#define GUEST_US UINT64_C(1000000)   /* a person watches, and a master may be on standby */
+#define GAUGE_US UINT64_C(900000000) /* what is not over by then is no gap, but an outage */
+
+int runner_init(struct runner *r, struct error *e) {
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        r->lock = -1;
+        r->state.gap_us = -1;
+        return upkeep_etcd_init(&r->etcd, r->config, e);
+}
+
+void runner_done(struct runner *r) {
+        if (r->guest)
+                r->guest->free(r->guest);
+        gauge_free(r->gauge);
+        runner_unlock(r);
+        curl_global_cleanup();
+}
+
+static bool same_journal(const struct turn_journal *a, const struct turn_journal *b) {
+        char one[TURN_JOURNAL_MAX], other[TURN_JOURNAL_MAX];
+
+        return turn_journal_render(a, one, sizeof one) > 0 &&
+               turn_journal_render(b, other, sizeof other) > 0 && !strcmp(one, other);
+}
+
+/* What this process has seen lately counts on, where nobody else has gone by the journal meanwhile. */
+int runner_lock(struct runner *r, struct error *e) {
+        struct turn_journal now;
+        int k;
+
+        if (r->lock >= 0)
+                return 0;
+        if ((k = upkeep_lock(&r->lock, e)) < 0)
+                return k;
+        if ((k = upkeep_journal_load(&now, e)) < 0) {
+                runner_unlock(r);
+                return k;
+        }
+        if (!r->looked || !same_journal(&now, &r->turn.journal)) {
+                turn_init(&r->turn, &now);
+                r->looked = node_state_load(&r->etcd.client, r->config->node_name, &r->state, e) == 0;
+        }
+        return 0;
+}
+
+void runner_unlock(struct runner *r) {
+        if (r->lock >= 0)
+                close(r->lock);
+        r->lock = -1;
+}
+
+/* ---- how long the address does not answer ---- */
+
+static void gauge_begin(struct runner *r) {
+        const struct config *c = r->config;
+        const struct gauge_question q = {
+                .url = r->url, .ca_file = r->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
+        };
+        char host[CONFIG_HOST_PORT_SIZE];
+        struct error e;
+
+        enum turn_step step = r->turn.journal.due.step;
+
+        /* A command may reboot the machine, and nobody here would see the end of the gap. */
+        if (r->gauge || r->facts.full || step == TURN_STEP_COMMAND || step == TURN_STEP_MAINTENANCE ||
+            step == TURN_STEP_NEW_AGENT /* which may take this very address away */ || !c->vips.n ||
+            snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+                return;
+        snprintf(r->url, sizeof r->url, "https://%s/livez",
+                 config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
+        if (gauge_new(&q, &r->gauge, &e) < 0)
+                r->gauge = NULL;
+        r->gauge_us = upkeep_now_us();
+}
+
+/* Once this machine is well, the address has answered as long as it does. */
+static void gauge_look(struct runner *r) {
+        enum turn_phase p = r->turn.journal.phase;
+        struct gauge_measure m;
+
+        if (!r->gauge)
+                return;
+        gauge_take(r->gauge, &m);
+        if (m.gap_us > r->state.gap_us)
+                r->state.gap_us = m.gap_us;
+        if (upkeep_now_us() > r->gauge_us + GAUGE_US || p == TURN_IDLE || p == TURN_LATER ||
+            p == TURN_ENDING || (p == TURN_PROVING && r->look.well))
+                gauge_free(TAKE_PTR(r->gauge));
+}
+
+/* ---- one action ---- */
+
+/* Only what was refused before the new file got its name was certainly not done. */
+static enum turn_result keep(const struct turn_journal *j, struct error *e) {
+        int k = upkeep_journal_store(j, e);
+
+        return k == 0 ? TURN_WENT : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? TURN_FAILS : TURN_UNSURE;
+}
+
+static enum turn_result put(const struct runner *r, const struct turn_action *a, struct error *e) {
+        char text[TURN_RECORD_MAX];
+        int n = turn_record_render(&a->record, text, sizeof text), k;
+
+        if (n < 0) {
+                error_memory(e);
+                return TURN_FAILS;
+        }
+        k = etcd_put_if(&r->etcd.client, TURN_KEY, a->revision, text, (size_t)n, e);
+        if (k == 0)
+                error_set(e, EXIT_FAILED, "another master was faster");
+        return k > 0 ? TURN_WENT : k == 0 ? TURN_FAILS : TURN_UNSURE;
+}
+
+static enum turn_result standby(const struct runner *r, bool on, struct error *e) {
+        int k = on ? aside_step(r->config, r->facts.full, e) : aside_return(r->config, e);
+
+        if (on && k == 0 && r->facts.full)
+                error_set(e, EXIT_FAILED,
+                          "no other master takes the virtual address; room is made all the same");
+        return k < 0 || (on && k == 0) ? TURN_FAILS : TURN_WENT;
+}
+
+static enum turn_result by_guest(const struct runner *r, bool take_back, uint64_t until_us, struct error *e) {
+        if (r->guest && turn_step_is_new(r->turn.journal.due.step))
+                return r->guest->act(r->guest, &r->turn.journal, take_back, until_us, e);
+        error_set(e, EXIT_FAILED, "this step cannot be %s here", take_back ? "taken back" : "done");
+        return TURN_FAILS;
+}
+
+static enum turn_result act(const struct runner *r, uint64_t until_us, struct error *e) {
+        enum turn_step step = r->turn.journal.due.step;
+
+        if (turn_step_is_new(step))
+                return by_guest(r, false, until_us, e);
+        if (step == TURN_STEP_DEFRAGMENT)
+                return space_defragment(r->config, &r->etcd, &r->look, r->turn.journal.id, until_us, e);
+        if (step != TURN_STEP_COMMAND && step != TURN_STEP_MAINTENANCE)
+                return restart_act(r->config, step, until_us, e);
+        if (r->begin)
+                return r->begin(r->userdata, &r->turn.journal, until_us, e);
+        error_set(e, EXIT_FAILED, "whoever asked for it is gone");
+        return TURN_FAILS;
+}
+
+static enum turn_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
+        enum turn_result result = space_defragment(r->config, &r->etcd, &r->look, 0, until_us, e);
+
+        r->tried |= result != TURN_FAILS;
+        return result;
+}
+
+static enum turn_result end_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
+        if (upkeep_now_us() < until_us)
+                return etcd_end_nospace(&r->etcd.client, e) < 0 ? TURN_UNSURE : TURN_WENT;
+        error_set(e, EXIT_FAILED, "it took too long to ask");
+        return TURN_FAILS;
+}
+
+static enum turn_result perform(struct runner *r, const struct turn_action *a, struct error *e) {
+        switch (a->what) {
+        case TURN_WAIT:
+        case TURN_LOOK:
+                return TURN_WENT;
+        case TURN_KEEP:
+                return keep(&a->journal, e);
+        case TURN_PUT:
+                return put(r, a, e);
+        case TURN_STANDBY_ON:
+                gauge_begin(r);
+                __attribute__((fallthrough));
+        case TURN_STANDBY_OFF:
+                return standby(r, a->what == TURN_STANDBY_ON, e);
+        case TURN_ACT:
+                return act(r, a->until_us, e);
+        case TURN_MAKE_ROOM:
+                return make_room(r, a->until_us, e);
+        case TURN_END_ALARM:
+                return end_alarm(r, a->until_us, e);
+        case TURN_TAKE_BACK:
+                break;
+        }
+        return by_guest(r, true, a->until_us, e);
+}
+
+/* What will be due is for people. */
+static void note_due(struct node_state *s, const struct restart list[RESTARTS]) {
+        s->n_due = 0;
+        for (size_t i = 0; i < RESTARTS; i++)
+                if (list[i].due_s != INT64_MAX) {
+                        snprintf(s->due[s->n_due].what, sizeof s->due->what, "restart of %s",
+                                 list[i].component);
+                        s->due[s->n_due++].at_s = list[i].due_s;
+                }
+}
+
+/* A person's wish goes first, then a new generation: it may well restart what is due. */
+static void plan(struct runner *r, struct turn_facts *f) {
+        const struct turn_journal *j = &r->turn.journal;
+        struct restart list[RESTARTS];
+        struct turn_due *ret = &f->due;
+        struct error e;
+
+        *ret = r->wish;
+        *r->blind = '\0';
+        if (r->guest) {
+                r->guest->look(r->guest, &r->etcd, j, ret->step == TURN_STEP_NONE, f);
+                f->now_us = upkeep_now_us();
+        }
+        if (ret->step != TURN_STEP_NONE ||
+            (turn_step_is_new(j->due.step) && j->phase != TURN_IDLE && j->phase != TURN_LATER))
+                return;
+        if (restart_list(r->config, list, &e) < 0) {
+                snprintf(r->blind, sizeof r->blind, "no restart is planned: %.200s", e.message);
+                return;
+        }
+        restart_plan(list, time(NULL), ret);
+        note_due(&r->state, list);
+}
+
+/* After the restarts. A person who asks gets one try, whatever the last one has come to. */
+static void plan_space(const struct runner *r, struct turn_facts *f) {
+        const struct look_master *self = look_self(&r->look);
+        struct space_try last = space_last();
+
+        f->force = r->force;
+        f->in_vain = r->wish.step == TURN_STEP_DEFRAGMENT ? r->tried
+                                                          : space_in_vain(&last, r->etcd.at, time(NULL));
+        if (f->due.step == TURN_STEP_NONE && self && self->votes &&
+            space_is_due(&self->space, &last, time(NULL)))
+                f->due = space_step(f->wall_s);
+        if (f->full || f->due.step == TURN_STEP_DEFRAGMENT) {
+                f->sending = space_snapshot_runs(&r->etcd);
+                f->now_us = upkeep_now_us();
+        }
+}
+
+enum turn_result runner_round(struct runner *r, struct turn_action *ret, struct error *e) {
+        enum turn_result result;
+
+        *e = (struct error){ .status = EXIT_FAILED };
+        facts_gather(r->config, &r->etcd, &r->turn.journal, &r->look, &r->facts);
+        plan(r, &r->facts);
+        plan_space(r, &r->facts);
+        turn_next(&r->turn, &r->facts, ret);
+        if (ret->what == TURN_WAIT && r->guest && r->guest->active &&
+            ret->until_us > r->facts.now_us + GUEST_US)
+                ret->until_us = r->facts.now_us + GUEST_US;
+        result = perform(r, ret, e);
+        if (ret->what == TURN_KEEP && result == TURN_WENT && ret->journal.phase != r->turn.journal.phase) {
+                gauge_look(r);
+                node_state_step(&r->state, &r->turn.journal, &ret->journal, r->facts.wall_s);
+                r->told = false;
+        }
+        turn_answer(&r->turn, ret, result, upkeep_now_us());
+        return result;
+}
+
+/* ---- between two rounds ---- */
+
+void runner_tell(struct runner *r, const char *why) {
+        struct error e;
+
+        gauge_look(r);
+        space_alarm_note(r->facts.full ? why : NULL);
+        if (r->facts.full) /* a put could only raise the alarm anew */
+                return;
+        why = *why ? why : r->blind;
+        if (r->told && !strcmp(r->state.why, why))
+                return;
+        snprintf(r->state.why, sizeof r->state.why, "%s", why);
+        r->state.at_s = time(NULL);
+        r->told = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
+}
+
+void runner_rest(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {
+        uint64_t now_us;
+
+        while (!*stop && (now_us = upkeep_now_us()) < until_us) {
+                uint64_t left_ms = (until_us - now_us) / 1000 + 1;
+                unsigned ms = left_ms < REST_MS ? (unsigned)left_ms : REST_MS;
+                struct error e;
+                int k = r->etcd.at ? etcd_watch(&r->etcd.client, TURN_KEY, r->etcd.at, ms, &e) : -EAGAIN;
+
+                if (k > 0)
+                        return;
+                if (k < 0)
+                        wait_pause(ms);
+        }
+}

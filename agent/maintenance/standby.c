@@ -1,0 +1,143 @@
+#include "agent/maintenance/standby.h"
+#include "agent/base/jread.h"
+#include "agent/base/wait.h"
+#include "agent/clients/agent.h"
+#include "vrrp/protocol/list.h"
+#include <errno.h>
+
+/* SETTLE_MS: an owner that spreads connections over the masters leaves this one out as soon as it hears of
+ * the standby; what is on its way meanwhile still finds its server. */
+enum { FOLLOW_MS = 5000, PAUSE_MS = 20, SETTLE_MS = 500 };
+
+/* With plain VRRP nobody knows the backups, so the agent wants to be forced. That another API server answers
+ * is known by then. */
+static int post(const struct config *c, bool on, bool force, struct error *e) {
+        bool blind = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
+
+        return agent_post(c->socket_path, "/v1/vip/standby",
+                          !on              ? "{\"on\": false, \"upkeep\": true}"
+                          : blind || force ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
+                                           : "{\"on\": true, \"upkeep\": true}",
+                          NULL, e);
+}
+
+void aside_done(struct aside *a) {
+        json_decref(a->report);
+}
+
+static bool is_here(const json_t *vip) {
+        const char *owner = json_text(vip, "owner");
+
+        return json_is_true(json_object_get(vip, "addressPresent")) ||
+               (*owner && !strcmp(owner, json_text(vip, "self")));
+}
+
+/* Another one has each that was here. Of plain VRRP it is not known who. */
+static bool all_followed(const json_t *before, const json_t *report) {
+        const json_t *old = json_object_get(before, "vips"), *vip;
+        size_t i;
+
+        json_array_foreach(json_object_get(report, "vips"), i, vip) {
+                bool sealed = strcmp(json_text(vip, "transport"), "ip") != 0;
+
+                if (is_here(vip) || (sealed && is_here(json_array_get(old, i)) && !*json_text(vip, "owner")))
+                        return false;
+        }
+        return true;
+}
+
+void aside_read(const struct config *c, struct aside *ret) {
+        const json_t *vip;
+        struct error e;
+        size_t i;
+
+        *ret = (struct aside){ .standby = true };
+        if (agent_status(c->socket_path, &ret->report, &e) < 0)
+                ret->report = NULL;
+        json_array_foreach(json_object_get(ret->report, "vips"), i, vip) {
+                ret->standby &= json_is_true(json_object_get(vip, "standby"));
+                ret->address |= is_here(vip);
+        }
+}
+
+const json_t *aside_member(const struct aside *a, const char *name) {
+        const json_t *m;
+        size_t i;
+
+        json_array_foreach(json_object_get(a->report, "members"), i, m) {
+                if (name ? !strncmp(json_text(m, "name"), name, VRRP_LIST_NAME - 1) /* which the agent cuts */
+                         : json_is_true(json_object_get(m, "self")))
+                        return m;
+        }
+        return NULL;
+}
+
+void aside_tell(const struct config *c, const struct aside *now, bool busy) {
+        const json_t *self = aside_member(now, NULL);
+
+        if (self && json_is_true(json_object_get(self, "upkeep")) != busy)
+                agent_post(c->socket_path, "/v1/upkeep", busy ? "{\"on\": true}" : "{\"on\": false}", NULL,
+                           NULL);
+}
+
+static bool other_is_degraded(const struct aside *a) {
+        const json_t *m;
+        size_t i;
+
+        json_array_foreach(json_object_get(a->report, "members"), i, m) {
+                if (json_is_true(json_object_get(m, "session")) &&
+                    !json_is_true(json_object_get(m, "standby")) &&
+                    !json_is_true(json_object_get(m, "witness")) &&
+                    !strcmp(json_text(m, "class"), "degraded"))
+                        return true;
+        }
+        return false;
+}
+
+int aside_step(const struct config *c, bool shared, struct error *e) {
+        struct waiting w = wait_begin(FOLLOW_MS * UINT64_C(1000), PAUSE_MS);
+        CLEANUP(aside_done) struct aside before;
+        bool followed;
+        int r;
+
+        aside_read(c, &before);
+        r = c->vips.n ? post(c, true, shared && other_is_degraded(&before), e) : -ENOENT;
+        if (r == -ENOENT)
+                return 1;
+        if (r < 0)
+                return r == -EBUSY ? 0 : r;
+        do {
+                CLEANUP(aside_done) struct aside now;
+
+                aside_read(c, &now);
+                followed = all_followed(before.report, now.report);
+        } while (!followed && wait_more(&w));
+        if (followed) {
+                wait_pause(SETTLE_MS);
+                return 1;
+        }
+        post(c, false, false, NULL);
+        error_set(e, EXIT_FAILED, "no other node takes the virtual address");
+        return 0;
+}
+
+int aside_return(const struct config *c, struct error *e) {
+        int r = c->vips.n ? post(c, false, false, e) : 0;
+
+        return r == -ENOENT ? 0 : r;
+}
+
+void aside_relieve(const struct config *c, const char *name) {
+        CLEANUP(aside_done) struct aside now;
+        const json_t *vip;
+        char body[48];
+        size_t i;
+
+        aside_read(c, &now);
+        json_array_foreach(json_object_get(now.report, "vips"), i, vip) {
+                snprintf(body, sizeof body, "{\"group\": %d}",
+                         (int)json_integer_value(json_object_get(vip, "virtualRouterID")));
+                if (!strncmp(json_text(vip, "ownerName"), name, VRRP_LIST_NAME - 1))
+                        agent_post(c->socket_path, "/v1/vip/move", body, NULL, NULL);
+        }
+}

@@ -1,0 +1,51 @@
+#include "agent/maintenance/witness.h"
+#include "agent/base/clean.h"
+#include "agent/clients/etcd_maintenance.h"
+#include "agent/maintenance/facts.h"
+
+const struct look_master *witness_successor(const struct look *l) {
+        const struct look_master *best = NULL;
+        size_t voters = 0, fit = 0;
+
+        for (const struct look_master *m = l->v; m < l->v + l->n; m++) {
+                voters += m->votes;
+                if (!m->votes || m->witness || !m->in_step)
+                        continue;
+                fit++;
+                if (!best || m->serves)
+                        best = m;
+        }
+        return fit > voters / 2 ? best : NULL;
+}
+
+static bool leads(const struct upkeep_etcd *x) {
+        struct etcd_status s;
+        struct error unused;
+
+        return etcd_status(&x->client, &s, &unused) == 0 && s.leader == s.id;
+}
+
+static bool turn_is_free(struct upkeep_etcd *x) {
+        struct turn_record record;
+        uint64_t revision;
+
+        return facts_record(x, &record, &revision) == TURN_READ && !*record.node;
+}
+
+void witness_yield(const struct config *c) {
+        const struct look_master *to;
+        struct upkeep_etcd x;
+        struct look look;
+        struct error e;
+
+        if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
+                return;
+        if (look_around(c, &look, &e) < 0 || !(to = witness_successor(&look)) || !turn_is_free(&x))
+                return;
+        if (etcd_move_leader(&x.client, to->id, &e) < 0)
+                clean_line(stderr, "triarch: warning: this witness leads etcd, and %s does not take over: %s",
+                           to->name, e.message);
+        else
+                clean_line(stdout, "this witness led etcd: %s leads now", to->name);
+        fflush(stdout);
+}

@@ -1,0 +1,18 @@
+/* etcd elects its leader by chance, and every write waits for the leader's processor and disk. A witness is
+ * the weakest machine, so it hands the lead to a master. */
+#ifndef AGENT_MAINTENANCE_WITNESS_H
+#define AGENT_MAINTENANCE_WITNESS_H
+
+struct config;
+struct look;
+struct look_master;
+
+/* Pure. NULL while the masters in step are no majority by themselves: writes wait for a witness anyway then.
+ */
+const struct look_master *witness_successor(const struct look *l);
+
+/* Where this machine is a witness and leads; says so on stdout, or why not on stderr. Not while somebody has
+ * the turn: that master may be about to stop. Blocking. */
+void witness_yield(const struct config *c);
+
+#endif

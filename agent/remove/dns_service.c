@@ -1,0 +1,168 @@
+#include "agent/remove/dns_service.h"
+#include "agent/base/clean.h"
+#include "agent/base/jread.h"
+#include "agent/base/paths.h"
+#include "agent/base/wait.h"
+#include "agent/clients/agent.h"
+#include "agent/clients/curl.h"
+#include "agent/dns/failover.h"
+#include "agent/dns/monitor.h"
+#include "agent/dns/move.h"
+#include "agent/maintenance/facts.h"
+#include "agent/remove/forget.h"
+#include <errno.h>
+
+enum {
+        /* etcd drops a write that it forwarded to a dead leader, and would report that only after 7 s. */
+        URGENT_MS = 700,
+        MOVE_MS = 5000,
+        LIST_ROUNDS = 10,    /* between two listings of the pods */
+        NODES_ROUNDS = 30,   /* between two listings of the nodes while no pod can move */
+        RELOAD_ROUNDS = 200, /* until the configuration and admin.conf are read again */
+        RETRY_MS = 2000,
+};
+
+struct service {
+        const struct config *config;
+        struct kube *kube;
+        struct dns_pods pods;
+        struct dns_monitor monitor;
+        unsigned next_list, next_spread; /* in rounds from now */
+        char logged[sizeof((struct error){ 0 }).message];
+};
+
+static void service_done(struct service *s) {
+        kube_free(s->kube);
+        dns_pods_done(&s->pods);
+}
+
+static void log_once(struct service *s, const char *text) {
+        if (strcmp(s->logged, text) != 0)
+                clean_line(stdout, "%s", text);
+        fflush(stdout);
+        snprintf(s->logged, sizeof s->logged, "%s", text);
+}
+
+/* Tries again in each round until the write succeeds or the machine answers. */
+static void fail_over(struct service *s, struct dns_target *t) {
+        CLEANUP(jread_decref) json_t *report = NULL;
+        char text[sizeof s->logged];
+        struct error e;
+        int r;
+
+        if (agent_status(s->config->socket_path, &report, &e) == 0 && dns_agent_vetoes(report, t->node))
+                return;
+        kube_limits(s->kube, t->silent < 4 * DNS_SILENT_ROUNDS ? URGENT_MS : MOVE_MS, 0);
+        r = dns_failover(s->kube, &s->pods, t->node, &e);
+        if (r == -EBUSY) /* another master has just changed the slice */
+                r = dns_failover(s->kube, &s->pods, t->node, &e);
+        if (r == 0)
+                snprintf(text, sizeof text, "%s is down: removed its CoreDNS pods from the kube-dns Service",
+                         t->node);
+        else
+                snprintf(text, sizeof text, "%s is down, but its CoreDNS pods are still in service: %.600s",
+                         t->node, e.message);
+        log_once(s, text);
+        t->armed = r < 0;
+}
+
+static int lock_holder(const struct config *c, struct turn_record *ret, struct error *e) {
+        struct upkeep_etcd etcd;
+        int r = upkeep_etcd_init(&etcd, c, e);
+
+        if (r < 0)
+                return r;
+        etcd.client.timeout_ms = URGENT_MS;
+        return upkeep_holder(&etcd.client, ret, e);
+}
+
+static int spread(struct service *s, struct error *e) {
+        const struct kube_ref all_nodes = { .api_version = "v1", .kind = "Node" };
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        struct turn_record lock;
+        struct dns_plan plan;
+        int r;
+
+        kube_limits(s->kube, MOVE_MS, 0);
+        if ((r = kube_list(s->kube, &all_nodes, &nodes, e)) < 0)
+                return r;
+        plan = dns_plan_spread(&s->pods, nodes, "", time(NULL));
+        if (plan.action == DNS_SURGE) {
+                if ((r = lock_holder(s->config, &lock, e)) < 0)
+                        return r;
+                plan = dns_plan_spread(&s->pods, nodes, lock.node, time(NULL));
+        }
+        /* The list of nodes is large in a large cluster. */
+        s->next_spread = plan.action == DNS_DONE && json_array_size(nodes) > 8 ? NODES_ROUNDS : 0;
+        return dns_perform(s->kube, &s->pods, &plan, e);
+}
+
+static void reconcile(struct service *s) {
+        struct error e;
+        int r;
+
+        s->next_list = LIST_ROUNDS;
+        kube_limits(s->kube, URGENT_MS, 0);
+        if (dns_pods_load(s->kube, &s->pods, &e) < 0) /* `triarch status` reports the API server's health */
+                return;
+        dns_monitor_update(&s->monitor, &s->pods);
+        if (s->next_spread || !dns_needs_spreading(&s->pods))
+                return;
+        if ((r = spread(s, &e)) != 0)
+                log_once(s, e.message);
+        if (r < 0)
+                s->next_spread = NODES_ROUNDS;
+}
+
+/* A machine that has just fallen silent may take etcd's leader with it, and delay every other request. */
+static bool is_suspicious(const struct dns_monitor *m) {
+        for (const struct dns_target *t = m->v; t < m->v + m->n; t++)
+                if (t->armed && t->silent > 0 && t->silent < 3 * DNS_SILENT_ROUNDS)
+                        return true;
+        return false;
+}
+
+static void run_round(struct service *s) {
+        struct dns_target *down;
+
+        if (!s->next_list && !is_suspicious(&s->monitor))
+                reconcile(s);
+        dns_monitor_round(&s->monitor);
+        if ((down = dns_monitor_down(&s->monitor)))
+                fail_over(s, down);
+        s->next_list -= s->next_list > 0;
+        s->next_spread -= s->next_spread > 0;
+}
+
+/* Serves for about a minute with one configuration and one client certificate. */
+static int serve(struct service *s, struct config *c, struct error *e) {
+        char server[CONFIG_URL_SIZE];
+        int r;
+
+        kube_free(TAKE_PTR(s->kube));
+        if ((r = config_resolve(c, e)) < 0 ||
+            (r = kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &s->kube, e)) < 0)
+                return r;
+        s->config = c;
+        s->monitor.api_port = c->bind_port;
+        for (unsigned i = 0; i < RELOAD_ROUNDS; i++)
+                run_round(s);
+        return 0;
+}
+
+int dns_service_run(struct error *e) {
+        CLEANUP(service_done) struct service s = { 0 };
+
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        for (;;) {
+                CLEANUP(config_freep) struct config *c = NULL;
+                int r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e);
+
+                if (r < 0 || !c->cluster || c->witness)
+                        return r;
+                if (c->dns_disabled) /* `config apply` may enable it */
+                        wait_pause(RELOAD_ROUNDS * DNS_ROUND_MS);
+                else if (serve(&s, c, e) < 0) /* `init` or `join` has not written admin.conf yet */
+                        wait_pause(RETRY_MS);
+        }
+}

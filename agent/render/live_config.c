@@ -1,0 +1,352 @@
+#include "agent/render/live_config.h"
+#include "agent/base/clean.h"
+#include "agent/base/jread.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/kube.h"
+#include "agent/render/static_pod.h"
+#include "templates/cluster_config.h"
+#include <errno.h>
+
+enum { API_TIMEOUT_MS = 4000 };
+#define NAME "ConfigMap kube-system/kubeadm-config"
+
+/* What the ConfigMaps say, where it is something else than `c` would put there; NULL: nothing. */
+struct texts {
+        char *cluster, *kubelet;
+};
+
+static void texts_done(struct texts *t) {
+        free(t->cluster);
+        free(t->kubelet);
+}
+
+int in_force_compare(const char *a, const char *b) {
+        for (;;) {
+                unsigned long x, y;
+                char *end;
+
+                a += strcspn(a, "0123456789");
+                b += strcspn(b, "0123456789");
+                if (!*a || !*b)
+                        return (*a != '\0') - (*b != '\0');
+                x = strtoul(a, &end, 10);
+                a = end;
+                y = strtoul(b, &end, 10);
+                b = end;
+                if (x != y)
+                        return x < y ? -1 : 1;
+        }
+}
+
+/* ---- the same, but for what is zero ---- */
+
+static bool is_zero(const struct ynode *n) {
+        if (n->kind == YNODE_SCALAR)
+                return n->type == YTYPE_NULL || !*n->value || !strcmp(n->value, "0") ||
+                       !strcmp(n->value, "0s");
+        for (size_t i = 0; i < n->n; i++)
+                if (n->kind == YNODE_LIST || !is_zero(n->items[i]))
+                        return false;
+        return true;
+}
+
+static bool same(const struct ynode *a, const struct ynode *b);
+
+/* What both have is compared once: twice at each level would be for ever in a deep map. */
+static bool same_map(const struct ynode *a, const struct ynode *b) {
+        for (size_t i = 0; i < a->n; i++)
+                if (!same(a->items[i], ynode_get(b, a->keys[i]->value)))
+                        return false;
+        for (size_t i = 0; i < b->n; i++)
+                if (!ynode_get(a, b->keys[i]->value) && !is_zero(b->items[i]))
+                        return false;
+        return true;
+}
+
+static bool same(const struct ynode *a, const struct ynode *b) {
+        if (!a || !b)
+                return is_zero(a ? a : b);
+        if (a->kind != b->kind)
+                return is_zero(a) && is_zero(b);
+        if (a->kind == YNODE_SCALAR)
+                return !strcmp(a->value, b->value) || (is_zero(a) && is_zero(b));
+        if (a->kind == YNODE_MAP)
+                return same_map(a, b);
+        for (size_t i = 0; i < a->n && a->n == b->n; i++)
+                if (!same(a->items[i], b->items[i]))
+                        return false;
+        return a->n == b->n;
+}
+
+bool in_force_same(const char *a, size_t n_a, const char *b, size_t n_b) {
+        CLEANUP(ydocs_done) struct ydocs x = { 0 }, y = { 0 };
+        struct error unused;
+
+        return ydocs_parse(a, n_a, "", &x, &unused) == 0 && ydocs_parse(b, n_b, "", &y, &unused) == 0 &&
+               x.n == 1 && y.n == 1 && same(x.items[0], y.items[0]);
+}
+
+/* ---- the ConfigMaps ---- */
+
+static int get_text(struct kube *k, const char *name, const char *key, char **ret) {
+        const struct kube_ref ref = {
+                .api_version = "v1", .kind = "ConfigMap", .namespace = "kube-system", .name = name
+        };
+        CLEANUP(jread_decref) json_t *object = NULL;
+        struct error unused;
+        const char *text;
+        int r = kube_get(k, &ref, &object, &unused);
+
+        if (r < 0)
+                return r;
+        if (!(text = kube_string(object, "data", key, NULL)))
+                return -ENOENT;
+        return (*ret = strdup(text)) ? 0 : -ENOMEM;
+}
+
+/* What `c` would have uploaded. */
+static int cluster_text(const struct config *c, char **ret, size_t *ret_size) {
+        CLEANUP(freep) char *text = NULL;
+        struct tmpl_error unused;
+        size_t size;
+        int r = config_render_cluster(c, &text, &size);
+
+        return r < 0 ? r : tmpl_cluster_config(text, size, ret, ret_size, &unused);
+}
+
+static int kubelet_text(const struct config *c, const char *root, char **ret, size_t *ret_size) {
+        const struct phase_ctx ctx = { .config = c, .root = root };
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        struct error unused;
+        int r = phase_values_new(&ctx, &v, &unused);
+
+        return r < 0 ? r : phase_render(v, "kubelet-config-shared", ret, ret_size, &unused);
+}
+
+static void drop_if_same(char **text, const char *own, size_t size) {
+        if (own && *text && in_force_same(*text, strlen(*text), own, size)) {
+                free(*text);
+                *text = NULL;
+        }
+}
+
+/* An API server that does not answer has no say; the static pods have. */
+static int ask(const struct config *c, struct kube *k, struct texts *ret) {
+        CLEANUP(freep) char *cluster = NULL;
+        size_t size;
+
+        if (get_text(k, "kubeadm-config", "ClusterConfiguration", &ret->cluster) == -ENOMEM ||
+            (ret->cluster && get_text(k, "kubelet-config", "kubelet", &ret->kubelet) == -ENOMEM))
+                return -ENOMEM;
+        if (cluster_text(c, &cluster, &size) == 0)
+                drop_if_same(&ret->cluster, cluster, size);
+        return 0;
+}
+
+/* ---- a configuration of both ---- */
+
+/* A rendered configuration without its ClusterConfiguration. */
+static void write_others(FILE *f, const char *text) {
+        static const char kind[] = "\nkind: ClusterConfiguration\n";
+
+        while (*text) {
+                const char *end = strstr(text, "\n---\n"), *found = strstr(text, kind);
+                size_t n = end ? (size_t)(end + 1 - text) : strlen(text);
+
+                if (!found || found >= text + n)
+                        fprintf(f, "%.*s---\n", (int)n, text);
+                text += end ? n + strlen("---\n") : n;
+        }
+}
+
+/* The ConfigMap's text comes first, so that messages have its lines. */
+static int assemble(const struct config *c, const struct texts *t, bool kubelet, char **ret,
+                    size_t *ret_size) {
+        struct config own = *c; /* borrows all */
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        FILE *f;
+        int r;
+
+        if (kubelet)
+                own.kubelet_config_text = NULL;
+        if ((r = config_render(&own, false, &text, &size)) < 0)
+                return r;
+        if (!(f = open_memstream(ret, ret_size)))
+                return -ENOMEM;
+        if (t->cluster) {
+                fprintf(f, "%s\n---\n", t->cluster);
+                write_others(f, text);
+        } else
+                fprintf(f, "%s\n---\n", text);
+        if (kubelet)
+                fprintf(f, "%s\n", t->kubelet);
+        return fclose(f) == 0 ? 0 : -ENOMEM;
+}
+
+/* v1beta3, which clusters before 1.31 have there, has no word for these. */
+static void keep_unsaid(const struct config *c, const struct texts *t, struct config *now) {
+        if (!t->cluster || !strstr(t->cluster, "/v1beta3"))
+                return;
+        now->alg = c->alg;
+        now->certificate_validity_s = c->certificate_validity_s;
+        now->ca_certificate_validity_s = c->ca_certificate_validity_s;
+}
+
+/* kubelet: with the text for kubelets, too. */
+static int combine(const struct config *c, const struct texts *t, bool kubelet, struct config **ret,
+                   struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = assemble(c, t, kubelet, &text, &size);
+
+        if (r < 0)
+                return error_errno(e, r, NULL, "what is in force cannot be put together");
+        if ((r = config_parse(text, size, NAME, NULL, ret, e)) == 0)
+                keep_unsaid(c, t, *ret);
+        return r;
+}
+
+/* *ret stays NULL when they say nothing else than `c`. */
+static int from_config_maps(const struct config *c, const char *root, struct kube *k, struct config **ret,
+                            struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL, *both = NULL;
+        CLEANUP(texts_done) struct texts t = { 0 };
+        CLEANUP(freep) char *kubelet = NULL;
+        size_t size;
+        int r;
+
+        if ((r = ask(c, k, &t)) < 0 || (t.cluster && (r = combine(c, &t, false, &now, e)) < 0))
+                return r;
+        if (kubelet_text(now ? now : c, root, &kubelet, &size) == 0)
+                drop_if_same(&t.kubelet, kubelet, size);
+        if (t.kubelet && (r = combine(c, &t, true, &both, e)) < 0)
+                return r;
+        *ret = both ? TAKE_PTR(both) : TAKE_PTR(now);
+        return 0;
+}
+
+/* ---- the static pods ---- */
+
+static int replace(char **text, const char *value) {
+        char *new = strdup(value);
+
+        if (!new)
+                return -ENOMEM;
+        free(*text);
+        *text = new;
+        return 0;
+}
+
+/* The image of a pod here, when it is newer than `than`. */
+static bool is_newer(const char *root, const char *pod_name, const char *than, struct static_pod_image *ret) {
+        CLEANUP(static_pod_done) struct static_pod pod;
+        struct error unused;
+
+        return static_pod_load(root, pod_name, &pod, &unused) == 0 && static_pod_image(&pod, ret) == 0 &&
+               in_force_compare(ret->tag, than) > 0;
+}
+
+/* The version of the control plane here. One manifest may be away, to be made anew: the others know, too. */
+static bool is_upgraded(const char *root, const char *than, struct static_pod_image *ret) {
+        static const char *const pods[] = { "kube-apiserver", "kube-controller-manager", "kube-scheduler" };
+        struct static_pod_image one;
+        bool found = false;
+
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
+                if (is_newer(root, pods[i], found ? ret->tag : than, &one)) {
+                        *ret = one;
+                        found = true;
+                }
+        return found;
+}
+
+static int take_version(const struct static_pod_image *image, struct config *c, struct error *e) {
+        char version[TMPL_VERSION_SIZE];
+
+        if (!tmpl_version_find(tmpl_version_from_tag(image->tag, version)))
+                return error_set(
+                        e, EXIT_FAILED,
+                        "this machine's control plane is %s, and this triarch knows Kubernetes 1.%u to "
+                        "1.%u; install one that knows it",
+                        image->tag, tmpl_minor_first(), tmpl_minor_last());
+        return replace(&c->kubernetes_version, version);
+}
+
+static int take_etcd(const struct static_pod_image *image, struct config *c) {
+        int r = replace(&c->etcd_image_tag, image->tag);
+
+        if (r < 0 || !strcmp(image->repository, c->image_repository))
+                return r;
+        return replace(&c->etcd_image_repository, image->repository);
+}
+
+int in_force_by(const struct config *c, const char *root, struct kube *k, struct config **ret,
+                struct error *e) {
+        static const struct texts none = { 0 };
+        CLEANUP(config_freep) struct config *now = NULL;
+        struct phase_ctx ctx = { .root = root };
+        struct static_pod_image pod, planned;
+        int r;
+
+        *ret = NULL;
+        if (k && (r = from_config_maps(c, root, k, &now, e)) < 0)
+                return r;
+        if (is_upgraded(root, (now ? now : c)->kubernetes_version, &pod) &&
+            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = take_version(&pod, now, e)) < 0))
+                return r;
+        ctx.config = now ? now : c;
+        if (phase_image_named(&ctx, "etcd", &planned) == 0 && is_newer(root, "etcd", planned.tag, &pod) &&
+            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = take_etcd(&pod, now)) < 0))
+                return r;
+        *ret = TAKE_PTR(now);
+        return *ret != NULL;
+}
+
+int in_force(const struct config *c, const char *root, bool ask_api, struct config **ret, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        char conf[PATH_MAX], server[CONFIG_URL_SIZE];
+        struct error unused;
+
+        if (ask_api && c->advertise_address && root_path(conf, root, KUBE_ADMIN_CONF) == 0 &&
+            kube_open(conf, config_api_url(c, server), &k, &unused) == 0)
+                kube_limits(k, API_TIMEOUT_MS, 0);
+        return in_force_by(c, root, k, ret, e);
+}
+
+/* What a configuration is for one run, and no file has. */
+static void move_own(struct config *from, struct config *to) {
+        const struct bootstrap_tokens tokens = to->bootstrap_tokens;
+
+        to->bootstrap_tokens = from->bootstrap_tokens;
+        from->bootstrap_tokens = tokens;
+        to->dry_run = from->dry_run;
+        to->token_ttl_s = from->token_ttl_s;
+}
+
+int in_force_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        const char *was = (*c)->kubernetes_version;
+        bool witness = (*c)->witness; /* it has no pod that tells the version */
+        struct static_pod_image pod;
+        int r;
+
+        if (!was || (!witness && !is_upgraded(ctx->root, was, &pod)))
+                return 0;
+        if ((r = in_force(*c, ctx->root, !*ctx->root, &now, e)) <= 0)
+                return r;
+        if (witness && in_force_compare(now->kubernetes_version, was) <= 0)
+                return 0;
+        clean_line(stdout,
+                   "[%s] %s runs Kubernetes %s by now, not %s: what is there stays, what is "
+                   "missing is made for what runs",
+                   ctx->join ? "join" : "init", witness ? "the cluster" : "this machine",
+                   witness ? now->kubernetes_version : pod.tag, was);
+        move_own(*c, now);
+        config_free(*c);
+        *c = TAKE_PTR(now);
+        ctx->config = *c;
+        ctx->upgraded = true;
+        return 0;
+}

@@ -1,0 +1,226 @@
+#include "agent/rollout/credentials.h"
+#include "agent/base/paths.h"
+#include "agent/certs/clock.h"
+#include "agent/certs/leaves.h"
+#include "agent/clients/kube.h"
+#include "agent/clients/served.h"
+#include "agent/generation/fields.h"
+#include "agent/health/expiry.h"
+#include "agent/util/file.h"
+#include "pki/kubeconfig.h"
+#include "pki/renew.h"
+#include <errno.h>
+
+enum { ASK_MS = 3000 };
+
+static const struct certificate {
+        const char *name;
+        size_t sans; /* in struct config */
+        const char *fields[3];
+} certificates[] = {
+        { "apiserver", offsetof(struct config, cert_sans), { "apiServer.certSANs", "controlPlaneEndpoint" } },
+        { "etcd-server", offsetof(struct config, etcd_server_sans), { "etcd.local.serverCertSANs" } },
+        { "etcd-peer", offsetof(struct config, etcd_peer_sans), { "etcd.local.peerCertSANs" } },
+};
+
+static const char *const kubeconfigs[] = {
+        KUBE_ADMIN_CONF,
+        KUBE_DIR "/super-admin.conf",
+        KUBE_DIR "/controller-manager.conf",
+        KUBE_DIR "/scheduler.conf",
+        KUBE_KUBELET_CONF,
+};
+
+static bool is_listed(const json_t *part, const char *list, const char *name) {
+        const json_t *names = json_object_get(part, list);
+
+        for (size_t i = 0; i < json_array_size(names); i++)
+                if (!strcmp(json_string_value(json_array_get(names, i)), name))
+                        return true;
+        return false;
+}
+
+/* ---- certificates ---- */
+
+/* What `other` has asked for goes, unless c asks for it, too. Names from elsewhere stay. */
+static int rename_to(const struct certificate *x, const struct config *c, const struct config *other,
+                     bool dry, struct error *e) {
+        const struct str_list *sans = (const void *)((const char *)other + x->sans);
+        CLEANUP(freep) const char **dropped = calloc(sans->n + 2, sizeof *dropped);
+        struct pki_params p = leaves_params("", c);
+        struct pki_error why = { 0 };
+        int r;
+
+        if (!dropped)
+                return error_memory(e);
+        for (size_t i = 0; i < sans->n; i++)
+                dropped[i] = sans->items[i];
+        dropped[sans->n] = x == certificates ? other->endpoint_host : NULL;
+        r = pki_rename(&p, x->name, dropped, dry, &why);
+        if (r < 0)
+                error_from_pki(e, EXIT_FAILED, &why);
+        return r;
+}
+
+static int plan_certificates(const struct leg *l, const struct side *before, const struct side *after,
+                             json_t *plan, struct error *e) {
+        const struct config *c = after->config;
+
+        for (const struct certificate *x = certificates; x < certificates + ARRAY_SIZE(certificates); x++) {
+                bool here = x == certificates ? !c->witness : !c->etcd_external.endpoints.n;
+                int r = here && (l->overwrite || fields_differ_in(before->text, after->text, x->fields))
+                                ? rename_to(x, c, before->config, true, e)
+                                : PKI_RENEW_KEPT;
+
+                if (r < 0)
+                        return r;
+                if (r == PKI_RENEW_DONE)
+                        plan_append(plan, PLAN_CREDENTIALS, "certificates", json_string(x->name));
+        }
+        return 0;
+}
+
+static int put_certificates(const json_t *part, const struct config *c, const struct config *other,
+                            struct error *e) {
+        struct pki_params p = leaves_params("", c);
+        struct error unused;
+        double back_s;
+        int r;
+
+        if (!json_object_get(part, "certificates"))
+                return 0;
+        if ((r = clock_may_sign("", c, &back_s, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(certificates) && r >= 0; i++)
+                if (is_listed(part, "certificates", certificates[i].name))
+                        r = rename_to(&certificates[i], c, other, false, e);
+        (void)expiry_write(&p, &unused);
+        return r < 0 ? r : 0;
+}
+
+/* ---- kubeconfigs ---- */
+
+static bool leads_to(const char *path, const char *url) {
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        struct error unused;
+        char why[200];
+
+        return plan_read_file(path, &text, &unused) == 0 && text &&
+               pki_kubeconfig_parse(text, strlen(text), &k, why) == 0 && !strcmp(k.server, url);
+}
+
+bool credentials_kubelet_is_local(const struct config *c) {
+        char url[CONFIG_URL_SIZE];
+
+        return !c->witness && leads_to(KUBE_KUBELET_CONF, config_api_url(c, url));
+}
+
+/* Every other byte stays: people add contexts and comments. */
+static int put_server(const char *path, const char *old, const char *new, struct error *e) {
+        CLEANUP(pki_wipe_freep) char *text = NULL;
+        size_t n = strlen(old);
+        int r = plan_read_file(path, &text, e);
+
+        if (r < 0 || !text || !leads_to(path, old))
+                return r;
+        for (size_t from = 0; strstr(text + from, old);) {
+                size_t at = (size_t)(strstr(text + from, old) - text);
+                char *next;
+
+                from = at + n;
+                if (text[from] >= '0' && text[from] <= '9') /* another port */
+                        continue;
+                if (asprintf(&next, "%.*s%s%s", (int)at, text, new, text + from) < 0)
+                        return error_memory(e);
+                pki_wipe_free(text);
+                text = next;
+                from = at + strlen(new);
+        }
+        return plan_replace_file(path, 0600, text, e);
+}
+
+/* ---- both ---- */
+
+int credentials_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan,
+                     struct error *e) {
+        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
+
+        if (strcmp(side_endpoint(before->config, old), side_endpoint(after->config, new)) != 0) {
+                json_object_set_new(plan, "endpoint", json_pack("{s:s, s:s}", "old", old, "new", new));
+                for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs); i++)
+                        if (leads_to(kubeconfigs[i], old))
+                                plan_append(plan,
+                                            strcmp(kubeconfigs[i], KUBE_KUBELET_CONF) ? PLAN_CREDENTIALS
+                                                                                      : PLAN_KUBELET,
+                                            "kubeconfigs", json_string(kubeconfigs[i]));
+        }
+        return plan_certificates(l, before, after, plan, e);
+}
+
+static const char *endpoint_of(const json_t *plan, enum plan_way w) {
+        return json_text(json_object_get(plan, "endpoint"), plan_way_word(w));
+}
+
+void credentials_print(const json_t *plan, FILE *f) {
+        const json_t *part = plan_part(plan, PLAN_CREDENTIALS);
+
+        for (size_t i = 0; i < ARRAY_SIZE(certificates); i++)
+                if (is_listed(part, "certificates", certificates[i].name))
+                        fprintf(f, "the certificate %s is signed anew, for its new names\n",
+                                certificates[i].name);
+        for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs); i++)
+                if (is_listed(part, "kubeconfigs", kubeconfigs[i]) ||
+                    is_listed(plan_part(plan, PLAN_KUBELET), "kubeconfigs", kubeconfigs[i]))
+                        fprintf(f, "%s\n    - server: %s\n    + server: %s\n", kubeconfigs[i],
+                                endpoint_of(plan, PLAN_OLD), endpoint_of(plan, PLAN_NEW));
+}
+
+int credentials_put(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+        const json_t *part = plan_part(plan, p);
+        int r;
+
+        if ((r = plan_side(plan, w, &goal, e)) < 0 || (r = plan_side(plan, plan_other_way(w), &other, e)) < 0)
+                return r;
+        r = put_certificates(part, goal.config, other.config, e);
+        for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs) && r == 0; i++)
+                if (is_listed(part, "kubeconfigs", kubeconfigs[i]))
+                        r = put_server(kubeconfigs[i], endpoint_of(plan, plan_other_way(w)),
+                                       endpoint_of(plan, w), e);
+        return r;
+}
+
+static bool is_served(const struct config *c, const char *name, struct error *e) {
+        struct pki_params p = leaves_params("", c);
+        struct served served = { 0 };
+        struct served_port port;
+        struct pki_leaf leaf;
+
+        if (pki_leaf_named(&p, name, &leaf) > 0 && served_port_of(c, name, &port))
+                served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
+        error_set(e, EXIT_FAILED, "the new certificate %s is not served yet", name);
+        return served_is(&served, leaf.hash);
+}
+
+static bool endpoint_answers(struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+
+        if (kube_open(KUBE_ADMIN_CONF, NULL, &k, e) < 0)
+                return false;
+        kube_limits(k, ASK_MS, 0);
+        return kube_get(k, &(struct kube_ref){ "v1", "Namespace", NULL, "kube-system" }, NULL, e) == 0;
+}
+
+bool credentials_proven(const json_t *plan, enum plan_way w, struct error *e) {
+        const json_t *part = plan_part(plan, PLAN_CREDENTIALS);
+        CLEANUP(side_done) struct side s = { 0 };
+
+        if (plan_side(plan, w, &s, e) < 0)
+                return false;
+        for (size_t i = 0; i < ARRAY_SIZE(certificates); i++)
+                if (is_listed(part, "certificates", certificates[i].name) &&
+                    !is_served(s.config, certificates[i].name, e))
+                        return false;
+        return !is_listed(part, "kubeconfigs", KUBE_ADMIN_CONF) || endpoint_answers(e);
+}

@@ -1,0 +1,190 @@
+/* `config adopt`: what kubeadm or a person has changed becomes a generation. */
+#include "agent/generation/merge.h"
+#include "agent/render/live_config.h"
+#include "agent/rollout/desired.h"
+#include "agent/rollout/plan.h"
+#include <errno.h>
+
+static struct component *component_of(struct config *c, enum plan_part p) {
+        struct component *const all[] = { &c->etcd, &c->api_server, &c->controller_manager, &c->scheduler };
+
+        return all[p - PLAN_ETCD];
+}
+
+/* ---- arguments ---- */
+
+static void drop_argument(struct name_values *args, const char *name) {
+        for (size_t i = args->n; i-- > 0;)
+                if (!strcmp(args->items[i].name, name)) {
+                        free(args->items[i].name);
+                        free(args->items[i].value);
+                        memmove(args->items + i, args->items + i + 1, (--args->n - i) * sizeof *args->items);
+                }
+}
+
+static int add_argument(struct name_values *args, const char *name, const char *value) {
+        struct name_value *grown = reallocarray(args->items, args->n + 1, sizeof *grown);
+
+        if (!grown)
+                return -ENOMEM;
+        args->items = grown;
+        grown += args->n++;
+        *grown = (struct name_value){ strdup(name), strdup(value) };
+        return grown->name && grown->value ? 0 : -ENOMEM;
+}
+
+/* The n-th value of a flag that may be given more than once; NULL past the last. */
+static const char *nth_value(const struct static_pod *pod, const char *name, size_t n) {
+        const char *value;
+        char flag[64];
+
+        for (size_t i = 0; (value = static_pod_nth(pod, i, flag)); i++)
+                if (!strcmp(flag, name) && n-- == 0)
+                        return value;
+        return NULL;
+}
+
+static bool same_values(const struct static_pod *a, const struct static_pod *b, const char *name) {
+        for (size_t n = 0;; n++) {
+                const char *x = nth_value(a, name, n), *y = nth_value(b, name, n);
+
+                if (!x || !y || strcmp(x, y) != 0)
+                        return x == y;
+        }
+}
+
+/* Of the flags that `of` names. How this member came into etcd is this master's alone. */
+static int take_arguments(const struct static_pod *of, const struct static_pod *runs,
+                          const struct static_pod *made, bool only_new, struct name_values *args) {
+        char name[64];
+        int r = 0;
+
+        for (size_t i = 0; r == 0 && static_pod_nth(of, i, name); i++) {
+                const char *value;
+
+                if (!*name || !strncmp(name, "initial-cluster", 15) || same_values(runs, made, name) ||
+                    (only_new && nth_value(made, name, 0)))
+                        continue;
+                drop_argument(args, name);
+                for (size_t n = 0; r == 0 && (value = nth_value(runs, name, n)); n++)
+                        r = add_argument(args, name, value);
+        }
+        return r;
+}
+
+/* ---- volumes ---- */
+
+static const struct ynode *named(const struct ynode *list, const char *name) {
+        for (size_t i = 0; list && list->kind == YNODE_LIST && i < list->n; i++)
+                if (!strcmp(field_text(ynode_get(list->items[i], "name")), name))
+                        return list->items[i];
+        return NULL;
+}
+
+static int add_volume(struct extra_volumes *list, const struct ynode *mount, const struct ynode *host) {
+        struct extra_volume *v = reallocarray(list->items, list->n + 1, sizeof *v);
+
+        if (!v)
+                return -ENOMEM;
+        list->items = v;
+        v += list->n++;
+        *v = (struct extra_volume){ .name = strdup(field_text(ynode_get(mount, "name"))),
+                                    .host_path = strdup(field_text(ynode_get(host, "path"))),
+                                    .mount_path = strdup(field_text(ynode_get(mount, "mountPath"))),
+                                    .path_type = strdup(field_text(ynode_get(host, "type"))),
+                                    .read_only = !strcmp(field_text(ynode_get(mount, "readOnly")), "true") };
+        return v->name && v->host_path && v->mount_path && v->path_type ? 0 : -ENOMEM;
+}
+
+static int take_volumes(const struct static_pod *runs, const struct static_pod *made,
+                        struct extra_volumes *list) {
+        const struct ynode *mounts = ynode_get(runs->container, "volumeMounts");
+        const struct ynode *volumes = ynode_get(ynode_get(runs->docs.items[0], "spec"), "volumes");
+        int r = 0;
+
+        for (size_t i = 0; mounts && mounts->kind == YNODE_LIST && i < mounts->n && r == 0; i++) {
+                const char *name = field_text(ynode_get(mounts->items[i], "name"));
+                const struct ynode *host = ynode_get(named(volumes, name), "hostPath");
+
+                if (host && !named(ynode_get(made->container, "volumeMounts"), name))
+                        r = add_volume(list, mounts->items[i], host);
+        }
+        return r;
+}
+
+/* ---- all of it ---- */
+
+static int take_manifest(struct config *c, enum plan_part p, bool only_new, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod runs = { 0 }, made = { 0 };
+        struct component *x = component_of(c, p);
+        CLEANUP(freep) char *text = NULL;
+        int r = side_render(c, c, plan_part_name(p), &text, e);
+
+        if (r < 0 || !text)
+                return r;
+        if ((r = static_pod_load("", plan_part_name(p), &runs, e)) < 0 ||
+            (r = static_pod_parse(text, strlen(text), plan_part_name(p), &made, e)) < 0)
+                return r == -ENOENT ? 0 : r;
+        if (take_arguments(&runs, &runs, &made, only_new, &x->extra_args) < 0 ||
+            take_arguments(&made, &runs, &made, only_new, &x->extra_args) < 0 ||
+            (p != PLAN_ETCD && take_volumes(&runs, &made, &x->extra_volumes) < 0))
+                return error_memory(e);
+        return 0;
+}
+
+/* Three hands may have changed the proven generation: in this master's file, and in two ConfigMaps. */
+static int gather(const json_t *proven, const struct config *own, struct config **ret, struct error *e) {
+        const struct config_flags flags = { .node_name = own->node_name,
+                                            .advertise_address = own->advertise_address,
+                                            .patches = own->patches_dir };
+        CLEANUP(freep) char *base = NULL, *mine = NULL, *cluster = NULL, *edited = NULL, *both = NULL;
+        CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
+        size_t size;
+        int r;
+
+        if ((r = generation_config(proven, own, &c, e)) < 0 ||
+            (r = wish_set(&c->patches_dir, own->patches_dir)) < 0 || (r = in_force(c, "", true, &now, e)) < 0)
+                return r;
+        if (config_render(c, true, &base, &size) < 0 || config_render(own, true, &mine, &size) < 0 ||
+            config_render(now ? now : c, true, &cluster, &size) < 0 ||
+            merge_texts(&(struct merge){ .mode = MERGE_COMMON }, base, base, mine, &edited) < 0 ||
+            merge_texts(&(struct merge){ 0 }, edited, base, cluster, &both) < 0)
+                return error_memory(e);
+        return config_parse(both, strlen(both), "what runs", &flags, ret, e);
+}
+
+int wish_of_what_runs(const struct declared *d, const struct config *own, struct wish *ret, struct error *e) {
+        static const char *const fields[][3] = {
+                { "etcd.local.extraArgs" },
+                { "apiServer.extraArgs", "apiServer.extraVolumes" },
+                { "controllerManager.extraArgs", "controllerManager.extraVolumes" },
+                { "scheduler.extraArgs", "scheduler.extraVolumes" },
+        };
+        const json_t *proven = d->proven;
+        char unused[FIELD_REFUSAL];
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r;
+
+        *ret = (struct wish){ .patches = json_incref(generation_patches(proven)) };
+        if (own->witness)
+                return error_set(e, EXIT_FAILED,
+                                 "a witness has no control plane to take in; run this on a master");
+        if ((r = gather(proven, own, &ret->config, e)) < 0)
+                return r;
+        if (config_render(ret->config, true, &text, &size) < 0)
+                return error_memory(e);
+        /* Arguments out of the manifests would hide that such a field is in the ConfigMap alone. */
+        if (fields_fixed_differ(generation_text(proven), text, unused))
+                return 0;
+        /* Where a configuration says something new, the manifest may just not have it yet. Before the first
+         * change nothing tells whether this master's file or the ConfigMap was edited: no flag that runs is
+         * dropped then. */
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++) {
+                bool said = fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]);
+
+                if (!said || d->revision == 0)
+                        r = take_manifest(ret->config, p, said, e);
+        }
+        return r;
+}

@@ -1,0 +1,119 @@
+#include "agent/rollout/host.h"
+#include "agent/clients/chrony.h"
+#include "agent/generation/fields.h"
+#include "agent/host/managed.h"
+#include "agent/host/parts.h"
+#include "agent/render/values.h"
+#include "agent/runtime/containerd_config.h"
+#include <sys/mman.h>
+
+enum { CHRONY_MS = 1000 };
+
+static bool is_skipped(const struct config *c, const char *phase, const char *part) {
+        for (size_t i = 0; i < c->skip_phases.n; i++)
+                if (!strcmp(c->skip_phases.items[i], phase) || !strcmp(c->skip_phases.items[i], part))
+                        return true;
+        return false;
+}
+
+static bool sandbox_differs(const struct config *a, const struct config *b) {
+        struct static_pod_image x = { 0 }, y = { 0 };
+
+        (void)phase_image_named(&(struct phase_ctx){ .config = a, .root = "" }, "pause", &x);
+        (void)phase_image_named(&(struct phase_ctx){ .config = b, .root = "" }, "pause", &y);
+        return strcmp(x.repository, y.repository) != 0 || strcmp(x.tag, y.tag) != 0;
+}
+
+static bool name_moves(const struct config *a, const struct config *b) {
+        const struct vip_config *x = config_vip(a), *y = config_vip(b);
+        struct vrrp_ip unused;
+
+        if (!x || !y ||
+            (vrrp_ip_parse(a->endpoint_host, &unused) == 0 && vrrp_ip_parse(b->endpoint_host, &unused) == 0))
+                return false;
+        return strcmp(a->endpoint_host, b->endpoint_host) != 0 ||
+               !vrrp_ip_equal(&x->addresses[0].ip, &y->addresses[0].ip);
+}
+
+void host_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan) {
+        static const char *const time[] = { "timeSync.servers", NULL };
+        static const char *const registries[] = { "registryMirrors", "registries", NULL };
+        const struct config *c = after->config;
+        /* The runtime of an adopted master is the operator's, until a registry is configured here. */
+        bool sandbox = l->kind != DECLARED_ADOPT && sandbox_differs(before->config, c) &&
+                       managed_noted("", "file", RUNTIME_CONFIG);
+        bool mirrors = fields_differ_in(before->text, after->text, registries);
+
+        if (fields_differ_in(before->text, after->text, time) && !is_skipped(c, "host", "host/time"))
+                json_object_set_new(plan_part_add(plan, PLAN_HOST), "time", json_true());
+        if (name_moves(before->config, c) && !is_skipped(c, "host", "host/names"))
+                json_object_set_new(plan_part_add(plan, PLAN_HOST), "names", json_true());
+        if ((sandbox || mirrors) && runtime_is_containerd(c) && !is_skipped(c, "runtime", "runtime"))
+                json_object_set_new(plan_part_add(plan, PLAN_HOST), "runtime", json_true());
+        else if (mirrors)
+                finding_add(l->findings, FINDING_WARNING,
+                            "triarch does not configure the runtime at %s: give it the registries yourself",
+                            c->cri_socket);
+}
+
+static int run(const json_t *plan, enum plan_way w, bool dry, struct error *e) {
+        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+        const json_t *part = plan_part(plan, PLAN_HOST);
+        struct phase_ctx ctx = { .root = "" };
+        int r;
+
+        if ((r = plan_side(plan, w, &goal, e)) < 0 || (r = plan_side(plan, plan_other_way(w), &other, e)) < 0)
+                return r;
+        goal.config->dry_run = dry;
+        ctx.config = goal.config;
+        if (plan_flag(part, "names"))
+                r = host_names(&ctx, e);
+        if (r >= 0 && plan_flag(part, "time"))
+                r = goal.config->time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);
+        if (r >= 0 && plan_flag(part, "runtime") && (r = runtime_forget_hosts(&ctx, other.config, e)) >= 0)
+                r = phase_runtime(&ctx, NULL, e);
+        return r < 0 ? r : 0;
+}
+
+/* The phases tell a dry run on standard output. */
+void host_print(const json_t *plan, FILE *f) {
+        CLEANUP(closep) int usual = -1, told = -1;
+        char block[4096];
+        struct error e;
+        ssize_t n;
+
+        if (!plan_part(plan, PLAN_HOST))
+                return;
+        fflush(stdout);
+        if ((usual = dup(STDOUT_FILENO)) < 0 || (told = memfd_create("dry run", MFD_CLOEXEC)) < 0 ||
+            dup2(told, STDOUT_FILENO) < 0)
+                return;
+        if (run(plan, PLAN_NEW, true, &e) < 0)
+                printf("[host] this would fail: %s%s%s\n", e.file, *e.file ? ": " : "", e.message);
+        fflush(stdout);
+        dup2(usual, STDOUT_FILENO);
+        for (off_t at = 0; (n = pread(told, block, sizeof block, at)) > 0; at += n)
+                fwrite(block, 1, (size_t)n, f);
+}
+
+int host_put(const json_t *plan, enum plan_way w, struct error *e) {
+        CLEANUP(closep) int lock = -1;
+        int r = phase_lock_try("", &lock, e);
+
+        return r < 0 ? r : run(plan, w, false, e);
+}
+
+/* containerd has answered already, or its files were put back. A clock that was wrong before is not the old
+ * generation's fault. */
+bool host_proven(const json_t *plan, enum plan_way w, struct error *e) {
+        CLEANUP(side_done) struct side s = { 0 };
+        struct clock_state clock;
+
+        if (w == PLAN_OLD || !plan_flag(plan_part(plan, PLAN_HOST), "time"))
+                return true;
+        if (plan_side(plan, w, &s, e) < 0)
+                return false;
+        clock_read(s.config->health.clock.port, CHRONY_MS, s.config->time_max_offset_s, &clock);
+        error_set(e, EXIT_FAILED, "chronyd: %s", clock.reason);
+        return clock.verdict == CLOCK_GOOD || !s.config->time_servers.n;
+}

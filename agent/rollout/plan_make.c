@@ -1,0 +1,257 @@
+/* Three texts decide about a file: what the old generation gives, what the new one gives, and what is there.
+ * What is there and comes from neither is somebody's change (rule 9). */
+#include "agent/base/diff.h"
+#include "agent/base/differences.h"
+#include "agent/base/paths.h"
+#include "agent/generation/fields.h"
+#include "agent/generation/files.h"
+#include "agent/render/live_config.h"
+#include "agent/rollout/credentials.h"
+#include "agent/rollout/host.h"
+
+enum { LINES = 1500 };
+
+struct making {
+        const struct leg *leg;
+        struct config before; /* borrows all */
+        const struct side *after;
+        json_t *plan;
+};
+struct texts { /* each may be NULL: no such file */
+        const char *name, *path;
+        unsigned mode;
+        char *before, *after, *there;
+};
+
+static void texts_done(struct texts *t) {
+        free(t->before);
+        free(t->after);
+        free(t->there);
+}
+
+static bool is_flags(const struct texts *t) {
+        return !strcmp(t->name, "kubelet-flags");
+}
+
+static bool is_same(const struct texts *t, const char *a, const char *b) {
+        struct tmpl_error unused;
+
+        if (!a || !b)
+                return a == b;
+        return is_flags(t) ? !strcmp(a, b) : tmpl_equal(a, strlen(a), b, strlen(b), &unused) == 1;
+}
+
+/* As kubeadm, or another release of ours, would have written it. If not, `lines` has the differences. */
+static bool is_alike(const struct texts *t, const char *text, char lines[LINES]) {
+        static const char socket[] = "\n\t\tcontainerRuntimeEndpoint: not there"; /* kubeadm left the flag */
+        int n;
+
+        snprintf(lines, LINES, " it is %s", t->there ? "not wanted" : "not there");
+        if (!t->there || !text)
+                return t->there == text || !strcmp(t->name, "kubelet-instance-config");
+        n = is_flags(t) ? flag_differences(t->there, text, lines, LINES)
+                        : file_differences(t->there, strlen(t->there), text, strlen(text), lines, LINES);
+        if (n < 0)
+                snprintf(lines, LINES, " it is no YAML");
+        return n == 0 || (n == 1 && !strncmp(lines, socket, strlen(socket)));
+}
+
+static bool tag_of(const char *text, struct static_pod_image *ret) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        struct error unused;
+
+        return text && static_pod_parse(text, strlen(text), "", &pod, &unused) == 0 &&
+               static_pod_image(&pod, ret) == 0;
+}
+
+/* False: it stays. */
+static bool gives_way(const struct making *m, const struct texts *t, bool changes, const char *lines) {
+        struct static_pod_image there, after;
+        const struct leg *l = m->leg;
+
+        if ((changes || l->overwrite) && tag_of(t->there, &there) && tag_of(t->after, &after) &&
+            in_force_compare(there.tag, after.tag) > 0) {
+                finding_add(l->findings, FINDING_ERROR,
+                            "%s runs %s, and would fall to %s; `triarch config adopt` takes in what runs",
+                            t->path, there.tag, after.tag);
+                return false;
+        }
+        if (l->overwrite)
+                finding_add(l->findings, FINDING_WARNING,
+                            "%s was changed by somebody, and gives way; a copy stays in " PLAN_OVERWRITTEN,
+                            t->path);
+        else
+                finding_add(l->findings, changes ? FINDING_ERROR : FINDING_NOTE,
+                            "%s is from no generation, %s. `triarch config adopt` there takes in versions, "
+                            "arguments and volumes; --overwrite makes the file anew:%s",
+                            t->path, changes ? "and would change" : "and stays", lines);
+        return l->overwrite;
+}
+
+static int add_file(const struct making *m, enum plan_part p, const struct texts *t, bool others,
+                    struct error *e) {
+        /* A manifest that was gone does not go again: nothing could prove that. */
+        const char *old = t->there || !plan_part_is_pod(p) ? t->there : t->before;
+        json_t *file = json_pack("{s:s, s:i, s:s*, s:s*, s:b}", "path", t->path, "mode", (int)t->mode, "old",
+                                 old, "new", t->after, "others", others);
+
+        if (!file || (old && !json_object_get(file, "old"))) {
+                json_decref(file);
+                return error_at(e, t->path, 0, 0, "is no text in UTF-8; save it as one");
+        }
+        plan_append(m->plan, p, "files", file);
+        return 0;
+}
+
+static int plan_template(const struct making *m, enum plan_part p, const char *name, struct error *e) {
+        CLEANUP(texts_done) struct texts t = { .name = name };
+        bool changes, ours;
+        char lines[LINES];
+        int r;
+
+        t.path = tmpl_path(name, &t.mode);
+        if ((r = side_render(&m->before, &m->before, name, &t.before, e)) < 0 ||
+            (r = side_render(m->after->config, &m->before, name, &t.after, e)) < 0 ||
+            (r = plan_read_file(t.path, &t.there, e)) < 0)
+                return r;
+        if ((!t.before && !t.after) || is_same(&t, t.there, t.after))
+                return 0;
+        changes = !is_same(&t, t.before, t.after);
+        ours = is_alike(&t, t.after, lines);
+        if (ours && (!changes || m->leg->kind == DECLARED_ADOPT))
+                return 0;
+        ours = ours || is_alike(&t, t.before, lines);
+        return ours || gives_way(m, &t, changes, lines) ? add_file(m, p, &t, !ours, e) : 0;
+}
+
+static int plan_templates(const struct making *m, struct error *e) {
+        /* The unit's drop-in is the same for all versions, and may be that of the kubelet's package. */
+        static const char *const kubelet[] = { "kubelet-config", "kubelet-instance-config", "kubelet-flags" };
+        int r = 0;
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++)
+                r = plan_template(m, p, plan_part_name(p), e);
+        for (size_t i = 0; i < ARRAY_SIZE(kubelet) && r == 0; i++)
+                r = plan_template(m, PLAN_KUBELET, kubelet[i], e);
+        return r;
+}
+
+static int plan_settings(const struct making *m, struct error *e) {
+        static const char *const read_once[] = {
+                "vip",           "health", "timeSync.maxOffset", "metrics", "apiServerLoadBalancing",
+                "etcd.external", NULL
+        };
+        CLEANUP(texts_done) struct texts t = { .path = TRIARCH_CONFIG_FILE, .mode = 0640 };
+        CLEANUP(freep) char *now = NULL;
+        size_t size;
+        int r = plan_read_file(t.path, &t.there, e);
+
+        if (r < 0)
+                return r;
+        if (config_render(m->leg->own, false, &now, &size) < 0 || !(t.after = strdup(m->after->text)))
+                return error_memory(e);
+        if (!strcmp(now, t.after))
+                return 0;
+        /* Comments, or words of another release: nothing of the operator's is lost. */
+        if ((r = add_file(m, PLAN_AGENT, &t, !t.there || strcmp(now, t.there) != 0, e)) < 0)
+                return r;
+        json_object_set_new(plan_part(m->plan, PLAN_AGENT), "restarts",
+                            json_boolean(fields_differ_in(now, t.after, read_once)));
+        return 0;
+}
+
+static void plan_versions(const struct making *m) {
+        const char *old = m->before.kubernetes_version, *new = m->after->config->kubernetes_version;
+        char a[SIDE_TAG], b[SIDE_TAG];
+
+        if (m->leg->kind < DECLARED_UPGRADE)
+                return;
+        json_object_set_new(m->plan, "etcdMinor",
+                            json_boolean(side_minor(side_etcd_tag(&m->before, a)) !=
+                                         side_minor(side_etcd_tag(m->after->config, b))));
+        json_object_set_new(m->plan, "etcdTo", json_integer(side_minor(b)));
+        if (!strcmp(old, new))
+                return;
+        plan_part_add(m->plan, PLAN_KUBELET); /* another program, also where its files stay */
+        json_object_set_new(m->plan, "kubelet", json_pack("{s:s, s:s}", "old", old, "new", new));
+        json_object_set_new(m->plan, "drains", json_boolean(side_minor(old) != side_minor(new)));
+}
+
+/* `adopt` and `undo` come by no file that could be refused. What a person has brought to each master is taken
+ * in. */
+static void check_fixed(const struct making *m, const struct side *before) {
+        char refusal[FIELD_REFUSAL];
+        bool restarts = false;
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
+                restarts |= plan_part(m->plan, p) != NULL;
+        if (restarts && m->leg->kind < DECLARED_UPGRADE &&
+            fields_fixed_differ(before->text, m->after->text, refusal))
+                finding_add(m->leg->findings, FINDING_ERROR,
+                            "%s. It is taken in only when each master runs with it already", refusal);
+}
+
+int plan_make(const struct leg *l, json_t **ret, struct error *e) {
+        CLEANUP(side_done) struct side before = { 0 }, after = { 0 };
+        CLEANUP(jread_decref) json_t *plan = NULL;
+        CLEANUP(file_set_done) struct file_set files = { 0 };
+        struct making m = { .leg = l, .after = &after };
+        int r;
+
+        if ((r = side_before(l, &before, e)) < 0 || (r = side_after(l, &after, e)) < 0 ||
+            (r = generation_files(l->to, "", l->own, &files, e)) < 0 ||
+            (r = phase_validate(&(struct phase_ctx){ .config = after.config, .files = &files, .root = "" },
+                                e)) < 0)
+                return r;
+        m.before = *before.config;
+        if (l->kind == DECLARED_ADOPT && !l->own->witness) { /* kubeadm has brought these to each master */
+                m.before.kubernetes_version = after.config->kubernetes_version;
+                m.before.etcd_image_tag = after.config->etcd_image_tag;
+        }
+        m.plan = plan = json_pack("{s:i, s:I, s:s, s:s, s:{s:O*, s:O*}, s:{}}", "format", 1, "generation",
+                                  (json_int_t)generation_number(l->to), "old", before.text, "new", after.text,
+                                  "patches", "old", generation_patches(l->from), "new",
+                                  generation_patches(l->to), "parts");
+        if (!plan)
+                return error_memory(e);
+        plan_versions(&m);
+        host_plan(l, &before, &after, plan);
+        if ((r = credentials_plan(l, &before, &after, plan, e)) < 0 || (r = plan_templates(&m, e)) < 0 ||
+            (r = plan_settings(&m, e)) < 0)
+                return r;
+        check_fixed(&m, &before);
+        *ret = TAKE_PTR(plan);
+        return 0;
+}
+
+/* ---- for people ---- */
+
+void plan_print(const json_t *plan, FILE *f) {
+        host_print(plan, f);
+        credentials_print(plan, f);
+        for (enum plan_part p = 0; p < PLAN_PARTS; p++) {
+                const json_t *file;
+                size_t i;
+
+                json_array_foreach(json_object_get(plan_part(plan, p), "files"), i, file) {
+                        fprintf(f, "%s\n", json_text(file, "path"));
+                        diff_print(f, "    ", json_text(file, "old"), json_text(file, "new"));
+                }
+        }
+}
+
+json_t *plan_restarts(const json_t *plan) {
+        const json_t *host = plan_part(plan, PLAN_HOST);
+        json_t *names = json_array();
+
+        if (plan_flag(host, "time"))
+                json_array_append_new(names, json_string("chronyd"));
+        if (plan_flag(host, "runtime"))
+                json_array_append_new(names, json_string("containerd"));
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
+                if (plan_part(plan, p))
+                        json_array_append_new(names, json_string(plan_part_name(p)));
+        if (plan_flag(plan_part(plan, PLAN_AGENT), "restarts"))
+                json_array_append_new(names, json_string("triarch-agent"));
+        return names;
+}

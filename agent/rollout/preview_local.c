@@ -1,0 +1,57 @@
+#include "agent/rollout/preview_local.h"
+#include "agent/rollout/credentials.h"
+#include "agent/rollout/files.h"
+#include "agent/rollout/images.h"
+#include "agent/rollout/inspect.h"
+
+enum { DIFFERENCES_MAX = 128 * 1024 };
+
+static void add_plan(json_t *answer, const struct leg *l, const json_t *plan) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size = 0;
+        FILE *f = open_memstream(&text, &size);
+
+        json_object_set_new(answer, "restarts", plan_restarts(plan));
+        if (!f)
+                return;
+        change_files_print("", l, f);
+        plan_print(plan, f);
+        if (fclose(f) != 0)
+                return;
+        if (size > DIFFERENCES_MAX)
+                snprintf(text + DIFFERENCES_MAX - 32, 32, "\n(the rest is left out)\n");
+        json_object_set_new(answer, "differences", finding_string(text));
+}
+
+static void look(const struct leg *l, const struct question *q, json_t *answer) {
+        CLEANUP(jread_decref) json_t *plan = NULL;
+        struct error e;
+
+        if (q->kind == DECLARED_UPGRADE)
+                inspect_upgrade(l);
+        if (finding_first_error(l->findings)) /* the plan would only tell the first of them again */
+                return;
+        if (plan_make(l, &plan, &e) < 0) {
+                finding_add_error(l->findings, &e);
+                return;
+        }
+        add_plan(answer, l, plan);
+        json_object_set_new(answer, "files", change_files_inspect("", l, plan));
+        inspect_plan(l, plan);
+        if (change_images(l, q->route, q->archive, q->fetch, &e) < 0)
+                finding_add_error(l->findings, &e);
+}
+
+json_t *answer_make(const struct config *own, const struct question *q) {
+        const json_t *last = json_array_get(q->route, json_array_size(q->route) - 1);
+        json_t *answer = json_pack("{s:i, s:s, s:b, s:b, s:b, s:s, s:[], s:[], s:o}", "format", 1, "node",
+                                   own->node_name, "done", true, "witness", own->witness, "late",
+                                   !credentials_kubelet_is_local(own), "differences", "", "restarts",
+                                   "findings", "runs", inspect_versions(own));
+
+        if (answer)
+                look(&(struct leg){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
+                                    json_object_get(answer, "findings") },
+                     q, answer);
+        return answer;
+}

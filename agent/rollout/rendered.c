@@ -1,0 +1,215 @@
+#include "agent/rollout/rendered.h"
+#include "agent/base/paths.h"
+#include "agent/clients/kube.h"
+#include "agent/generation/merge.h"
+#include "agent/maintenance/state.h"
+#include "agent/render/values.h"
+#include <errno.h>
+#include <ftw.h>
+
+#define OWN_PATCHES "own-patches.json"
+
+enum { PROXIES = 16, API_MS = 5000 };
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
+        (void)st, (void)type, (void)at;
+        (void)remove(path);
+        return 0;
+}
+
+void side_done(struct side *s) {
+        if (*s->scratch)
+                nftw(s->scratch, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+        config_free(s->config);
+        free(s->text);
+        *s = (struct side){ 0 };
+}
+
+/* ---- patches ---- */
+
+static int set_patches_dir(struct config *c, const char *dir, struct error *e) {
+        char *copy = dir && *dir ? strdup(dir) : NULL;
+
+        if (dir && *dir && !copy)
+                return error_memory(e);
+        free(c->patches_dir);
+        c->patches_dir = copy;
+        return 0;
+}
+
+/* They are rendered from a copy: who only looks writes nothing into /etc, and edits there count for nothing.
+ */
+static int copy_patches(struct side *s, const json_t *patches, struct error *e) {
+        int r;
+
+        if (json_array_size(patches) == 0)
+                return 0;
+        snprintf(s->scratch, sizeof s->scratch, "/tmp/triarch-patches-XXXXXX");
+        if (!mkdtemp(s->scratch)) {
+                *s->scratch = '\0';
+                return error_errno(e, -errno, "/tmp", "cannot take a copy of the patches");
+        }
+        r = generation_patches_write(patches, s->scratch, e);
+        return r < 0 ? r : set_patches_dir(s->config, s->scratch, e);
+}
+
+int side_remember_patches(const struct config *own, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        int r;
+
+        if (generation_owns_dir(own->patches_dir))
+                return 0;
+        o = json_pack("{s:s}", "directory", own->patches_dir ? own->patches_dir : "");
+        r = upkeep_json_store("", OWN_PATCHES, o);
+        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" OWN_PATCHES, "cannot be written") : 0;
+}
+
+static int choose_patches(const struct leg *l, const json_t *patches, struct config *c, struct error *e) {
+        CLEANUP(jread_decref) json_t *remembered = NULL;
+        char dir[PATH_MAX];
+
+        if (patches)
+                return set_patches_dir(c, generation_patches_dir(patches, dir), e);
+        if (!generation_owns_dir(l->own->patches_dir))
+                return 0;
+        remembered = upkeep_json_load("", OWN_PATCHES);
+        return set_patches_dir(c, json_text(remembered, "directory"), e);
+}
+
+/* ---- the configuration ---- */
+
+static void on_deviation(void *userdata, const char *path, bool conflict) {
+        const struct leg *l = userdata;
+
+        if (l->overwrite)
+                finding_add(l->findings, FINDING_WARNING, TRIARCH_CONFIG_FILE ": %s of this master gives way",
+                            path);
+        else
+                finding_add(l->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
+                            TRIARCH_CONFIG_FILE
+                            ": this master has %s otherwise than the cluster, %s. `triarch "
+                            "config adopt` there makes it the cluster's; --overwrite "
+                            "takes it away",
+                            path, conflict ? "and the change meets it" : "which stays");
+}
+
+/* What is shared is merged first, so that nothing takes a master's name or address for a deviation. */
+static int merged_text(const struct leg *l, const struct merge *m, const json_t *from, const json_t *to,
+                       char **ret) {
+        CLEANUP(freep) char *all = NULL, *shared = NULL, *merged = NULL;
+        size_t size;
+        int r;
+
+        if ((r = config_render(l->own, false, &all, &size)) < 0 ||
+            (r = config_render(l->own, true, &shared, &size)) < 0 ||
+            (r = merge_texts(m, shared, generation_text(from), generation_text(to), &merged)) < 0)
+                return r;
+        return merge_texts(&(struct merge){ 0 }, all, shared, merged, ret);
+}
+
+static int side_of(const struct leg *l, const struct merge *m, const json_t *from, const json_t *to,
+                   struct side *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char name[48];
+        size_t size;
+        int r = merged_text(l, m, from, to, &text);
+
+        *ret = (struct side){ 0 };
+        snprintf(name, sizeof name, "generation %lld", (long long)generation_number(to));
+        if (r < 0)
+                return error_errno(e, r, name, "cannot be merged with " TRIARCH_CONFIG_FILE);
+        if ((r = config_parse(text, strlen(text), name, NULL, &ret->config, e)) < 0 ||
+            (r = choose_patches(l, generation_patches(to), ret->config, e)) < 0)
+                return r;
+        if (config_render(ret->config, false, &ret->text, &size) < 0)
+                return error_memory(e);
+        r = config_resolve(ret->config, e);
+        return r < 0 ? r : copy_patches(ret, generation_patches(to), e);
+}
+
+int side_before(const struct leg *l, struct side *ret, struct error *e) {
+        int r = side_of(l, &(struct merge){ 0 }, l->to, l->from, ret, e);
+
+        /* A directory that has gone since init: the files here then count as somebody's change. */
+        if (r == 0 && ret->config->patches_dir && access(ret->config->patches_dir, F_OK) < 0)
+                r = set_patches_dir(ret->config, NULL, e);
+        return r;
+}
+
+int side_after(const struct leg *l, struct side *ret, struct error *e) {
+        const struct merge m = { l->overwrite ? MERGE_EVEN : MERGE_KEEP, on_deviation, (void *)l };
+
+        return side_of(l, &m, l->from, l->to, ret, e);
+}
+
+int side_open(const char *text, const json_t *patches, struct side *ret, struct error *e) {
+        int r;
+
+        *ret = (struct side){ 0 };
+        if ((r = config_parse(text, strlen(text), "the plan", NULL, &ret->config, e)) < 0 ||
+            (r = config_resolve(ret->config, e)) < 0)
+                return r;
+        if (ret->config->patches_dir && (patches || access(ret->config->patches_dir, F_OK) < 0))
+                r = set_patches_dir(ret->config, NULL, e);
+        return r < 0 ? r : copy_patches(ret, patches, e);
+}
+
+/* ---- files ---- */
+
+int side_render(const struct config *c, const struct config *before, const char *name, char **ret,
+                struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod etcd = { 0 }, api = { 0 };
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        struct tmpl_pair proxies[PROXIES];
+        struct tmpl_error why = { 0 };
+        struct tmpl_values values;
+        struct error unused;
+        const char *state;
+        size_t size;
+        int r = phase_values_new(&(struct phase_ctx){ .config = c, .root = "" }, &v, e);
+
+        *ret = NULL;
+        if (r < 0 || !phase_wanted(v, name))
+                return r;
+        values = *phase_values_get(v);
+        if (static_pod_load("", "etcd", &etcd, &unused) == 0 &&
+            (state = static_pod_flag(&etcd, "initial-cluster-state")) && !strcmp(state, "existing"))
+                values.initial_cluster = static_pod_flag(&etcd, "initial-cluster");
+        (void)static_pod_load("", "kube-apiserver", &api, &unused);
+        values.proxy_envs = proxies;
+        values.n_proxy_envs = phase_pod_proxies(&api, before, proxies, PROXIES);
+        if ((r = tmpl_render(name, &values, ret, &size, &why)) < 0)
+                error_set(e, EXIT_INPUT, "%s cannot be made: %s", name, *why.what ? why.what : strerror(-r));
+        return r;
+}
+
+const char *side_etcd_tag(const struct config *c, char out[SIDE_TAG]) {
+        struct static_pod_image image;
+        bool own = phase_image_named(&(struct phase_ctx){ .config = c, .root = "" }, "etcd", &image) == 0;
+
+        snprintf(out, SIDE_TAG, "%s", own ? image.tag : "");
+        return out;
+}
+
+unsigned side_minor(const char *version) {
+        const char *dot = strchr(version, '.');
+
+        return dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
+}
+
+const char *side_endpoint(const struct config *c, char out[CONFIG_URL_SIZE]) {
+        char at[CONFIG_HOST_PORT_SIZE];
+
+        snprintf(out, CONFIG_URL_SIZE, "https://%s",
+                 config_host_port(c->endpoint_host, c->endpoint_port, at));
+        return out;
+}
+
+int side_kube(const struct config *c, struct kube **ret, struct error *e) {
+        char server[CONFIG_URL_SIZE];
+        int r = kube_open(KUBE_ADMIN_CONF, c->witness ? NULL : config_api_url(c, server), ret, e);
+
+        if (r == 0)
+                kube_limits(*ret, API_MS, 0);
+        return r;
+}

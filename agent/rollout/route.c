@@ -1,0 +1,209 @@
+#include "agent/rollout/route.h"
+#include "agent/render/live_config.h"
+#include "agent/rollout/rendered.h"
+#include <errno.h>
+
+static int add(const struct declared *d, json_t *route, const struct config *c, json_t *patches,
+               struct error *e) {
+        json_t *g = NULL;
+        int r;
+
+        if (json_array_size(route) == DECLARED_ROUTE)
+                return error_set(e, EXIT_INPUT, "that takes more than %d steps; go a part of the way",
+                                 DECLARED_ROUTE);
+        r = generation_new(d->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
+        return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
+}
+
+/* ---- another address ---- */
+
+static int add_san(struct config *c, const char *name) {
+        struct str_list *l = &c->cert_sans;
+        char **grown;
+
+        for (size_t i = 0; i < l->n; i++)
+                if (!strcmp(l->items[i], name))
+                        return 0;
+        if (!(grown = reallocarray(l->items, l->n + 2, sizeof *grown)))
+                return -ENOMEM;
+        l->items = grown;
+        if (!(grown[l->n] = strdup(name)))
+                return -ENOMEM;
+        grown[++l->n] = NULL;
+        return 0;
+}
+
+static int add_address(struct vip_config *v, const struct vip_address *a) {
+        struct vip_address *grown;
+
+        if (config_is_vip(v, &a->ip))
+                return 0;
+        if (!(grown = reallocarray(v->addresses, v->n_addresses + 1, sizeof *grown)))
+                return -ENOMEM;
+        v->addresses = grown;
+        grown[v->n_addresses++] = *a;
+        return 0;
+}
+
+/* *before becomes what is served on the way; *after keeps what clients of before need. */
+static int overlap(struct config *before, struct config *after) {
+        int r = 0;
+
+        if (before->vips.n && after->vips.n) {
+                struct vip_config *old = &before->vips.items[0], *new = &after->vips.items[0];
+
+                if ((r = add_address(new, &old->addresses[0])) == 0)
+                        r = add_address(old, &new->addresses[0]);
+        }
+        if (r < 0 || !strcmp(before->endpoint_host, after->endpoint_host))
+                return r;
+        r = add_san(before, after->endpoint_host);
+        return r < 0 ? r : add_san(after, before->endpoint_host);
+}
+
+static bool first_moves(const struct config *a, const struct config *b) {
+        return a->vips.n && b->vips.n &&
+               !vrrp_ip_equal(&a->vips.items[0].addresses[0].ip, &b->vips.items[0].addresses[0].ip);
+}
+
+static void tell_both(const struct config *before, const struct config *after, json_t *findings) {
+        if (first_moves(before, after))
+                finding_add(findings, FINDING_NOTE,
+                            "%s goes on serving beside %s. When no client needs it, take it out of "
+                            "vip.address%s in what `triarch config show` prints, and apply that",
+                            vrrp_ip_text(&before->vips.items[0].addresses[0].ip).v,
+                            vrrp_ip_text(&after->vips.items[0].addresses[0].ip).v,
+                            strcmp(before->endpoint_host, after->endpoint_host) ? " and certSANs" : "");
+        else
+                finding_add(findings, FINDING_NOTE, "%s stays in certSANs, for the clients that have it",
+                            before->endpoint_host);
+}
+
+static bool differs(const struct config *a, json_t *patches_a, const struct config *b, json_t *patches_b) {
+        CLEANUP(jread_decref) json_t *x = NULL, *y = NULL;
+
+        return generation_new(1, a, patches_a, &x, NULL) < 0 ||
+               generation_new(1, b, patches_b, &y, NULL) < 0 || !generation_same(x, y);
+}
+
+int route_to_config(const struct declared *d, const struct config *own, struct wish *w, json_t **ret,
+                    json_t *findings, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
+        CLEANUP(jread_decref) json_t *route = json_array();
+        json_t *patches = generation_patches(d->proven);
+        int r;
+
+        if ((r = generation_config(d->proven, own, &now, e)) < 0 ||
+            (r = generation_config(d->proven, own, &between, e)) < 0)
+                return r;
+        if (first_moves(now, w->config) || strcmp(now->endpoint_host, w->config->endpoint_host) != 0) {
+                if (overlap(between, w->config) < 0)
+                        return error_memory(e);
+                tell_both(now, w->config, findings);
+                if (differs(now, patches, between, patches) && (r = add(d, route, between, patches, e)) < 0)
+                        return r;
+        }
+        if (differs(now, patches, w->config, w->patches) && (r = add(d, route, w->config, w->patches, e)) < 0)
+                return r;
+        *ret = TAKE_PTR(route);
+        return 0;
+}
+
+/* ---- another version ---- */
+
+int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
+        const char *s = given + strspn(given, " ");
+        int n;
+
+        s += *s == 'v' || *s == 'V';
+        n = snprintf(out, ROUTE_VERSION - 12, "v%.*s", (int)strcspn(s, " \r\n"), s);
+        if (n < ROUTE_VERSION - 12 && strchr(out, '.') && strchr(out, '.') == strrchr(out, '.'))
+                snprintf(out + n, ROUTE_VERSION - (size_t)n, ".%u", tmpl_patch_newest(side_minor(out)));
+        if (tmpl_version_find(out))
+                return 0;
+        return error_set(e, EXIT_INPUT,
+                         "\"%.60s\" is not a supported Kubernetes release. Use a version from v1.%u.0 on, "
+                         "such as v1.%u.%u",
+                         given, tmpl_minor_first(), tmpl_minor_last(), tmpl_patch_newest(tmpl_minor_last()));
+}
+
+static int check_step(const char *now, const char *goal, struct error *e) {
+        if (in_force_compare(goal, now) == 0)
+                return error_set(e, EXIT_INPUT, "the cluster has %s already", now);
+        if (in_force_compare(goal, now) < 0)
+                return error_set(e, EXIT_INPUT,
+                                 "%s is older than the cluster's %s; `triarch upgrade undo` takes the last "
+                                 "upgrade back",
+                                 goal, now);
+        if (side_minor(goal) > side_minor(now) + 1)
+                return error_set(e, EXIT_INPUT,
+                                 "no minor version is skipped: from %s go to 1.%u first, not to %s", now,
+                                 side_minor(now) + 1, goal);
+        return 0;
+}
+
+/* Each minor between two tags is left from its bridge. */
+static int add_bridges(const struct declared *d, struct config *c, const char *goal, const char *given,
+                       json_t *route, struct error *e) {
+        char now[SIDE_TAG];
+        int r = 0;
+
+        side_etcd_tag(c, now);
+        for (unsigned minor = side_minor(now); minor < side_minor(goal) && r == 0; minor++) {
+                const char *bridge = tmpl_etcd_bridge(minor);
+
+                if (given && side_minor(given) == minor && bridge && in_force_compare(given, bridge) < 0)
+                        return error_set(e, EXIT_INPUT,
+                                         "--etcd-bridge: %s is older than %s, which etcd asks for", given,
+                                         bridge);
+                if (given && side_minor(given) == minor)
+                        bridge = given;
+                if (!bridge || in_force_compare(now, bridge) >= 0)
+                        continue;
+                r = wish_set(&c->etcd_image_tag, bridge) < 0
+                            ? error_memory(e)
+                            : add(d, route, c, generation_patches(d->proven), e);
+        }
+        return r;
+}
+
+int route_to_version(const struct declared *d, const struct config *own, const char *version,
+                     const char *bridge, json_t **ret, json_t *findings, struct error *e) {
+        CLEANUP(jread_decref) json_t *route = json_array();
+        CLEANUP(config_freep) struct config *c = NULL;
+        const char *usual = tmpl_version_find(version)->etcd, *tag = NULL;
+        char now[SIDE_TAG], untested[256];
+        int r;
+
+        if ((r = generation_config(d->proven, own, &c, e)) < 0 ||
+            (r = check_step(c->kubernetes_version, version, e)) < 0)
+                return r;
+        if (tmpl_version_untested(version, untested, sizeof untested))
+                finding_add(findings, FINDING_WARNING, "%s", untested);
+        if (*side_etcd_tag(c, now) && side_minor(now) == 0)
+                return error_set(e, EXIT_INPUT,
+                                 "etcd.local.imageTag is \"%s\", which tells no version; apply one that does",
+                                 now);
+        if (*now && in_force_compare(now, usual) > 0) /* no version falls */
+                tag = now;
+        else if (c->etcd_image_tag)
+                finding_add(findings, FINDING_NOTE, "etcd.local.imageTag %s goes: Kubernetes %s has etcd %s",
+                            now, version, usual);
+        if (c->dns_image_tag)
+                finding_add(findings, FINDING_NOTE, "CoreDNS stays at dns.imageTag %s", c->dns_image_tag);
+        /* The health check of 3.4 writes requests of the API v2 into the log, and 3.6 ends when it replays
+         * one. */
+        if (*now && side_minor(now) < 5 && side_minor(usual) > 5)
+                finding_add(findings, FINDING_WARNING,
+                            "etcd 3.6 does not start on the recent log of 3.4, and is then taken back. "
+                            "Repeat the "
+                            "command when the bridge has had 10000 writes (its --snapshot-count)");
+        if (*now && !tag && (r = add_bridges(d, c, usual, bridge, route, e)) < 0)
+                return r;
+        if (wish_set(&c->etcd_image_tag, tag) < 0 || wish_set(&c->kubernetes_version, version) < 0)
+                return error_memory(e);
+        if ((r = add(d, route, c, generation_patches(d->proven), e)) < 0)
+                return r;
+        *ret = TAKE_PTR(route);
+        return 0;
+}

@@ -1,0 +1,284 @@
+#include "agent/rollout/stage.h"
+#include "agent/base/clean.h"
+#include "agent/base/paths.h"
+#include "agent/init/phase.h"
+#include "agent/maintenance/standby.h"
+#include "agent/rollout/addons.h"
+#include "agent/rollout/drain.h"
+#include "agent/rollout/files.h"
+#include "agent/rollout/images.h"
+#include "agent/rollout/kubelet.h"
+#include "agent/rollout/no_return.h"
+#include "agent/rollout/step.h"
+#include "agent/snapshot/daily.h"
+
+static enum stage_result done(const struct stage *x) {
+        progress_done(x->declared, x->listed, x->config->node_name);
+        return STAGE_RECORD;
+}
+
+static enum stage_result refute(const struct stage *x, const char *why) {
+        progress_refute(x->declared, x->listed, x->config->node_name, why);
+        return STAGE_RECORD;
+}
+
+static enum plan_way way_of(const struct stage *x) {
+        return x->declared->back ? PLAN_OLD : PLAN_NEW;
+}
+
+/* ---- before anything changes ---- */
+
+static bool has_plan(const struct stage *x) {
+        json_decref(*x->plan);
+        *x->plan = plan_load();
+        return plan_is_of(*x->plan, x->declared);
+}
+
+/* Before `--again` a person has mended something, perhaps a file that the plan was made of. */
+static bool is_stale(const struct stage *x) {
+        const struct declared *d = x->declared;
+        bool open =
+                plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) || !plan_is_at(*x->plan, PLAN_KUBELET, PLAN_NEW);
+
+        return !d->back && d->stage == DECLARED_PREPARE && open &&
+               json_integer_value(json_object_get(*x->plan, "round")) != d->round;
+}
+
+/* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
+static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) {
+        CLEANUP(jread_decref) json_t *plan = NULL;
+        const struct declared *d = x->declared;
+        int r;
+
+        if (plan_make(l, &plan, &x->why) < 0)
+                finding_add_error(l->findings, &x->why);
+        if (finding_first_error(l->findings))
+                return 0;
+        if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
+            finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0 ||
+            (r = change_files_prepare("", l, &x->why)) < 0 ||
+            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
+                return r;
+        json_object_set_new(plan, "id", json_integer(d->id));
+        json_object_set_new(plan, "round", json_integer(d->round));
+        plan_keep_begun(plan, stale);
+        return plan_store(plan, &x->why);
+}
+
+/* STAGE_NOTHING: the plan is there. */
+static enum stage_result prepare(struct stage *x) {
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        CLEANUP(config_freep) struct config *own = NULL;
+        const struct declared *d = x->declared;
+        bool had = has_plan(x);
+
+        if (had && !is_stale(x))
+                return STAGE_NOTHING;
+        if (d->back) /* its disk was set back to before it began */
+                return done(x);
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
+            get_ready(x,
+                      &(struct leg){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
+                                     findings },
+                      had ? *x->plan : NULL) < 0)
+                return STAGE_WAIT;
+        if (finding_first_error(findings))
+                return refute(x, finding_first_error(findings));
+        return has_plan(x) ? STAGE_NOTHING : STAGE_WAIT;
+}
+
+static void on_left_out(const char *path, const char *text) {
+        clean_line(stdout, "the snapshot: %s %s", path, text);
+}
+
+static bool snapshot(struct stage *x, const char *of) {
+        struct snapshot_day day = { 0 };
+        char text[PATH_MAX + 400];
+
+        if (x->config->etcd_external.endpoints.n || x->config->witness)
+                return true;
+        if (snapshot_extra("", x->config, on_left_out, &day, &x->why) < 0)
+                return false;
+        snprintf(text, sizeof text, "the snapshot of %s is %s on %s", of, day.file, x->config->node_name);
+        progress_note(x->declared, text);
+        return true;
+}
+
+/* ---- this master's parts ---- */
+
+static bool is_pending(const struct stage *x, enum plan_part p) {
+        const struct declared *d = x->declared;
+        bool late =
+                p == PLAN_KUBELET && d->kind >= DECLARED_UPGRADE && names_have(d->late, x->config->node_name);
+
+        if (late != (d->stage == DECLARED_KUBELETS) || plan_is_at(*x->plan, p, way_of(x)))
+                return false;
+        /* The way back is always open: what somebody has changed since stays as it is. */
+        return !d->back || (!plan_foreign(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
+}
+
+/* PLAN_PARTS: none is left. */
+static enum plan_part next_part(const struct stage *x) {
+        for (unsigned i = 0; i < PLAN_PARTS; i++) {
+                enum plan_part p = (enum plan_part)(progress_descends(x->declared) ? PLAN_PARTS - 1 - i : i);
+
+                if (is_pending(x, p))
+                        return p;
+        }
+        return PLAN_PARTS;
+}
+
+static bool ends_way_back(const struct stage *x) {
+        const struct declared *d = x->declared;
+
+        return !d->back && !d->passed && plan_flag(*x->plan, "etcdMinor") && is_pending(x, PLAN_ETCD) &&
+               progress_is_last(d, x->listed, x->config->node_name);
+}
+
+static bool is_drained(struct stage *x) {
+        const struct drain drain = { .node = x->config->node_name,
+                                     .reason = "upgrade",
+                                     .no_eviction = x->declared->options.no_eviction,
+                                     .moves_dns = !x->config->dns_disabled };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error why;
+        int r;
+
+        if (!plan_flag(*x->plan, "drains") || !is_pending(x, PLAN_KUBELET))
+                return true;
+        if (json_array_size(x->listed) > 1)
+                aside_relieve(x->config, x->config->node_name);
+        if ((r = side_kube(x->config, &k, &why)) == 0)
+                r = drain_node(k, &drain, &why);
+        if (r <= 0)
+                error_set(&x->why, EXIT_FAILED, "draining: %s", why.message);
+        return r > 0;
+}
+
+/* On the way down no API server gets older than the kubelet that would start here next. */
+static bool has_package(struct stage *x, enum plan_part p) {
+        bool needs = p == PLAN_KUBELET || (p == PLAN_APISERVER && progress_descends(x->declared));
+
+        return !needs || kubelet_is_there(*x->plan, way_of(x), &x->why);
+}
+
+static enum stage_result finish(struct stage *x) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+
+        if (plan_flag(*x->plan, "drains") &&
+            (side_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
+                return STAGE_WAIT;
+        if (x->declared->back && x->declared->passed)
+                progress_note(x->declared, "etcd keeps its new version: `triarch config adopt` takes it in");
+        return done(x);
+}
+
+/* Each round has names of its own: what the turn has refuted does not begin again under the same. */
+static enum stage_result step(struct stage *x, enum plan_part p) {
+        const struct declared *d = x->declared;
+        char round[32] = "";
+
+        if (d->round > d->back)
+                snprintf(round, sizeof round, " (round %d)", (int)d->round + 1);
+        x->due = (struct turn_due){ .step = step_of(p), .can_take_back = true, .by_command = true };
+        snprintf(x->due.change, sizeof x->due.change, STAGE_CHANGE "%d%s%s: %s",
+                 (int)generation_number(declared_wanted(d)), d->back ? ", back" : "", round,
+                 plan_part_name(p));
+        return STAGE_STEP;
+}
+
+static enum stage_result wait_for(struct stage *x, const char *file, const char *text) {
+        error_file(&x->why, 0, file, "%s", text);
+        return STAGE_WAIT;
+}
+
+static enum stage_result move(struct stage *x) {
+        struct declared *d = x->declared;
+        int risen = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
+        enum plan_part p;
+
+        if (risen != 0) {
+                d->passed = risen > 0;
+                return d->passed ? STAGE_RECORD : STAGE_WAIT;
+        }
+        while ((p = next_part(x)) != PLAN_PARTS) {
+                if (ends_way_back(x) && d->options.hold && json_array_size(d->route) == 1)
+                        return wait_for(x, NULL,
+                                        STAGE_HOLDS
+                                        "its etcd is the last, and the way back ends with it. The same "
+                                        "command without --hold goes on, `triarch upgrade undo` goes back");
+                if (!d->options.overwrite && plan_foreign(*x->plan, p))
+                        return wait_for(x, plan_foreign(*x->plan, p),
+                                        "was changed by somebody since this began: put it back, repeat the "
+                                        "command with --overwrite, or undo");
+                if (!d->back && progress_touch(d, x->config->node_name))
+                        return STAGE_RECORD;
+                if (!is_drained(x) || !has_package(x, p))
+                        return STAGE_WAIT;
+                if (p == PLAN_ETCD && ends_way_back(x)) {
+                        /* The first may be days old by now. */
+                        d->passed = snapshot(x, "before the point of no return");
+                        return d->passed ? STAGE_RECORD : STAGE_WAIT;
+                }
+                if (p != PLAN_AGENT || plan_flag(plan_part(*x->plan, p), "restarts"))
+                        return step(x, p);
+                if (step_put(*x->plan, p, way_of(x), &x->why) < 0)
+                        return STAGE_WAIT;
+        }
+        return finish(x);
+}
+
+/* ---- the cluster's objects ---- */
+
+static int put_objects(struct stage *x, const struct config *from, const struct config *to,
+                       json_t *findings) {
+        struct phase_ctx ctx = { .config = to, .root = "" };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
+        int r = phase_run(&ctx, "upload-config", &x->why);
+
+        if (r == 0 && strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+                r = phase_run(&ctx, "bootstrap-token", &x->why); /* cluster-info */
+        if (r < 0 || (r = side_kube(to, &k, &x->why)) < 0)
+                return r;
+        return addons_change(k, from, to, NULL, findings, &x->why);
+}
+
+static enum stage_result publish(struct stage *x) {
+        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+        CLEANUP(jread_decref) json_t *findings = json_array();
+
+        if (!x->declared->back && progress_touch(x->declared, x->config->node_name))
+                return STAGE_RECORD;
+        if (plan_side(*x->plan, way_of(x), &goal, &x->why) < 0 ||
+            plan_side(*x->plan, plan_other_way(way_of(x)), &other, &x->why) < 0 ||
+            put_objects(x, other.config, goal.config, findings) < 0)
+                return STAGE_WAIT;
+        for (size_t i = 0; i < json_array_size(findings); i++)
+                progress_note(x->declared, json_text(json_array_get(findings, i), "text"));
+        return done(x);
+}
+
+enum stage_result stage_next(struct stage *x) {
+        enum stage_result r;
+
+        if (!progress_whose(x->declared, x->listed)) { /* the one that was waited for is no master any more */
+                progress_advance(x->declared, x->listed);
+                return STAGE_RECORD;
+        }
+        if (x->paused && !x->declared->back)
+                return wait_for(x, NULL, "upkeep is paused; `triarch upkeep resume` ends that");
+        if ((r = prepare(x)) != STAGE_NOTHING)
+                return r;
+        switch (x->declared->stage) {
+        case DECLARED_SNAPSHOT:
+                return snapshot(x, "before") ? done(x) : STAGE_WAIT;
+        case DECLARED_MASTERS:
+        case DECLARED_KUBELETS:
+                return move(x);
+        case DECLARED_PUBLISH:
+                return publish(x);
+        default:
+                return done(x);
+        }
+}

@@ -1,0 +1,464 @@
+#include "agent/rollout/step.h"
+#include "agent/base/clean.h"
+#include "agent/clients/agent.h"
+#include "agent/clients/unit.h"
+#include "agent/maintenance/facts.h"
+#include "agent/rollout/credentials.h"
+#include "agent/rollout/host.h"
+#include "agent/rollout/kubelet.h"
+#include "agent/rollout/no_return.h"
+#include "agent/rollout/readiness.h"
+#include "agent/runtime/cri_container.h"
+#include "agent/runtime/log_tail.h"
+#include "agent/runtime/pod_reason.h"
+#include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#define STEP_FILE "new-step.json"
+
+enum { RESTART_S = 90 };
+enum { STUCK_S = 60 };         /* a pod that the kubelet cannot set up for this long has failed */
+enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this long */
+/* After a boot the API server may end for want of its etcd, which says nothing of its manifest. */
+#define BOOT_US INT64_C(120000000)
+
+static enum plan_part part_of(const struct turn_journal *j) {
+        return (enum plan_part)(j->due.step - TURN_STEP_NEW_HOST);
+}
+
+static int64_t microseconds(struct timespec t) {
+        return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+}
+
+static int64_t wall_us(void) {
+        struct timespec t;
+
+        clock_gettime(CLOCK_REALTIME, &t);
+        return microseconds(t);
+}
+
+/* ---- the note ---- */
+
+void step_load(struct step *ret) {
+        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", STEP_FILE);
+        json_int_t turn, id, round, settle, began, unit;
+        int new, done, taken_back;
+        const char *why;
+
+        *ret = (struct step){ 0 };
+        if (json_unpack(o, "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:s}", "turn", &turn, "id", &id,
+                        "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done", &done,
+                        "takenBack", &taken_back, "unitUs", &unit, "why", &why) < 0)
+                return;
+        *ret = (struct step){ (uint64_t)turn,
+                              id,
+                              round,
+                              settle,
+                              new ? PLAN_NEW : PLAN_OLD,
+                              began,
+                              done,
+                              taken_back,
+                              unit,
+                              0,
+                              plan_flag(o, "risen"),
+                              "",
+                              0 };
+        ret->baseline = (unsigned)json_integer_value(json_object_get(o, "baseline"));
+        ret->failures = (int)json_integer_value(json_object_get(o, "failures"));
+        snprintf(ret->why, sizeof ret->why, "%s", why);
+}
+
+static int store(const struct step *s, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
+                              (json_int_t)s->turn, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
+                              "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
+                              (json_int_t)s->began_us, "done", s->done, "takenBack", s->taken_back, "unitUs",
+                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "baseline",
+                              (int)s->baseline, "why", finding_string(s->why));
+        int r = upkeep_json_store("", STEP_FILE, o);
+
+        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "cannot be written") : 0;
+}
+
+/* ---- doing it ---- */
+
+static const char *unit_of(const json_t *plan, enum plan_part p) {
+        if (p == PLAN_AGENT)
+                return plan_flag(plan_part(plan, p), "restarts") ? UNIT_AGENT : NULL;
+        return p == PLAN_KUBELET ? UNIT_KUBELET : NULL;
+}
+
+/* Sets unit_us and failures. */
+static int look_at_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e) {
+        uint64_t since_us;
+        unsigned failures;
+        int r;
+
+        if ((r = unit_active_since(b, unit, &since_us, e)) < 0 ||
+            (r = unit_failures(b, unit, &failures, e)) < 0)
+                return r;
+        s->unit_us = (int64_t)since_us;
+        s->failures = (int)failures;
+        return 0;
+}
+
+static int restart(const char *unit, struct step *s, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        char state[32] = "";
+        int r;
+
+        /* The kubelet's package has brought another unit file, perhaps. */
+        if ((r = unit_bus_open(&b, e)) < 0 ||
+            (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0) ||
+            (r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = look_at_unit(b, unit, s, e)) < 0)
+                return r;
+        if (!strcmp(unit, UNIT_AGENT) && unit_state(b, UNIT_RECONCILE, state, NULL) == 0 &&
+            !strcmp(state, "active"))
+                r = unit_restart(b, UNIT_RECONCILE, RESTART_S, e);
+        return r;
+}
+
+/* Its socket starts it again, with the file as it is then. */
+static void end_enrolment(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_stop(b, UNIT_ENROLL, RESTART_S, NULL);
+}
+
+static int put_settings(const json_t *plan, enum plan_way w, struct error *e) {
+        const json_t *patches = json_object_get(json_object_get(plan, "patches"), plan_way_word(w));
+        char dir[PATH_MAX];
+        int r = generation_patches_dir(patches, dir) ? generation_patches_write(patches, dir, e) : 0;
+
+        if (r < 0 || (r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
+                return r;
+        end_enrolment();
+        return 0;
+}
+
+static int put_contents(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+        int r;
+
+        if (p == PLAN_HOST)
+                return host_put(plan, w, e);
+        if (p == PLAN_AGENT)
+                return put_settings(plan, w, e);
+        r = plan_put_files(plan, p, w, e);
+        return r < 0 ? r : credentials_put(plan, p, w, e);
+}
+
+/* Who is killed in the middle leaves a part that is neither old nor new: each way does it again. */
+static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, struct error *e) {
+        const char *unit = unit_of(plan, p);
+        int r;
+
+        if (plan_part_is_pod(p))
+                return plan_put_files(plan, p, w, e);
+        if ((r = plan_mark(plan, p, PLAN_BETWEEN, e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
+            (unit && (r = restart(unit, s, e)) < 0))
+                return r;
+        return plan_mark(plan, p, plan_way_word(w), e);
+}
+
+int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+        struct step unused;
+
+        return put(plan, p, w, &unused, e);
+}
+
+/* What says nothing about the generation. */
+static bool passes(int r) {
+        return r == -EBUSY || r == -EAGAIN || r == -ENOSPC || r == -EDQUOT || r == -EROFS || r == -ENOMEM;
+}
+
+static bool in_time(uint64_t until_us, struct error *e) {
+        error_set(e, EXIT_FAILED, "it took too long to ask");
+        return upkeep_now_us() < until_us;
+}
+
+enum turn_result step_act(const struct config *c, json_t *plan, struct step *s, const struct turn_journal *j,
+                          uint64_t until_us, struct error *e) {
+        enum plan_part p = part_of(j);
+        int r;
+
+        s->turn = j->id;
+        s->baseline = plan_part_is_pod(p) ? readiness_baseline(c, plan_part_name(p)) : 0;
+        s->began_us = wall_us();
+        if (store(s, e) < 0 || !in_time(until_us, e))
+                return TURN_FAILS;
+        r = put(plan, p, s->way, s, e);
+        if (plan_part_is_pod(p) || passes(r))
+                return r < 0 ? TURN_UNSURE : TURN_WENT;
+        if (r < 0)
+                snprintf(s->why, sizeof s->why, "%.200s%s%.800s", e->file, *e->file ? ": " : "", e->message);
+        s->done = true;
+        return store(s, e) < 0 ? TURN_UNSURE : TURN_WENT;
+}
+
+/* Past the point of no return the new file stays, and is proven as the old one would be. */
+static enum plan_way way_back(const struct step *s) {
+        return s->risen ? PLAN_NEW : plan_other_way(s->way);
+}
+
+enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint64_t until_us,
+                                struct error *e) {
+        struct step s;
+
+        step_load(&s);
+        if (!in_time(until_us, e))
+                return TURN_FAILS;
+        if (put(plan, part_of(j), way_back(&s), &s, e) < 0)
+                return TURN_UNSURE;
+        s.taken_back = true;
+        return store(&s, e) < 0 ? TURN_UNSURE : TURN_WENT;
+}
+
+/* ---- what became of it ---- */
+
+struct judging {
+        const struct config *config;
+        const json_t *plan;
+        const struct turn_facts *facts;
+        struct step step;
+        enum plan_part part;
+        bool back, booted; /* it is being taken back; under another boot id */
+        struct step_watch *watch;
+};
+
+/* The first reason stays: it is on disk before the journal says so. */
+static enum turn_proof refute(struct judging *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static enum turn_proof refute(struct judging *x, const char *fmt, ...) {
+        va_list ap;
+
+        va_start(ap, fmt);
+        vsnprintf(x->step.why, sizeof x->step.why, fmt, ap);
+        va_end(ap);
+        (void)store(&x->step, NULL);
+        return TURN_IS_REFUTED;
+}
+
+static enum turn_proof not_yet(const struct judging *x, const char *what, const char *detail) {
+        error_set(&x->watch->lacks, EXIT_FAILED, "%s %s%s%s", plan_part_name(x->part), what,
+                  *detail ? ": " : "", detail);
+        return TURN_NO_PROOF;
+}
+
+static int64_t written_us(const struct judging *x) {
+        const json_t *files = json_object_get(plan_part(x->plan, x->part), "files");
+        struct stat st;
+
+        return stat(json_text(json_array_get(files, 0), "path"), &st) == 0 ? microseconds(st.st_mtim)
+                                                                           : INT64_MAX;
+}
+
+/* On the way back nothing is refuted: the container that has failed may start once more before the kubelet
+ * has read the old file. Nor is it without an etcd, for want of which the others end. */
+static bool end_counts(const struct judging *x, const struct cri_ended *ended) {
+        int64_t boot_us = wall_us() - (int64_t)upkeep_now_us();
+
+        return !x->back && ended->created_us >= written_us(x) &&
+               (x->part == PLAN_ETCD || x->facts->read != TURN_UNREAD) &&
+               (!x->booted || ended->created_us > boot_us + BOOT_US);
+}
+
+static time_t written_s(const struct judging *x) {
+        return (time_t)(written_us(x) / 1000000);
+}
+
+/* Fails the step if a container of the new manifest has exited. Returns whether it did. */
+static bool refute_if_exited(struct judging *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        char words[LAST_WORDS_SIZE];
+        struct cri_ended ended;
+
+        if (cri_container_ended(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
+            !end_counts(x, &ended))
+                return false;
+        last_words_of_pod("", name, written_s(x), words);
+        refute(x, "%s ends with status %d%s%s", name, ended.status, *words ? ": " : "", words);
+        return true;
+}
+
+static enum turn_proof judge_absent(struct judging *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        char reason[LAST_WORDS_SIZE];
+
+        if (refute_if_exited(x, cri))
+                return TURN_IS_REFUTED;
+        if (pod_reason_find(name, written_s(x), reason) == POD_REASON_PERMANENT && !x->back && !x->booted &&
+            time(NULL) - STUCK_S > written_s(x))
+                return refute(x, "the kubelet cannot start %s: %s", name, reason);
+        return not_yet(x, "has not started with its file yet", reason);
+}
+
+/* The components delegate authorization to the API server, and it needs etcd. So a probe says nothing about
+ * the manifest unless the API server is up, and a closed port only if the component answers elsewhere. */
+static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome outcome) {
+        const struct turn_facts *f = x->facts;
+
+        for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
+                if (f->masters[i].self)
+                        return f->masters[i].answers || f->masters[i].witness;
+        return outcome == KUBELET_PROBE_UNREACHABLE && f->well;
+}
+
+/* A rollback restores what ran before, whatever its probes say. */
+static enum turn_proof judge_probes(struct judging *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        struct step_watch *w = x->watch;
+        uint64_t now_us = upkeep_now_us();
+        struct readiness r;
+
+        if (x->back || x->step.way == PLAN_OLD)
+                return TURN_IS_PROVEN;
+        readiness_check(x->config, cri, name, x->step.baseline, &r);
+        if (!is_misconfigured(x, r.probe.outcome))
+                w->failing_us = 0;
+        else if (w->failing_us == 0)
+                w->failing_us = now_us;
+        else if (now_us - w->failing_us > (MISCONFIGURED_S + r.delay_s) * UINT64_C(1000000))
+                return refute(x, "%s does not become ready: %s", name, r.probe.why);
+        return r.probe.outcome == KUBELET_PROBE_OK ? TURN_IS_PROVEN : not_yet(x, "is not ready", r.probe.why);
+}
+
+static enum turn_proof judge_pod(struct judging *x) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct step_watch *w = x->watch;
+        struct cri_container runs;
+        bool same;
+        int r;
+
+        if (cri_new(x->config->cri_socket, &cri, &w->lacks) < 0 ||
+            (r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs, &w->lacks)) <
+                    0)
+                return TURN_NO_PROOF;
+        /* The kubelet may never have seen the file that was taken back. */
+        if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
+                return judge_absent(x, cri);
+        same = !*w->container || !strcmp(w->container, runs.id);
+        if (!*w->container || !same)
+                w->failing_us = 0;
+        memcpy(w->container, runs.id, sizeof w->container);
+        if (same)
+                return judge_probes(x, cri);
+        /* The kubelet's first restart has no back-off, so it can fall between two checks. */
+        return refute_if_exited(x, cri) ? TURN_IS_REFUTED : not_yet(x, "has started anew", "");
+}
+
+/* The old flags may be too old for the program that was installed meanwhile. */
+static enum turn_proof judge_stopped(const struct judging *x, const char *state) {
+        if (x->back && x->part == PLAN_KUBELET &&
+            !kubelet_is_there(x->plan, way_back(&x->step), &x->watch->lacks))
+                return TURN_NO_PROOF;
+        return not_yet(x, "does not run", state);
+}
+
+static enum turn_proof judge_unit(struct judging *x, const char *unit) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct error *e = &x->watch->lacks;
+        char state[32], words[LAST_WORDS_SIZE] = "";
+        struct step now = x->step;
+
+        if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 ||
+            look_at_unit(b, unit, &now, e) < 0)
+                return TURN_NO_PROOF;
+        if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
+                if (x->part == PLAN_KUBELET)
+                        last_words_of_kubelet((time_t)(x->step.began_us / 1000000), words);
+                return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "",
+                              words);
+        }
+        if (strcmp(state, "active") != 0)
+                return judge_stopped(x, state);
+        if (now.unit_us == x->step.unit_us)
+                return TURN_IS_PROVEN;
+        /* People restart a kubelet after its package, out of habit: the proof begins anew. */
+        (void)store(&now, NULL);
+        return not_yet(x, "has started anew", "");
+}
+
+static enum turn_proof judge_agent(struct judging *x) {
+        CLEANUP(jread_decref) json_t *report = NULL;
+        enum turn_proof proof = judge_unit(x, UNIT_AGENT);
+
+        if (proof != TURN_IS_PROVEN)
+                return proof;
+        if (agent_status(x->config->socket_path, &report, &x->watch->lacks) < 0)
+                return TURN_NO_PROOF;
+        if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
+                return TURN_IS_PROVEN;
+        return not_yet(x, "does not count this master as healthy", json_text(report, "reason"));
+}
+
+static enum turn_proof judge(struct judging *x, enum plan_way way) {
+        if (*x->step.why && !x->back)
+                return TURN_IS_REFUTED;
+        switch (x->part) {
+        case PLAN_HOST:
+                return host_proven(x->plan, way, &x->watch->lacks) ? TURN_IS_PROVEN : TURN_NO_PROOF;
+        case PLAN_CREDENTIALS:
+                return credentials_proven(x->plan, way, &x->watch->lacks) ? TURN_IS_PROVEN : TURN_NO_PROOF;
+        case PLAN_KUBELET:
+                return judge_unit(x, UNIT_KUBELET);
+        case PLAN_AGENT:
+                return judge_agent(x);
+        default:
+                return judge_pod(x);
+        }
+}
+
+/* Of what is no pod, the plan is marked before the note is. After a loss of power nothing may run that could
+ * be asked for the turn: what was begun counts as done then, so that it is proven or taken back. */
+static bool is_done(const struct judging *x, enum plan_way way) {
+        if (plan_part_is_pod(x->part))
+                return plan_is_at(x->plan, x->part, way);
+        if (x->back)
+                return x->step.taken_back;
+        return x->step.done || plan_is_at(x->plan, x->part, way) ||
+               (x->booted && !plan_is_at(x->plan, x->part, plan_other_way(way)));
+}
+
+static void note_risen(struct judging *x, const struct etcd_client *etcd) {
+        struct error unused;
+
+        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.taken_back ||
+            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
+                return;
+        x->step.risen = true;
+        (void)store(&x->step, NULL);
+}
+
+void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
+                const struct turn_journal *j, struct step_watch *w, struct turn_facts *f) {
+        struct judging x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
+        enum plan_way way;
+        bool done;
+
+        x.back = j->phase == TURN_TAKING_BACK || j->phase == TURN_HELD;
+        x.booted = strcmp(j->boot, f->boot) != 0;
+        step_load(&x.step);
+        *w->lacks.message = '\0';
+        if (x.step.turn != j->id ||
+            !plan_part(plan, x.part)) { /* not begun; else all that a master has counts */
+                f->effect = j->phase > TURN_BEGUN ? TURN_DONE : TURN_NOT_DONE;
+                *w->container = '\0';
+                return;
+        }
+        note_risen(&x, etcd);
+        way = x.back ? way_back(&x.step) : x.step.way;
+        done = is_done(&x, way);
+        f->effect = done ? TURN_DONE : TURN_NOT_DONE;
+        f->foreign = plan_foreign(plan, x.part) != NULL;
+        if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
+                (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
+        f->settle_us = (uint64_t)x.step.settle_us;
+        f->proof = done && j->phase > TURN_BEGUN && j->phase < TURN_ENDING ? judge(&x, way) : TURN_NO_PROOF;
+        if (f->proof != TURN_IS_PROVEN)
+                return;
+        *w->lacks.message = '\0';
+        if (!f->well)
+                f->proof = TURN_NO_PROOF;
+}

@@ -1,0 +1,380 @@
+#include "agent/rollout/survey.h"
+#include "agent/base/clean.h"
+#include "agent/generation/fields.h"
+#include "agent/preflight/checks.h"
+#include "agent/render/addon.h"
+#include "agent/render/live_config.h"
+#include "agent/rollout/addons.h"
+#include "agent/rollout/desired.h"
+#include "agent/rollout/inspect.h"
+#include "agent/runtime/images.h"
+#include "vrrp/link/address.h"
+#include "vrrp/link/neighbour.h"
+#include <errno.h>
+
+enum { PROBE_MS = 1000 };
+
+void survey_done(struct survey *s) {
+        free(s->addons);
+        json_decref(s->workers);
+}
+
+/* ---- workers ---- */
+
+static bool is_master(const json_t *node) {
+        return kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL) ||
+               kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
+}
+
+static bool same_text(const char *a, const char *b) {
+        return a && b ? !strcmp(a, b) : a == b;
+}
+
+/* The first virtual address, where the endpoint is a name; "". A join pins a name that does not resolve. */
+static struct vrrp_ip_text behind_name(const struct config *c) {
+        struct vrrp_ip unused;
+
+        if (!config_vip(c) || vrrp_ip_parse(c->endpoint_host, &unused) == 0)
+                return (struct vrrp_ip_text){ "" };
+        return vrrp_ip_text(&config_vip(c)->addresses[0].ip);
+}
+
+/* Each command ends with " && ". */
+static void write_settings(FILE *f, const struct config *from, const struct config *to) {
+        const struct vrrp_ip_text was = behind_name(from), is = behind_name(to);
+        const char *name = to->endpoint_host;
+        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
+
+        if (*is.v && strcmp(from->endpoint_host, name) != 0)
+                fprintf(f, "{ getent hosts %s || echo '%s %s' >>/etc/hosts; } && ", name, is.v, name);
+        else if (*is.v && strcmp(was.v, is.v) != 0)
+                fprintf(f, "sed -i 's|^%s %s$|%s %s|' /etc/hosts && ", was.v, name, is.v, name);
+        if (strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+                fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
+                        strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
+        if (!same_text(from->kubelet_config_text, to->kubelet_config_text))
+                fputs("kubeadm upgrade node phase kubelet-config && ", f);
+}
+
+static json_t *command_for(const char *name, const char *kubelet, const struct config *from,
+                           const struct config *to) {
+        const char *version = to->kubernetes_version;
+        CLEANUP(freep) char *settings = NULL;
+        char upstream[TMPL_VERSION_SIZE];
+        size_t size = 0;
+        FILE *f;
+
+        if (strcmp(from->kubernetes_version, version) != 0 &&
+            in_force_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
+                return json_sprintf(
+                        "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
+                        "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
+                        name, version, name);
+        if (!(f = open_memstream(&settings, &size)))
+                return NULL;
+        write_settings(f, from, to);
+        fclose(f);
+        return size ? json_sprintf("%ssystemctl restart kubelet", settings) : json_string("");
+}
+
+json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,
+                       json_t *findings) {
+        const char *version = to->kubernetes_version;
+        json_t *workers = json_array();
+        const json_t *node;
+        size_t i;
+
+        json_array_foreach(nodes, i, node) {
+                const char *name = json_text(json_object_get(node, "metadata"), "name"), *skew = NULL;
+                const char *kubelet = json_text(json_object_get(json_object_get(node, "status"), "nodeInfo"),
+                                                "kubeletVersion");
+                bool older = side_minor(kubelet) < side_minor(version);
+
+                if (*kubelet && strcmp(from->kubernetes_version, version) != 0 && (older || !is_master(node)))
+                        skew = preflight_kubelet_skew(side_minor(kubelet), version);
+                if (skew)
+                        finding_add(findings, FINDING_ERROR,
+                                    "with %s the kubelet %s of %s %s: give it %s first, or delete the node",
+                                    version, kubelet, name, skew, older ? from->kubernetes_version : version);
+                if (!is_master(node))
+                        json_array_append_new(workers,
+                                              json_pack("{s:s, s:s, s:o}", "name", name, "kubelet", kubelet,
+                                                        "command", command_for(name, kubelet, from, to)));
+        }
+        return workers;
+}
+
+static int list_nodes(struct kube *k, json_t **ret, struct error *e) {
+        return kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, ret, e);
+}
+
+json_t *survey_workers_due(const struct session *s) {
+        CLEANUP(config_freep) struct config *from = NULL, *to = NULL;
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        const struct declared *d = &s->declared;
+        struct error e;
+
+        if (generation_config(d->previous, s->own, &from, &e) == 0 &&
+            generation_config(d->proven, s->own, &to, &e) == 0 && side_kube(s->own, &k, &e) == 0 &&
+            list_nodes(k, &nodes, &e) == 0)
+                return survey_workers(nodes, from, to, NULL);
+        clean_line(stdout, "warning: the workers were not looked at: %s", e.message);
+        return NULL;
+}
+
+/* Add-ons run there, too, and the archive is loaded on masters alone. */
+static void tell_images(const struct config *to, json_t *findings) {
+        CLEANUP(images_list_done) struct str_list images = { 0 };
+        struct error unused;
+
+        (void)images_list(to, &images, &unused);
+        for (size_t i = 0; i < images.n; i++)
+                if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:"))
+                        finding_add(findings, FINDING_WARNING,
+                                    "the workers will need %s. Without a registry, first run `triarch config "
+                                    "images "
+                                    "load FILE` on each",
+                                    images.items[i]);
+}
+
+static void tell_what_workers_keep(const struct question *q, const struct side *from, const struct side *to,
+                                   json_t *findings) {
+        static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
+
+        if (fields_differ_in(from->text, to->text, of_join))
+                finding_add(
+                        findings, FINDING_WARNING,
+                        "workers keep the registries and time servers that they have: change those there, or "
+                        "join them anew");
+        if (q->kind == DECLARED_UPGRADE && (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
+                tell_images(to->config, findings);
+}
+
+/* ---- webhooks ---- */
+
+/* What a drain, a kubelet and the new generation write. */
+static bool meets_upgrade(const json_t *webhook) {
+        static const char *const resources[] = { "*",          "*/*",           "pods",
+                                                 "pods/*",     "pods/eviction", "nodes",
+                                                 "leases",     "configmaps",    "daemonsets",
+                                                 "deployments" };
+        const json_t *rule;
+        size_t i;
+
+        json_array_foreach(json_object_get(webhook, "rules"), i, rule) {
+                const json_t *list = json_object_get(rule, "resources");
+
+                for (size_t k = 0; k < json_array_size(list); k++)
+                        for (size_t n = 0; n < ARRAY_SIZE(resources); n++)
+                                if (same_text(json_string_value(json_array_get(list, k)), resources[n]))
+                                        return true;
+        }
+        return false;
+}
+
+void survey_webhooks(const json_t *list, const char *kind, json_t *findings) {
+        const json_t *one, *webhook;
+        size_t i, k;
+
+        json_array_foreach(list, i, one) {
+                json_array_foreach(json_object_get(one, "webhooks"), k, webhook) {
+                        if (strcmp(json_text(webhook, "failurePolicy"), "Ignore") != 0 &&
+                            meets_upgrade(webhook))
+                                finding_add(
+                                        findings, FINDING_WARNING,
+                                        "the webhook %s of %s %s fails closed: while it is down, drained "
+                                        "pods "
+                                        "do not come back. Run it on two nodes, or set failurePolicy: Ignore "
+                                        "for the time",
+                                        json_text(webhook, "name"), kind,
+                                        json_text(json_object_get(one, "metadata"), "name"));
+                }
+        }
+}
+
+static void check_webhooks(struct kube *k, json_t *findings) {
+        static const char *const kinds[] = { "MutatingWebhookConfiguration",
+                                             "ValidatingWebhookConfiguration" };
+
+        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+                CLEANUP(jread_decref) json_t *list = NULL;
+                struct error e;
+
+                if (kube_list(k,
+                              &(struct kube_ref){ .api_version = "admissionregistration.k8s.io/v1",
+                                                  .kind = kinds[i] },
+                              &list, &e) < 0)
+                        finding_add(findings, FINDING_WARNING, "webhooks were not looked at: %s", e.message);
+                survey_webhooks(list, kinds[i], findings);
+        }
+}
+
+/* ---- the rest ---- */
+
+static int note_path(void *userdata, const struct field_difference *d) {
+        snprintf(userdata, 2UL * FIELD_PATH, "%s: %s", d->kind, d->path);
+        return 1;
+}
+
+/* Rule 9: the ConfigMaps are about to be written. */
+static void check_in_force(const struct session *s, const struct question *q, struct kube *k,
+                           json_t *findings) {
+        CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
+        CLEANUP(freep) char *ours = NULL, *theirs = NULL;
+        char path[2 * FIELD_PATH];
+        struct error e;
+        size_t size;
+
+        if (generation_config(q->from, s->own, &c, &e) < 0 || in_force_by(c, "", k, &now, &e) < 0) {
+                finding_add_error(findings, &e);
+                return;
+        }
+        if (!now || config_render(c, true, &ours, &size) < 0 ||
+            config_render(now, true, &theirs, &size) < 0 ||
+            fields_differing(ours, theirs, note_path, path) <= 0)
+                return;
+        if (in_force_compare(now->kubernetes_version, c->kubernetes_version) > 0)
+                finding_add(findings, FINDING_ERROR,
+                            "somebody has upgraded the cluster to %s; `triarch config adopt` takes that in",
+                            now->kubernetes_version);
+        else
+                finding_add(findings,
+                            q->overwrite || !json_array_size(q->route) ? FINDING_WARNING : FINDING_ERROR,
+                            "what runs, or the ConfigMap kubeadm-config or kubelet-config, was changed by "
+                            "somebody (%s). `triarch config adopt` takes that in; with --overwrite it goes",
+                            path);
+}
+
+/* `kubectl edit` is the usual way to configure it, and the new image would meet what is there. */
+static void check_proxy(struct kube *k, const struct config *to, json_t *findings) {
+        const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kube-proxy" };
+        CLEANUP(jread_decref) json_t *map = NULL;
+        struct error unused;
+
+        if (!addon_unwanted(to, "kube-proxy") && kube_get(k, &ref, &map, &unused) == 0)
+                inspect_gates(
+                        "ConfigMap kube-system/kube-proxy: ", kube_string(map, "data", "config.conf", NULL),
+                        to->kubernetes_version, "", findings);
+}
+
+static void check_external_etcd(const struct session *s, const struct config *to, json_t *findings) {
+        const struct str_list *endpoints = &to->etcd_external.endpoints;
+        struct etcd_client client = s->etcd.client;
+        struct etcd_version version;
+        const char *least;
+        struct error e;
+
+        for (size_t i = 0; i < endpoints->n; i++) {
+                client.endpoint = endpoints->items[i];
+                if (etcd_version(&client, &version, &e) < 0)
+                        finding_add(findings, FINDING_WARNING, "%s", e.message);
+                else if (!preflight_etcd_version(version.server, to->kubernetes_version, &least))
+                        finding_add(findings, FINDING_ERROR,
+                                    "etcd at %s is %s; Kubernetes %s wants %s: upgrade it first",
+                                    client.endpoint, version.server, to->kubernetes_version, least);
+        }
+        if (endpoints->n)
+                finding_add(findings, FINDING_WARNING,
+                            "etcd is external: have its administrator take a snapshot first");
+}
+
+static void check_addresses(const struct config *from, const struct config *to, json_t *findings) {
+        for (size_t g = 0; g < to->vips.n && g < from->vips.n; g++)
+                for (size_t i = 0; i < to->vips.items[g].n_addresses; i++) {
+                        const struct vrrp_ip *ip = &to->vips.items[g].addresses[i].ip;
+                        const char *interface = from->vips.items[g].interface;
+                        uint8_t mac[6];
+
+                        if (!config_is_vip(&from->vips.items[g], ip) && interface &&
+                            (vrrp_address_is_here(ip) ||
+                             vrrp_neighbour_probe(interface, ip, PROBE_MS, mac) > 0))
+                                finding_add(findings, FINDING_ERROR,
+                                            "vip.address: a machine has %s already; choose a free address",
+                                            vrrp_ip_text(ip).v);
+                }
+}
+
+static bool flag_changes(const struct config *from, const struct config *to, const char *flag) {
+        return !same_text(config_argument(&from->api_server.extra_args, flag),
+                          config_argument(&to->api_server.extra_args, flag));
+}
+
+/* An API server that is well proves nothing of these. */
+static void check_storage(const struct config *from, const struct config *to, json_t *findings) {
+        static const char flag[] = "encryption-provider-config";
+
+        if (flag_changes(from, to, "etcd-servers"))
+                finding_add(findings, FINDING_WARNING,
+                            "--etcd-servers changes: see that each is a member of the same etcd, or the API "
+                            "server finds "
+                            "none of its objects");
+        if (flag_changes(from, to, flag))
+                finding_add(
+                        findings, FINDING_WARNING,
+                        "--%s changes: a master without the key cannot read what another has written with "
+                        "it, nor can any after `undo`. Give a new key first as the *second* provider",
+                        flag);
+}
+
+static int ask_cluster(const struct session *s, const struct question *q, const struct config *from,
+                       const struct config *to, struct survey *ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        size_t size;
+        FILE *f;
+        int r;
+
+        if ((r = side_kube(s->own, &k, e)) < 0 || (r = list_nodes(k, &nodes, e)) < 0)
+                return r;
+        ret->workers = survey_workers(nodes, from, to, ret->findings);
+        if (q->kind != DECLARED_ADOPT)
+                check_in_force(s, q, k, ret->findings);
+        if (q->kind == DECLARED_UPGRADE) {
+                check_webhooks(k, ret->findings);
+                check_proxy(k, to, ret->findings);
+        }
+        if (!(f = open_memstream(&ret->addons, &size)))
+                return error_memory(e);
+        r = addons_change(k, from, to, f, ret->findings, e);
+        fclose(f);
+        return r;
+}
+
+/* Where the new side is no configuration the masters tell all reasons; the old one with its version will do.
+ */
+static int new_side(const struct leg *l, struct side *ret, struct error *e) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *text = generation_text(l->to);
+        int r = side_after(l, ret, e);
+
+        if (r == 0 || l->kind != DECLARED_UPGRADE)
+                return r;
+        side_done(ret);
+        if ((r = side_before(l, ret, e)) < 0 || (r = ydocs_parse(text, strlen(text), "", &docs, e)) < 0)
+                return r;
+        text = field_text(fields_value(fields_document(&docs, "ClusterConfiguration"), "kubernetesVersion"));
+        return wish_set(&ret->config->kubernetes_version, text) < 0 ? error_memory(e) : 0;
+}
+
+void survey_make(const struct session *s, const struct question *q, struct survey *ret) {
+        const json_t *last = json_array_get(q->route, json_array_size(q->route) - 1);
+        const struct leg l = { s->own, q->from, last ? last : q->from, q->kind, q->overwrite, NULL };
+        CLEANUP(side_done) struct side from = { 0 }, to = { 0 };
+        struct error e;
+
+        if (side_before(&l, &from, &e) < 0 || new_side(&l, &to, &e) < 0) {
+                finding_add_error(ret->findings, &e);
+                return;
+        }
+        check_addresses(from.config, to.config, ret->findings);
+        check_storage(from.config, to.config, ret->findings);
+        if (q->kind == DECLARED_UPGRADE)
+                check_external_etcd(s, to.config, ret->findings);
+        /* A change of settings may be the very thing that mends an API server. */
+        if (ask_cluster(s, q, from.config, to.config, ret, &e) < 0)
+                finding_add(ret->findings, q->kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
+                            "the cluster's objects were not looked at: %s", e.message);
+        if (json_array_size(ret->workers) > 0)
+                tell_what_workers_keep(q, &from, &to, ret->findings);
+}

@@ -1,0 +1,97 @@
+#include "agent/rollout/watch.h"
+#include "agent/base/monotonic.h"
+#include "agent/base/paths.h"
+#include "agent/base/wait.h"
+#include "agent/clients/curl.h"
+#include "agent/clients/etcd_kv.h"
+#include "agent/clients/unit.h"
+#include "agent/health/kubelet_probe.h"
+#include "agent/render/file_set.h"
+#include "agent/rollout/preview.h"
+#include "agent/rollout/session.h"
+
+/* The service may have been about to leave when it was started; who is waited for may have been removed. */
+enum { OWN_MS = 2000, OTHERS_MS = 10000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
+
+enum { PROBE_MS = 10000 };
+
+struct probing {
+        int64_t due_us;
+        unsigned failures;
+};
+
+static void probe_if_due(struct probing *p) {
+        if (monotonic_us() < p->due_us)
+                return;
+        kubelet_probe_publish(&p->failures);
+        p->due_us = monotonic_us() + PROBE_MS * INT64_C(1000) / 2; /* well before rest() calls again */
+}
+
+static int rest(const struct session *s, unsigned rest_ms, struct probing *p, struct error *e) {
+        int r = 0;
+
+        for (unsigned ms = 0; ms < rest_ms && r == 0; ms += PROBE_MS) {
+                probe_if_due(p);
+                r = etcd_watch(&s->etcd.client, DECLARED_PREFIX, s->declared.at,
+                               rest_ms < PROBE_MS ? rest_ms : PROBE_MS, e);
+        }
+        return r;
+}
+
+static void wake_upkeep(void) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, UNIT_UPKEEP, START_S, NULL);
+}
+
+/* A joining master needs the patches, and after a recovery only this master has them. A rollback
+ * needs the original shared files, even if they are edited on disk before the first change. */
+static int restore(struct session *s, struct error *e) {
+        int r;
+
+        if (s->declared.revision > 0 ||
+            (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir)) ||
+            declared_assume(&s->declared, s->own, e) < 0)
+                return 0;
+        r = declared_store(&s->etcd.client, &s->declared, e);
+        return r < 0 ? r : 0;
+}
+
+/* Until something may have changed. */
+static int look(struct session *s, struct probing *probing, struct error *e) {
+        const struct declared *d = &s->declared;
+        unsigned rest_ms = IDLE_MS;
+        int r;
+
+        if ((r = upkeep_etcd_init(&s->etcd, s->own, e)) < 0 ||
+            (r = declared_load(&s->etcd.client, &s->declared, e)) < 0 ||
+            (r = question_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
+                return r;
+        if (declared_wanted(d)) {
+                if ((r = session_list(s, e)) < 0)
+                        return r;
+                rest_ms = progress_concerns(d, s->listed, s->own->node_name) ? OWN_MS : OTHERS_MS;
+        }
+        if (rest_ms == OWN_MS)
+                wake_upkeep();
+        return rest(s, rest_ms, probing, e);
+}
+
+/* The configuration is read anew for each look: a change may have written it. */
+int watch_run(struct error *e) {
+        struct probing probing = { 0 };
+
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        for (;;) {
+                CLEANUP(session_done) struct session s = { 0 };
+                int r = config_load(TRIARCH_CONFIG_FILE, NULL, &s.own, e);
+
+                if (r < 0 || !s.own->cluster)
+                        return r;
+                probe_if_due(&probing);
+                if (config_resolve(s.own, e) < 0 ||
+                    look(&s, &probing, e) < 0) /* `status` and other services tell why */
+                        wait_pause(RETRY_MS);
+        }
+}

@@ -1,0 +1,209 @@
+#include "agent/snapshot/save.h"
+#include "agent/base/jread.h"
+#include "agent/base/rootpath.h"
+#include "agent/clients/etcd_own.h"
+#include "agent/clients/etcd_snapshot.h"
+#include "agent/clients/etcd_status.h"
+#include "agent/render/static_pod.h"
+#include "agent/snapshot/data_lock.h"
+#include "version.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+
+enum { TIMEOUT_MS = 20000 };
+
+struct save {
+        const struct snapshot_job *job;
+        struct etcd_files files;
+        struct etcd_client client;
+        struct snapshot_about about;
+        struct snapshot_pack *pack;
+        struct snapshot_check *check;
+        struct error *e; /* of a failure within etcd's stream */
+};
+
+/* ---- one member ---- */
+
+static int member(struct save *s, const char *name, uint64_t size, unsigned mode, time_t mtime,
+                  struct error *e) {
+        snapshot_check_begin(s->check, name);
+        return snapshot_pack_member(s->pack, name, size, mode, mtime, e);
+}
+
+static int data(struct save *s, const void *bytes, size_t size, struct error *e) {
+        return snapshot_check_data(s->check, bytes, size) < 0 ? error_memory(e)
+                                                              : snapshot_pack_data(s->pack, bytes, size, e);
+}
+
+static int add_about(struct save *s, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = snapshot_about_write(&s->about);
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
+        int r;
+
+        if (!text)
+                return error_memory(e);
+        if ((r = member(s, SNAPSHOT_ABOUT, strlen(text), 0600, s->about.time_s, e)) < 0 ||
+            (r = data(s, text, strlen(text), e)) < 0)
+                return r;
+        return snapshot_check_end(s->check) < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " is not valid")
+                                                : 0;
+}
+
+static int add_file(struct save *s, const char *path, struct error *e) {
+        char real[PATH_MAX], name[SNAPSHOT_NAME_MAX];
+        char *text = NULL;
+        struct stat st;
+        size_t size = 0;
+        int r = root_path(real, s->job->root, path);
+
+        snprintf(name, sizeof name, SNAPSHOT_FILES "%s", path);
+        if (r == 0)
+                r = pki_file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
+        if (r == -ENOENT) /* it went away meanwhile */
+                return 0;
+        if (r < 0)
+                return error_errno(e, r, real, "cannot be read");
+        if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
+            (r = data(s, text, size, e)) == 0)
+                snapshot_check_end(s->check);
+        pki_wipe(text, size);
+        free(text);
+        return r;
+}
+
+static int on_size(void *userdata, uint64_t size) {
+        struct save *s = userdata;
+
+        return member(s, SNAPSHOT_ETCD, size, 0600, s->about.time_s, s->e) < 0 ? -EIO : 0;
+}
+
+static int on_data(void *userdata, const void *bytes, size_t size) {
+        struct save *s = userdata;
+
+        return data(s, bytes, size, s->e) < 0 ? -EIO : 0;
+}
+
+/* What the stream's receiver has to say is nearer to the cause than what the connection says afterwards. */
+static int add_database(struct save *s, struct error *e) {
+        const struct etcd_snapshot_to to = { .size = on_size, .data = on_data, .userdata = s };
+        struct error own = { 0 };
+        int r;
+
+        s->e = &own;
+        r = etcd_snapshot(&s->client, &to, e);
+        s->e = NULL;
+        if (r < 0 && *own.message)
+                *e = own;
+        if (r == 0)
+                snapshot_check_end(s->check);
+        return r;
+}
+
+/* ---- what it is a snapshot of ---- */
+
+/* Of the API server that runs: config.yaml is as old as init. */
+static void read_version(const struct save *s, char *ret, size_t size) {
+        CLEANUP(static_pod_done) struct static_pod pod;
+        struct static_pod_image image;
+        struct error unused;
+
+        if (static_pod_load(s->job->root, "kube-apiserver", &pod, &unused) == 0 &&
+            static_pod_image(&pod, &image) == 0)
+                snprintf(ret, size, "%.*s", (int)size - 1, image.tag);
+        else
+                snprintf(ret, size, "%s", s->job->config->kubernetes_version);
+}
+
+static int ask_etcd(struct save *s, struct error *e) {
+        struct snapshot_about *a = &s->about;
+        struct etcd_version version;
+        struct etcd_store store;
+        int r = etcd_own_client(s->job->config, s->job->root, TIMEOUT_MS, &s->files, &s->client, e);
+
+        if (r < 0 || (r = etcd_version(&s->client, &version, e)) < 0 ||
+            (r = etcd_store_now(&s->client, &store, e)) < 0)
+                return r;
+        snprintf(a->etcd, sizeof a->etcd, "%s", version.server);
+        snprintf(a->etcd_cluster, sizeof a->etcd_cluster, "%016" PRIx64, store.cluster);
+        snprintf(a->etcd_member, sizeof a->etcd_member, "%016" PRIx64, store.member);
+        a->revision = (int64_t)store.revision;
+        a->keys = (int64_t)store.keys;
+        return 0;
+}
+
+static int describe(struct save *s, struct error *e) {
+        const struct config *c = s->job->config;
+        struct snapshot_about *a = &s->about;
+        char crt[PATH_MAX];
+        struct pki_error pe;
+
+        a->time_s = time(NULL);
+        a->external_etcd = c->etcd_external.endpoints.n > 0;
+        snprintf(a->node, sizeof a->node, "%s", c->node_name);
+        snprintf(a->triarch, sizeof a->triarch, "%s", TRIARCH_VERSION);
+        snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
+        read_version(s, a->kubernetes, sizeof a->kubernetes);
+        if (root_path_below(crt, s->job->root, c->cert_dir, "ca.crt") < 0)
+                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+        if (pki_cluster_id(crt, a->cluster, &pe) < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        return ask_etcd(s, e);
+}
+
+static int write_all(struct save *s, const struct snapshot_files *files, struct error *e) {
+        int r = add_about(s, e);
+
+        for (size_t i = 0; i < files->n && r == 0; i++)
+                r = add_file(s, files->v[i], e);
+        if (r == 0)
+                r = add_database(s, e);
+        return r < 0 ? r : snapshot_pack_end(s->pack, e);
+}
+
+/* The pack ends before the file that it writes to is given up. */
+static int save(struct save *s, const struct snapshot_files *files, struct error *e) {
+        CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
+        int r = snapshot_out_open(&out, &s->job->to, e);
+
+        if (r == 0 && (r = snapshot_pack_new(&out, &s->pack, e)) == 0)
+                r = write_all(s, files, e);
+        snapshot_pack_free(s->pack);
+        return r < 0 ? r : snapshot_out_end(&out, e);
+}
+
+static void note_alarm(const struct save *s, struct snapshot_verdict *v) {
+        struct etcd_status status;
+        struct error unused;
+
+        v->corrupt_alarm =
+                etcd_status(&s->client, &status, &unused) == 0 && strstr(status.problem, "CORRUPT");
+        if (v->corrupt_alarm)
+                s->job->warn("etcd", "has a CORRUPT alarm, so this snapshot may contain damaged data. Keep "
+                                     "the earlier snapshots");
+}
+
+int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
+        CLEANUP(snapshot_files_done) struct snapshot_files files = { 0 };
+        CLEANUP(snapshot_check_freep) struct snapshot_check *check = NULL;
+        CLEANUP(closep) int lock = -1;
+        struct save s = { .job = job };
+        int r;
+
+        if (!job->config->cluster)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "this machine runs the agent alone: there is no cluster to take a snapshot of");
+        if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
+                return r;
+        snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);
+        if (snapshot_check_new(&check) < 0)
+                return error_memory(e);
+        s.check = check;
+        lock = etcd_data_lock(job->root, job->config, LOCK_SH);
+        if ((r = describe(&s, e)) < 0 || (r = save(&s, &files, e)) < 0)
+                return r;
+        snapshot_check_verdict(check, ret);
+        note_alarm(&s, ret);
+        return 0;
+}

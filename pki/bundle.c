@@ -30,7 +30,7 @@ static int sealing_key(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcrip
         memcpy(secret + PKI_X25519_SIZE, kp, PKI_KP_SIZE);
         r = pki_hkdf((struct pki_bytes){ secret, sizeof secret }, (struct pki_bytes){ salt, sizeof salt - 1 },
                      (struct pki_bytes){ hash, sizeof hash }, out);
-        pki_wipe(secret, sizeof secret);
+        secret_wipe(secret, sizeof secret);
         return r;
 }
 
@@ -44,8 +44,8 @@ static int seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, s
                 r = sealing_key(kp, t, priv, t->joiner_pub, key);
         if (r == 0)
                 r = pki_aead_seal(key, (struct pki_bytes){ out, HEADER }, plain, out + HEADER);
-        pki_wipe(priv, sizeof priv);
-        pki_wipe(key, sizeof key);
+        secret_wipe(priv, sizeof priv);
+        secret_wipe(key, sizeof key);
         return r;
 }
 
@@ -86,7 +86,7 @@ int pki_bundle_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *
         if (r == 0)
                 r = pki_aead_open(key, (struct pki_bytes){ text, HEADER },
                                   (struct pki_bytes){ text + HEADER, sealed.size - HEADER }, out);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         if (r < 0)
                 return r;
         *ret_size = sealed.size - HEADER - PKI_AEAD_EXTRA;

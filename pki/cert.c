@@ -185,7 +185,7 @@ int pki_cert_from_pem(const char *text, size_t size, X509 **ret) {
         return 0;
 }
 
-bool pki_cert_ended(const X509 *crt, time_t now) {
+bool pki_cert_expired(const X509 *crt, time_t now) {
         struct tm to;
 
         return ASN1_TIME_to_tm(X509_get0_notAfter(crt), &to) == 1 && now > timegm(&to);

@@ -33,7 +33,7 @@ const EVP_MD *pki_cert_digest(const EVP_PKEY *key);
 X509_NAME *pki_cert_subject(const struct pki_spec *spec);
 
 /* Is its validity over? */
-bool pki_cert_ended(const X509 *crt, time_t now);
+bool pki_cert_expired(const X509 *crt, time_t now);
 
 int pki_cert_to_pem(X509 *crt, char **ret);
 /* Names, validity and extensions, for people: lines of text. -ENOMEM. */

@@ -24,10 +24,10 @@ int pki_conf_server(const struct pki_run *x, struct pki_item *t, struct pki_erro
 }
 
 static int read_conf(struct pki_item *t, struct pki_kubeconfig *ret, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char why[200];
         size_t n;
-        int r = pki_file_read(t->path, PKI_MAX_FILE, &text, &n);
+        int r = file_read(t->path, PKI_MAX_FILE, &text, &n);
 
         if (r == -ENOENT)
                 return 0;
@@ -114,9 +114,9 @@ static bool points_to_current(const struct pki_kubeconfig *k) {
 /* Accepts every form that clients can use, because adoption does not rewrite the file. */
 static int load_in_use(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         CLEANUP(pki_credential_done) struct pki_credential c = { 0 };
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t n;
-        int r = pki_file_read(t->path, PKI_MAX_FILE, &text, &n);
+        int r = file_read(t->path, PKI_MAX_FILE, &text, &n);
 
         if (r < 0)
                 return pki_fail_errno(e, r, t->path, "read");
@@ -152,7 +152,7 @@ int pki_conf_load(const struct pki_run *x, struct pki_item *t, struct pki_error 
 }
 
 int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **ret, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *key_pem = NULL;
+        CLEANUP(secret_freep) char *key_pem = NULL;
         CLEANUP(freep) char *crt_pem = NULL;
         CLEANUP(freep) char *ca_pem = NULL;
         char current[] = PKI_KUBELET_CURRENT;
@@ -174,7 +174,7 @@ int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **re
 }
 
 static int put_conf(const struct pki_run *x, const struct pki_item *t, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         int r = pki_conf_render(x, t, &text, e);
 
         return r < 0 ? r : pki_put(t->path, 0600, (gid_t)-1, text, t->exists, e);
@@ -200,7 +200,7 @@ static int load_kubelet_conf(const struct pki_run *x, struct pki_item *ca, struc
                 return r;
         t->ca = &ca->pair;
         r = pki_conf_load(x, t, e);
-        if (r < 0 || !t->pair.crt || pki_cert_ended(t->pair.crt, x->p->now))
+        if (r < 0 || !t->pair.crt || pki_cert_expired(t->pair.crt, x->p->now))
                 return r;
         return pki_item_check(x, t, &t->pair, e);
 }

@@ -84,7 +84,7 @@ static void load_ca(const struct source *s, struct pki_credential *c) {
 
         c->ca_pem = TAKE_PTR(c->entry.ca_pem);
         if (!c->ca_pem && c->entry.ca_file && resolve(s, c->entry.ca_file, c->ca_path, NULL) == 0)
-                (void)pki_file_read(c->ca_path, PKI_MAX_FILE, &c->ca_pem, &size);
+                (void)file_read(c->ca_path, PKI_MAX_FILE, &c->ca_pem, &size);
 }
 
 /* -ENOENT without *e: the list of contexts ends before this one. */

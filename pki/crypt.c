@@ -70,6 +70,6 @@ int pki_aead_open(const uint8_t key[PKI_AEAD_KEY], struct pki_bytes ad, struct p
                                EVP_DecryptFinal_ex(ctx, out + n, &n) == 1,
                        -EBADMSG);
         if (r < 0)
-                pki_wipe(out, size);
+                secret_wipe(out, size);
         return r;
 }

@@ -70,7 +70,7 @@ bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKE
         bool covers = false;
         size_t size;
 
-        if (pki_file_read(path, PKI_MAX_FILE, &text, &size) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
+        if (file_read(path, PKI_MAX_FILE, &text, &size) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
             (request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL))) {
                 extensions = X509_REQ_get_extensions(request);
                 sans = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);

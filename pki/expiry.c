@@ -5,12 +5,12 @@
 #include <errno.h>
 #include <openssl/err.h>
 
-int pki_ends_at(const char *path, time_t *ret) {
+int pki_expires_at(const char *path, time_t *ret) {
         CLEANUP(X509_freep) X509 *crt = NULL;
         CLEANUP(freep) char *text = NULL;
         struct tm tm;
         size_t n;
-        int r = pki_file_read(path, PKI_MAX_FILE, &text, &n);
+        int r = file_read(path, PKI_MAX_FILE, &text, &n);
 
         if (r < 0 || (r = pki_cert_from_pem(text, n, &crt)) < 0)
                 return r;

@@ -5,6 +5,6 @@
 #include <time.h>
 
 /* Of the first certificate in PEM form. 0, -ENOENT, -EINVAL (there is none), other negative errno. */
-int pki_ends_at(const char *path, time_t *ret);
+int pki_expires_at(const char *path, time_t *ret);
 
 #endif

@@ -105,7 +105,7 @@ static bool holds_several(const char *path) {
         const char *first;
         size_t n;
 
-        if (pki_file_read(path, PKI_MAX_FILE, &text, &n) < 0)
+        if (file_read(path, PKI_MAX_FILE, &text, &n) < 0)
                 return false;
         first = strstr(text, begin);
         return first && strstr(first + 1, begin);
@@ -201,7 +201,7 @@ int pki_item_settle(const struct pki_run *x, struct pki_item *t, struct pki_erro
         if (t->row->form == PKI_KEYS)
                 return 0;
         /* A leaf that has ended serves nobody any more, and what it said is in the table. */
-        if (t->ca && t->pair.crt && pki_cert_ended(t->pair.crt, x->p->now)) {
+        if (t->ca && t->pair.crt && pki_cert_expired(t->pair.crt, x->p->now)) {
                 drop_crt(&t->pair);
                 t->pair.ended = true;
         }
@@ -218,7 +218,7 @@ int pki_item_request(const struct pki_run *x, struct pki_item *t, struct pki_err
         char path[PATH_MAX];
         int r;
 
-        if (t->satisfied || (t->pair.crt && !pki_cert_ended(t->pair.crt, x->p->now)))
+        if (t->satisfied || (t->pair.crt && !pki_cert_expired(t->pair.crt, x->p->now)))
                 return 0;
         t->pair.new_key = !t->pair.key;
         if (pki_keys_generate(x->p->alg, keys, 1) < 0)

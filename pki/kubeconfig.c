@@ -17,10 +17,10 @@ void pki_kubeconfig_done(struct pki_kubeconfig *k) {
         free(k->ca_pem);
         free(k->ca_file);
         free(k->crt_pem);
-        pki_wipe_free(k->key_pem);
+        secret_free(k->key_pem);
         free(k->crt_file);
         free(k->key_file);
-        pki_wipe_free(k->token);
+        secret_free(k->token);
         *k = (struct pki_kubeconfig){ 0 };
 }
 
@@ -48,7 +48,7 @@ static int map_put_word(yaml_document_t *doc, int map, const char *key, const ch
 }
 
 static int map_put_base64(yaml_document_t *doc, int map, const char *key, const char *value) {
-        CLEANUP(pki_wipe_freep) char *text = pki_base64_encode(value);
+        CLEANUP(secret_freep) char *text = pki_base64_encode(value);
 
         return map_put_word(doc, map, key, text);
 }
@@ -315,7 +315,7 @@ static size_t byte_of(const char *text, size_t size, size_t index) {
 
 /* Replaces a scalar with the base64 of `pem`. A block scalar ends after its line break, which stays. */
 static int splice(const char *text, size_t size, const yaml_node_t *node, const char *pem, char **ret) {
-        CLEANUP(pki_wipe_freep) char *value = pki_base64_encode(pem);
+        CLEANUP(secret_freep) char *value = pki_base64_encode(pem);
         size_t from = byte_of(text, size, node->start_mark.index);
         size_t to = byte_of(text, size, node->end_mark.index);
         char *end;
@@ -350,7 +350,7 @@ static int replace_field(char **text, const char *list, const char *name, const 
                 return refuse(why, field, "");
         if ((r = splice(*text, strlen(*text), node, pem, &next)) < 0)
                 return r;
-        pki_wipe_free(*text);
+        secret_free(*text);
         *text = next;
         return 0;
 }
@@ -373,7 +373,7 @@ static int check_replaced(const char *text, const struct pki_kubeconfig_edit *ed
 int pki_kubeconfig_replace(const char *text, size_t size, const struct pki_kubeconfig_edit *edit, char **ret,
                            char why[200]) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        CLEANUP(pki_wipe_freep) char *out = strndup(text, size);
+        CLEANUP(secret_freep) char *out = strndup(text, size);
         int r;
 
         if (!out)

@@ -96,7 +96,7 @@ int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct p
 int pki_kubelet_load_valid(const struct pki_params *p, struct pki_pair *pair, struct pki_error *e) {
         int r = pki_kubelet_load(p, pair, e);
 
-        return r < 0 || !pair->crt || !pki_cert_ended(pair->crt, p->now) ? r : pki_kubelet_next(p, pair, e);
+        return r < 0 || !pair->crt || !pki_cert_expired(pair->crt, p->now) ? r : pki_kubelet_next(p, pair, e);
 }
 
 void pki_kubelet_take(struct pki_pair *pair, struct pki_pair *from) {
@@ -106,8 +106,8 @@ void pki_kubelet_take(struct pki_pair *pair, struct pki_pair *from) {
 }
 
 static int put_pair(const struct pki_pair *pair, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *key_pem = NULL;
-        CLEANUP(pki_wipe_freep) char *both = NULL;
+        CLEANUP(secret_freep) char *key_pem = NULL;
+        CLEANUP(secret_freep) char *both = NULL;
         CLEANUP(freep) char *crt_pem = NULL;
 
         if (pki_key_to_pem(pair->key, &key_pem) < 0 || pki_cert_to_pem(pair->crt, &crt_pem) < 0 ||
@@ -118,7 +118,7 @@ static int put_pair(const struct pki_pair *pair, struct pki_error *e) {
 
 /* Relative, so that it also holds while the tree lies under a root. */
 static int make_link(const char *path, const char *name, struct pki_error *e) {
-        int r = pki_symlink_again(name, path); /* may still lead to one that has ended */
+        int r = file_symlink_replace(name, path); /* may still lead to one that has ended */
 
         return r < 0 ? pki_fail_errno(e, r, path, "made") : 0;
 }
@@ -129,7 +129,7 @@ int pki_kubelet_write(const struct pki_run *x, const struct pki_pair *pair, stru
         int r;
 
         snprintf(path, sizeof path, "%s%s", x->p->root, PKI_KUBELET_HOME);
-        if (!dry_run && (r = pki_mkdir_p(path, 0700)) < 0)
+        if (!dry_run && (r = file_mkdir_p(path, 0700)) < 0)
                 return pki_fail_errno(e, r, path, "made");
         if (pair->new_crt && !dry_run && (r = put_pair(pair, e)) < 0)
                 return r;

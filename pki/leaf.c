@@ -30,9 +30,9 @@ static bool has_outdated_ca(const struct pki_params *p, const struct pki_row *ro
 static int load_conf(const struct pki_params *p, const struct pki_row *row, const char *path,
                      struct pki_leaf *leaf, X509 **ret, struct pki_error *e) {
         CLEANUP(pki_credential_done) struct pki_credential c = { 0 };
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t n;
-        int r = pki_file_read(path, PKI_MAX_FILE, &text, &n);
+        int r = file_read(path, PKI_MAX_FILE, &text, &n);
 
         if (r < 0)
                 return r == -ENOENT ? r : pki_fail_errno(e, r, path, "read");

@@ -148,7 +148,7 @@ static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_erro
         t->by_file = true;
         if ((r = pki_conf_server(x, t, e)) < 0 || (r = pki_conf_render(x, t, &text, e)) < 0)
                 return r;
-        r = pki_file_read(t->path, PKI_MAX_FILE, &old, &n);
+        r = file_read(t->path, PKI_MAX_FILE, &old, &n);
         if (r < 0 && r != -ENOENT)
                 return pki_fail_errno(e, r, t->path, "read");
         if (r == 0 && strcmp(old, text) != 0)

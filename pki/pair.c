@@ -19,7 +19,7 @@ void pki_pair_done(struct pki_pair *pair) {
 }
 
 static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_error *e) {
-        int r = pki_file_read(path, PKI_MAX_FILE, ret, ret_size);
+        int r = file_read(path, PKI_MAX_FILE, ret, ret_size);
 
         if (r == -EINVAL)
                 return pki_fail(e, r, path, NULL, "is not a regular file");
@@ -30,7 +30,7 @@ static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_
 }
 
 int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t n;
         int r = read_text(path, &text, &n, e);
 
@@ -77,7 +77,7 @@ int pki_pair_load(struct pki_pair *pair, struct pki_error *e) {
 static int load_public(const char *path, EVP_PKEY **ret, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t n;
-        int r = pki_file_read(path, PKI_MAX_FILE, &text, &n);
+        int r = file_read(path, PKI_MAX_FILE, &text, &n);
 
         if (r == -ENOENT)
                 return r;
@@ -118,18 +118,18 @@ int pki_put(const char *path, mode_t mode, gid_t gid, const char *text, bool rep
         slash = strrchr(dir, '/');
         if (slash && slash != dir) {
                 *slash = '\0';
-                r = pki_mkdir_p(dir, 0755);
+                r = file_mkdir_p(dir, 0755);
                 if (r < 0)
                         return pki_fail_errno(e, r, dir, "made");
         }
-        r = pki_file_write(path, mode, gid, text, strlen(text), replace ? 0 : PKI_FILE_EXCL);
+        r = file_write(path, mode, gid, text, strlen(text), replace ? 0 : FILE_EXCL);
         if (r == -EEXIST)
                 return pki_fail(e, r, path, "run this again", "was made by someone else meanwhile");
         return r < 0 ? pki_fail_errno(e, r, path, "written") : 0;
 }
 
 static int put_key(const struct pki_pair *pair, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *pem = NULL;
+        CLEANUP(secret_freep) char *pem = NULL;
 
         if (pki_key_to_pem(pair->key, &pem) < 0)
                 return pki_fail_crypto(e, pair->key_path, "writing a key");

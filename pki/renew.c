@@ -17,7 +17,7 @@ static void renewal_done(struct renewal *r) {
         pki_item_done(&r->ca);
         pki_pair_done(&r->pair);
         pki_credential_done(&r->conf);
-        pki_wipe_free(r->text);
+        secret_free(r->text);
 }
 
 /* ---- what the new one says ---- */
@@ -110,7 +110,7 @@ static int check_key(const struct renewal *r, struct pki_error *e) {
 }
 
 static int put_key(const struct renewal *r, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *pem = NULL;
+        CLEANUP(secret_freep) char *pem = NULL;
 
         if (pki_key_to_pem(r->pair.key, &pem) < 0)
                 return pki_fail_crypto(e, r->pair.key_path, "writing a key");

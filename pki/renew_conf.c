@@ -21,7 +21,7 @@ int renewal_load_conf(struct renewal *r, struct pki_error *e) {
 }
 
 static int edit(const struct renewal *r, const struct pki_kubeconfig_edit *change, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char why[200] = "out of memory";
         int k = pki_kubeconfig_replace(r->text, r->size, change, &text, why);
 
@@ -70,7 +70,7 @@ static int update_ca(struct renewal *r, struct pki_error *e) {
 /* ---- the client certificate ---- */
 
 static int put_embedded(const struct renewal *r, X509 *crt, const EVP_PKEY *key, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *key_pem = NULL;
+        CLEANUP(secret_freep) char *key_pem = NULL;
         CLEANUP(freep) char *crt_pem = NULL;
 
         if (pki_cert_to_pem(crt, &crt_pem) < 0 || (key && pki_key_to_pem(key, &key_pem) < 0))

@@ -23,9 +23,9 @@ static int fail_missing(const struct renewal *r, struct pki_error *e) {
 int renewal_read(struct renewal *r, struct pki_error *e) {
         int k;
 
-        pki_wipe_free(TAKE_PTR(r->text));
+        secret_free(TAKE_PTR(r->text));
         renewal_follow(r->x.p, r->path);
-        k = pki_file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
+        k = file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
         if (k == -ENOENT)
                 return fail_missing(r, e);
         return k < 0 ? pki_fail_errno(e, k, r->path, "read") : 0;
@@ -37,17 +37,17 @@ static int keep_before(const struct renewal *r, struct pki_error *e) {
         int k;
 
         snprintf(path, sizeof path, "%s%s", r->x.p->root, PKI_BEFORE_DIR);
-        if ((k = pki_mkdir_p(path, 0700)) < 0)
+        if ((k = file_mkdir_p(path, 0700)) < 0)
                 return pki_fail_errno(e, k, path, "made");
         snprintf(path, sizeof path, "%s%s/%s%s", r->x.p->root, PKI_BEFORE_DIR, r->title, ending);
-        k = pki_file_write(path, 0600, (gid_t)-1, r->text, r->size, 0);
+        k = file_write(path, 0600, (gid_t)-1, r->text, r->size, 0);
         return k < 0 ? pki_fail_errno(e, k, path, "written") : 0;
 }
 
 /* A copy of what is about to end is worth less than a control plane. */
 static bool is_spare(const struct renewal *r, int error) {
         return (error == -ENOSPC || error == -EDQUOT || error == -EROFS) &&
-               (!r->pair.crt || pki_cert_ended(r->pair.crt, r->x.p->now + DAY_S));
+               (!r->pair.crt || pki_cert_expired(r->pair.crt, r->x.p->now + DAY_S));
 }
 
 void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {
@@ -58,9 +58,9 @@ void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {
 }
 
 int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e) {
-        CLEANUP(pki_file_part_done) struct pki_file_part part = PKI_FILE_PART;
+        CLEANUP(file_part_done) struct file_part part = FILE_PART;
         size_t size = strlen(text);
-        int k = pki_file_begin(&part, path, 0600, 0);
+        int k = file_begin(&part, path, 0600, 0);
 
         for (ssize_t n; k == 0 && size > 0; text += n, size -= (size_t)n)
                 if ((n = write(part.fd, text, size)) < 0) {
@@ -71,19 +71,18 @@ int renewal_put(const char *path, const struct stat *st, const char *text, struc
             (fchown(part.fd, st->st_uid, st->st_gid) < 0 || fchmod(part.fd, st->st_mode & 07777) < 0))
                 k = -errno;
         if (k == 0)
-                k = pki_file_end(&part);
+                k = file_end(&part);
         return k < 0 ? pki_fail_errno(e, k, path, "written") : PKI_RENEW_DONE;
 }
 
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e) {
-        CLEANUP(pki_wipe_freep) char *now = NULL;
+        CLEANUP(secret_freep) char *now = NULL;
         size_t n;
         int k = r->backed_up ? 0 : keep_before(r, e);
 
         if (k < 0 && !is_spare(r, k))
                 return k;
-        if (pki_file_read(r->path, PKI_MAX_FILE, &now, &n) < 0 || n != r->size ||
-            memcmp(now, r->text, n) != 0)
+        if (file_read(r->path, PKI_MAX_FILE, &now, &n) < 0 || n != r->size || memcmp(now, r->text, n) != 0)
                 return pki_fail(e, -EAGAIN, r->path, "run this again",
                                 "was changed by somebody else meanwhile");
         return renewal_put(r->path, &r->st, text, e);
@@ -94,7 +93,7 @@ int renewal_replace_crt(const struct renewal *r, X509 *crt, struct pki_error *e)
         const char *begin = strstr(r->text, "-----BEGIN CERTIFICATE-----"),
                    *key = strstr(r->text, "PRIVATE KEY");
         const char *end = begin ? strstr(begin, end_line) : NULL, *rest = "";
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         CLEANUP(freep) char *pem = NULL;
 
         /* The kubelet appends its own throwaway CA, which the new certificate does not need. */

@@ -25,14 +25,14 @@ static int read_before(const struct pki_params *p, const struct pki_leaf *leaf, 
         int r;
 
         snprintf(path, sizeof path, "%s%s/%s.crt", p->root, PKI_BEFORE_DIR, leaf->name);
-        r = pki_file_read(path, PKI_MAX_FILE, ret, ret_size);
+        r = file_read(path, PKI_MAX_FILE, ret, ret_size);
         if (r == -ENOENT)
                 return pki_fail(e, r, path, NULL, "is missing");
         if (r < 0)
                 return pki_fail_errno(e, r, path, "read");
         if ((r = pki_load_cert(path, &crt, e)) < 0)
                 return r;
-        if (pki_cert_ended(crt, p->now))
+        if (pki_cert_expired(crt, p->now))
                 return pki_fail(e, -ENOENT, path, NULL, "has ended");
         return fits(p, leaf, crt) ? 0 : pki_fail(e, -ENOENT, path, NULL, "is not of the present key");
 }

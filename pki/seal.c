@@ -48,7 +48,7 @@ int pki_seal_key_parse(const char *text, bool public, uint8_t key[PKI_X25519_SIZ
         pki_seal_key_text(key, public, again);
         if (CRYPTO_memcmp(again, text, PKI_SEAL_TEXT) != 0)
                 r = -EINVAL;
-        pki_wipe(again, sizeof again);
+        secret_wipe(again, sizeof again);
         return r;
 }
 
@@ -77,7 +77,7 @@ static int derive(const uint8_t own[PKI_X25519_SIZE], const uint8_t other[PKI_X2
                 r = pki_hkdf((struct pki_bytes){ shared, sizeof shared },
                              (struct pki_bytes){ salt, strlen(salt) },
                              (struct pki_bytes){ both, (size_t)2 * PKI_X25519_SIZE }, key);
-        pki_wipe(shared, sizeof shared);
+        secret_wipe(shared, sizeof shared);
         return r;
 }
 
@@ -104,7 +104,7 @@ int pki_sealer_new(const uint8_t to[PKI_X25519_SIZE], pki_seal_write_fn write, v
         r = pki_x25519_generate(own, head + MAGIC + PKI_X25519_SIZE);
         if (r == 0)
                 r = derive(own, to, head + MAGIC, s->key);
-        pki_wipe(own, sizeof own);
+        secret_wipe(own, sizeof own);
         if (r == 0)
                 r = write(userdata, head, sizeof head);
         if (r < 0)
@@ -152,7 +152,7 @@ int pki_sealer_end(struct pki_sealer *s) {
 
 void pki_sealer_free(struct pki_sealer *s) {
         if (s)
-                pki_wipe(s, sizeof *s);
+                secret_wipe(s, sizeof *s);
         free(s);
 }
 
@@ -250,6 +250,6 @@ ssize_t pki_opener_read(struct pki_opener *o, const void **ret) {
 
 void pki_opener_free(struct pki_opener *o) {
         if (o)
-                pki_wipe(o, sizeof *o);
+                secret_wipe(o, sizeof *o);
         free(o);
 }

@@ -46,7 +46,7 @@ static int grow(char **text, size_t size, size_t room) {
         if (!grown)
                 return -ENOMEM;
         memcpy(grown, *text, size);
-        pki_wipe(*text, size);
+        secret_wipe(*text, size);
         free(*text);
         *text = grown;
         return 0;
@@ -71,7 +71,7 @@ static int read_stream(int fd, size_t max, char **ret, size_t *ret_size) {
                         room *= 2;
         }
         if (r < 0) {
-                pki_wipe(text, size);
+                secret_wipe(text, size);
                 free(text);
                 return r;
         }
@@ -88,14 +88,14 @@ static int read_given(const char *path, size_t max, char **ret, size_t *ret_size
         if (!strcmp(path, "-"))
                 return read_stream(STDIN_FILENO, max, ret, ret_size);
         if (stat(path, &st) < 0 || !S_ISFIFO(st.st_mode))
-                return pki_file_read(path, max, ret, ret_size);
+                return file_read(path, max, ret, ret_size);
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
         return fd < 0 ? -errno : read_stream(fd, max, ret, ret_size);
 }
 
 static int settle(int r, char **text, size_t *size) {
         if (r == 0 && (r = pki_text_settle(*text, size)) < 0) {
-                pki_wipe(*text, *size);
+                secret_wipe(*text, *size);
                 free(*text);
                 *text = NULL;
         }
@@ -103,7 +103,7 @@ static int settle(int r, char **text, size_t *size) {
 }
 
 int pki_text_read(const char *path, size_t max, char **ret, size_t *ret_size) {
-        return settle(pki_file_read(path, max, ret, ret_size), ret, ret_size);
+        return settle(file_read(path, max, ret, ret_size), ret, ret_size);
 }
 
 int pki_text_read_given(const char *path, size_t max, char **ret, size_t *ret_size) {

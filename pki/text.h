@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* pki_file_read() (agent/util/file.h) without a UTF-8 mark at the beginning; -EILSEQ: it is UTF-16, which
+/* file_read() (agent/util/file.h) without a UTF-8 mark at the beginning; -EILSEQ: it is UTF-16, which
  * nothing here reads. */
 int pki_text_read(const char *path, size_t max, char **ret, size_t *ret_size);
 /* For what a command line names: "-" is standard input, and a pipe is read to its end, too, which is waited

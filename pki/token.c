@@ -27,7 +27,7 @@ int pki_token_generate(char out[PKI_TOKEN_SIZE]) {
                 if (i == PKI_TOKEN_ID)
                         out[i] = '.';
                 else if (random_letter(&out[i]) < 0) {
-                        pki_wipe(out, PKI_TOKEN_SIZE);
+                        secret_wipe(out, PKI_TOKEN_SIZE);
                         return -EIO;
                 }
         }

@@ -39,7 +39,7 @@ int pki_derive_key(const char *key_path, const char *label, uint8_t out[PKI_AEAD
         if (r == 0)
                 r = pki_hkdf((struct pki_bytes){ number, n }, (struct pki_bytes){ label, strlen(label) },
                              (struct pki_bytes){ "", 0 }, out);
-        pki_wipe(number, sizeof number);
+        secret_wipe(number, sizeof number);
         return r;
 }
 
@@ -51,7 +51,7 @@ int pki_kp_wrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1], const 
         if (r == 0)
                 r = pki_aead_seal(key, (struct pki_bytes){ id, strnlen(id, PKI_TOKEN_ID) },
                                   (struct pki_bytes){ kp, PKI_KP_SIZE }, out);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         return r;
 }
 
@@ -63,6 +63,6 @@ int pki_kp_unwrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1],
         if (r == 0)
                 r = pki_aead_open(key, (struct pki_bytes){ id, strnlen(id, PKI_TOKEN_ID) },
                                   (struct pki_bytes){ in, PKI_WRAPPED_SIZE }, kp);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         return r;
 }

@@ -166,7 +166,7 @@ unsigned tmpl_patch_newest(unsigned minor) {
         return 0;
 }
 
-const char *tmpl_etcd_bridge(unsigned minor) {
+const char *tmpl_etcd_intermediate(unsigned minor) {
         for (size_t i = 0; i < sizeof bridges / sizeof *bridges; i++)
                 if (bridges[i].minor == minor)
                         return bridges[i].tag;

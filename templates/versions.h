@@ -58,7 +58,7 @@ unsigned tmpl_patch_newest(unsigned minor);
 /* The tag of the etcd that each member runs before any goes from 3.`minor` to the next one. NULL: any will
  * do.
  */
-const char *tmpl_etcd_bridge(unsigned minor);
+const char *tmpl_etcd_intermediate(unsigned minor);
 
 /* One of kubeadm's feature gates. */
 struct tmpl_gate_rule {

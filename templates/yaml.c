@@ -41,7 +41,7 @@ void ynode_free(struct ynode *n) {
         }
         free(n->keys);
         free(n->items);
-        pki_wipe_free(n->value); /* it may be a token */
+        secret_free(n->value); /* it may be a token */
         free(n);
 }
 

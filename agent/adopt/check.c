@@ -72,8 +72,7 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
                 preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s is not there", path);
                 return 0;
         }
-        if (r != -EEXIST || root_path(real, a->root, path) < 0 ||
-            pki_file_read(real, FILE_MAX, &runs, &n) < 0) {
+        if (r != -EEXIST || root_path(real, a->root, path) < 0 || file_read(real, FILE_MAX, &runs, &n) < 0) {
                 *e = why;
                 return r;
         }
@@ -200,7 +199,7 @@ static void check_unit(struct adopt *a) {
         char state[32] = "";
         bool active;
 
-        if (!a->found.bus || adopt_keeper_state(a->found.bus, a->unit, state, NULL) < 0)
+        if (!a->found.bus || adopt_supervisor_state(a->found.bus, a->unit, state, NULL) < 0)
                 return;
         active = !strcmp(state, "active");
         for (size_t i = 0; i < a->keepalived->n_instances; i++) {

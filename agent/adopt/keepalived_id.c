@@ -30,7 +30,7 @@ static bool read_text(const char *root, const char *file, char **ret) {
         char path[PATH_MAX];
         size_t size;
 
-        return root_path(path, root, file) == 0 && pki_file_read(path, FILE_MAX, ret, &size) == 0;
+        return root_path(path, root, file) == 0 && file_read(path, FILE_MAX, ret, &size) == 0;
 }
 
 void klines_id(const char *root, char out[KLINES_ID_SIZE]) {

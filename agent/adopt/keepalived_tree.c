@@ -315,7 +315,7 @@ static int load_into(struct reader *from, const char *file, struct kstatement *i
         size_t size;
         int k = root_path(real, from->root, file);
 
-        if (k < 0 || (k = pki_file_read(real, KTREE_MAX_SIZE, &text, &size)) < 0)
+        if (k < 0 || (k = file_read(real, KTREE_MAX_SIZE, &text, &size)) < 0)
                 return error_at(from->e, file, 0, 0, "cannot be read: %s", strerror(-k));
         return read_text(&r, text, size, file, into);
 }

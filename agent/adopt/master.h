@@ -93,9 +93,9 @@ void adopt_state_remove(const char *root);
 
 /* supervisor.c: `unit` is as in the state. state: "active" as unit_state(). end: for good, and without a
  * word to the others where the agent has the address (`active`); waits until it is gone. */
-int adopt_keeper_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e);
-int adopt_keeper_end(struct unit_bus *bus, const char *unit, bool active, struct error *e);
-int adopt_keeper_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e);
+int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e);
+int adopt_supervisor_end(struct unit_bus *bus, const char *unit, bool active, struct error *e);
+int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e);
 
 /* run.c: each takes up what an earlier run has left. */
 int adopt_run(struct adopt *a, struct error *e);

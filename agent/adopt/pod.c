@@ -98,7 +98,8 @@ static void find_config(const char *root, const struct ynode *spec, const struct
 
 /* ---- the folder ---- */
 
-static void look_at(const char *root, const char *name, const struct ynode *pod, struct adopt_pods *ret) {
+static void probe_master_at(const char *root, const char *name, const struct ynode *pod,
+                            struct adopt_pods *ret) {
         const struct ynode *spec = ynode_get(pod, "spec");
         const struct ynode *containers = list(spec, "containers");
 
@@ -130,10 +131,10 @@ static void look_into(const char *root, const char *folder, struct adopt_pods *r
 
                 if (*entry->d_name == '.' ||
                     snprintf(path, sizeof path, "%s/%s", dir, entry->d_name) >= (int)sizeof path ||
-                    pki_file_read(path, FILE_MAX, &file, &size) < 0 ||
+                    file_read(path, FILE_MAX, &file, &size) < 0 ||
                     ydocs_parse(file, size, "", &docs, &unused) < 0 || docs.n == 0)
                         continue;
-                look_at(root, entry->d_name, docs.items[0], ret);
+                probe_master_at(root, entry->d_name, docs.items[0], ret);
         }
         closedir(d);
 }
@@ -162,7 +163,7 @@ static int move(const char *root, const char *from, const char *to, const char *
                        snprintf(b, sizeof b, "%s/%s", dir_b, name) >= (int)sizeof b))
                 r = -ENAMETOOLONG;
         if (r == 0)
-                r = pki_mkdir_p(dir_b, 0700);
+                r = file_mkdir_p(dir_b, 0700);
         if (r == 0 && renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_NOREPLACE) < 0)
                 r = errno == ENOENT && access(b, F_OK) == 0 ? 0 : -errno;
         if (r == 0 && (r = sync_dir(dir_b)) == 0 && (r = sync_dir(dir_a)) == -ENOENT)

@@ -24,10 +24,9 @@ static bool read_prefix(const char *manifest, char out[300]) {
         struct error unused;
         size_t size;
 
-        if (pki_file_read(manifest, FILE_MAX, &text, &size) < 0 ||
-            ydocs_parse(text, size, "", &d, &unused) < 0 || d.n == 0 || d.items[0]->kind != YNODE_MAP ||
-            !(meta = ynode_get(d.items[0], "metadata")) || meta->kind != YNODE_MAP ||
-            !(name = ynode_get(meta, "name")) || name->kind != YNODE_SCALAR)
+        if (file_read(manifest, FILE_MAX, &text, &size) < 0 || ydocs_parse(text, size, "", &d, &unused) < 0 ||
+            d.n == 0 || d.items[0]->kind != YNODE_MAP || !(meta = ynode_get(d.items[0], "metadata")) ||
+            meta->kind != YNODE_MAP || !(name = ynode_get(meta, "name")) || name->kind != YNODE_SCALAR)
                 return false;
         space = ynode_get(meta, "namespace");
         snprintf(out, 300, "%.64s_%.200s-", space && space->kind == YNODE_SCALAR ? space->value : "default",

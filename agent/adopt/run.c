@@ -23,13 +23,13 @@ enum { UNIT_S = 90, HEALTHY_MS = 60000, POLL_MS = 50, SETTLE_MS = 3000, RHYTHM_M
 struct handover {
         struct adopt *a;
         struct unit_bus *bus;
-        struct gauge *probe; /* NULL: nothing answers there, so nothing is measured */
+        struct gap_meter *probe; /* NULL: nothing answers there, so nothing is measured */
         char url[512], ca_file[PATH_MAX];
         bool active; /* the agent is, for one address at least */
 };
 
 static void handover_done(struct handover *h) {
-        gauge_free(h->probe);
+        gap_meter_free(h->probe);
         unit_bus_free(h->bus);
 }
 
@@ -37,11 +37,11 @@ static void handover_done(struct handover *h) {
 
 static int measure_begin(struct handover *h, const struct config *c, struct error *e) {
         const struct vip_config *v = config_vip(c);
-        struct gauge_question q = {
+        struct gap_meter_question q = {
                 .url = h->url, .ca_file = h->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
         };
         char host[CONFIG_HOST_PORT_SIZE];
-        struct gauge_measure m;
+        struct gap_meter_measure m;
         int r;
 
         if (!v)
@@ -49,24 +49,24 @@ static int measure_begin(struct handover *h, const struct config *c, struct erro
         snprintf(h->url, sizeof h->url, "https://%s/livez",
                  config_host_port(vrrp_ip_text(&v->addresses[0].ip).v, c->bind_port, host));
         snprintf(h->ca_file, sizeof h->ca_file, "%.4000s/ca.crt", c->cert_dir);
-        if ((r = gauge_new(&q, &h->probe, e)) < 0)
+        if ((r = gap_meter_new(&q, &h->probe, e)) < 0)
                 return r;
         wait_pause(SETTLE_MS / 3);
-        gauge_take(h->probe, &m);
+        gap_meter_take(h->probe, &m);
         if (m.answered > 0)
                 return 0;
         clean_line(stdout, "[adopt] %s does not answer (%s): no gap is measured", h->url, m.problem);
-        gauge_free(TAKE_PTR(h->probe));
+        gap_meter_free(TAKE_PTR(h->probe));
         return 0;
 }
 
 static void measure_end(struct handover *h) {
-        struct gauge_measure m;
+        struct gap_meter_measure m;
 
         if (!h->probe)
                 return;
         wait_pause(SETTLE_MS);
-        gauge_take(h->probe, &m);
+        gap_meter_take(h->probe, &m);
         printf("[adopt] %s, asked from here every %d ms over a new connection: longest time without an "
                "answer "
                "%.1f ms, %u answers\n",
@@ -87,14 +87,14 @@ static int put_dropin(struct handover *h, struct error *e) {
                 "# Written by triarch adopt, and removed by it.\n[Service]\nExecStart=\nExecStart=%s agent "
                 "--keep-address\nExecStopPost=\nRestart=no\nKillSignal=SIGKILL\n",
                 self);
-        if ((r = pki_mkdir_p(DROPIN_DIR, 0755)) < 0 ||
-            (r = pki_file_write(DROPIN, 0644, (gid_t)-1, text, (size_t)n, 0)) < 0)
+        if ((r = file_mkdir_p(DROPIN_DIR, 0755)) < 0 ||
+            (r = file_write(DROPIN, 0644, (gid_t)-1, text, (size_t)n, 0)) < 0)
                 return error_set(e, EXIT_FAILED, "%s: %s", DROPIN, strerror(-r)), r;
         return unit_daemon_reload(h->bus, e);
 }
 
 static int remove_dropin(struct handover *h, struct error *e) {
-        int r = pki_file_remove(DROPIN);
+        int r = file_remove(DROPIN);
 
         rmdir(DROPIN_DIR);
         if (r < 0 && r != -ENOENT)
@@ -178,7 +178,7 @@ static void retreat(struct handover *h) {
         char state[32] = "";
 
         unit_stop(h->bus, UNIT_AGENT, UNIT_S, NULL);
-        active = adopt_keeper_state(h->bus, a->state.unit, state, NULL) == 0 && !strcmp(state, "active");
+        active = adopt_supervisor_state(h->bus, a->state.unit, state, NULL) == 0 && !strcmp(state, "active");
         if (active)
                 restore_addresses(a);
         unit_disable(h->bus, UNIT_AGENT, &changed, NULL);
@@ -186,7 +186,7 @@ static void retreat(struct handover *h) {
         unit_disable(h->bus, UNIT_ENROLL_SOCKET, &changed, NULL);
         remove_dropin(h, NULL);
         if (a->state.made_config)
-                pki_file_remove(TRIARCH_CONFIG_FILE);
+                file_remove(TRIARCH_CONFIG_FILE);
         adopt_state_remove(a->root);
 }
 
@@ -196,7 +196,7 @@ static int end_keepalived(struct handover *h, struct error *e) {
 
         s->step = ADOPT_MASKED;
         r = adopt_state_save(h->a->root, s, e);
-        return r < 0 ? r : adopt_keeper_end(h->bus, s->unit, h->active, e);
+        return r < 0 ? r : adopt_supervisor_end(h->bus, s->unit, h->active, e);
 }
 
 /* Those with keepalived's prefix length; the agent's own stay. */
@@ -231,7 +231,7 @@ static int begin(struct handover *h, struct error *e) {
         *s = (struct adopt_state){ .step = ADOPT_BEGUN };
         snprintf(s->unit, sizeof s->unit, "%.255s", a->unit);
         s->made_config = access(TRIARCH_CONFIG_FILE, F_OK) < 0;
-        if ((r = adopt_keeper_state(h->bus, s->unit, state, e)) < 0 ||
+        if ((r = adopt_supervisor_state(h->bus, s->unit, state, e)) < 0 ||
             (!adopt_is_pod(s->unit) && (r = unit_enabled(h->bus, s->unit, &s->was_enabled, e)) < 0))
                 return r;
         s->was_active = !strcmp(state, "active");
@@ -312,11 +312,11 @@ static int give_back(struct handover *h, const struct adopt_state *s, struct err
         int r;
 
         if ((!adopt_is_pod(s->unit) && (r = unit_unmask(h->bus, s->unit, e)) < 0) ||
-            (r = stop_agent(h, e)) < 0 || (r = adopt_keeper_start(h->bus, s, e)) < 0)
+            (r = stop_agent(h, e)) < 0 || (r = adopt_supervisor_start(h->bus, s, e)) < 0)
                 return r;
         printf("[adopt] the agent is off, %s is %s\n", s->unit, s->was_active ? "started" : "as it was");
         measure_end(h);
-        if (s->made_config && (r = pki_file_remove(TRIARCH_CONFIG_FILE)) < 0 && r != -ENOENT)
+        if (s->made_config && (r = file_remove(TRIARCH_CONFIG_FILE)) < 0 && r != -ENOENT)
                 return error_set(e, EXIT_FAILED, "%s: %s", TRIARCH_CONFIG_FILE, strerror(-r)), r;
         adopt_state_remove("");
         return 0;

@@ -38,7 +38,7 @@ int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e)
 
         *ret = (struct adopt_state){ 0 };
         if (r == 0)
-                r = pki_file_read(path, FILE_MAX, &text, &size);
+                r = file_read(path, FILE_MAX, &text, &size);
         if (r == -ENOENT)
                 return r;
         if (r == 0)
@@ -56,9 +56,9 @@ int adopt_state_save(const char *root, const struct adopt_state *s, struct error
         int r = text ? 0 : -ENOMEM;
 
         if (r == 0 && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0)
-                r = pki_mkdir_p(path, 0700);
+                r = file_mkdir_p(path, 0700);
         if (r == 0 && (r = root_path(path, root, ADOPT_FILE)) == 0)
-                r = pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, ADOPT_FILE, "the journal of the adoption cannot be written") : 0;
 }
 
@@ -66,7 +66,7 @@ void adopt_state_remove(const char *root) {
         char path[PATH_MAX];
 
         if (root_path(path, root, ADOPT_FILE) == 0)
-                pki_file_remove(path);
+                file_remove(path);
 }
 
 void adopt_tell_reset(const char *root) {

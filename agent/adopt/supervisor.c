@@ -101,17 +101,17 @@ static int start_unit(struct unit_bus *bus, const struct adopt_state *s, struct 
 
 /* ---- either ---- */
 
-int adopt_keeper_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e) {
+int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e) {
         if (!adopt_is_pod(unit))
                 return unit_state(bus, unit, out, e);
         snprintf(out, 32, "%s", access(unit, F_OK) == 0 ? "active" : "inactive");
         return 0;
 }
 
-int adopt_keeper_end(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
+int adopt_supervisor_end(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
         return adopt_is_pod(unit) ? end_pod(unit, active, e) : end_unit(bus, unit, active, e);
 }
 
-int adopt_keeper_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e) {
+int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e) {
         return adopt_is_pod(s->unit) ? start_pod(s->unit, e) : start_unit(bus, s, e);
 }

@@ -121,7 +121,7 @@ json_t *jread_parse(const void *data, size_t size) {
 }
 
 static void wiping_free(void *p) {
-        pki_wipe(p, malloc_usable_size(p));
+        secret_wipe(p, malloc_usable_size(p));
         free(p);
 }
 

@@ -2,6 +2,6 @@
 #ifndef AGENT_BASE_NODE_NAME_H
 #define AGENT_BASE_NODE_NAME_H
 
-enum { TURN_NODE = 254 };
+enum { NODE_NAME_SIZE = 254 };
 
 #endif

@@ -8,9 +8,9 @@
 #define UPKEEP_DIR "/var/lib/triarch/upkeep"
 
 /* Returns NULL if the file is missing or is not valid JSON. */
-json_t *upkeep_json_load(const char *root, const char *name);
+json_t *state_file_load(const char *root, const char *name);
 /* Replaces the file atomically. Returns 0 or a negative errno. */
-int upkeep_json_store(const char *root, const char *name, const json_t *o);
-void upkeep_json_remove(const char *root, const char *name);
+int state_file_store(const char *root, const char *name, const json_t *o);
+void state_file_remove(const char *root, const char *name);
 
 #endif

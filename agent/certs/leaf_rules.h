@@ -39,7 +39,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* As TURN_RULES: name, rule, what happens without it */
+/* As LOCK_RULES: name, rule, what happens without it */
 #define LEAF_RULES(X)                                                                                        \
         X(EARLY, 1, "a leaf is due in its last days")                                                        \
         X(STAGGER, 1, "all masters are due on the same day")                                                 \

@@ -11,7 +11,7 @@
 #define HEARD_FILE   "refused.json" /* {"apiserver": NODE} */
 #define RENEWED_FILE "renewed.json"
 
-enum { KEY_SIZE = sizeof NEWS_KEYS + TURN_NODE, PAUSE_MS = 100, LEAVING_MS = 2000 };
+enum { KEY_SIZE = sizeof PEER_STATUS_KEYS + NODE_NAME_SIZE, PAUSE_MS = 100, LEAVING_MS = 2000 };
 
 /* ---- a renewal's side ---- */
 
@@ -24,7 +24,7 @@ static void wait_for_end(struct unit_bus *b, unsigned limit_ms) {
 }
 
 /* One that is just leaving would miss the call. One that stays carries the news within a minute. */
-void news_ask(unsigned limit_ms) {
+void peer_status_ask(unsigned limit_ms) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (unit_bus_open(&b, NULL) < 0)
@@ -34,20 +34,20 @@ void news_ask(unsigned limit_ms) {
                 wait_for_end(b, limit_ms);
 }
 
-void news_note_renewed(time_t at, size_t count) {
+void peer_status_note_renewed(time_t at, size_t count) {
         CLEANUP(jread_decref) json_t *o = json_pack("{s:I, s:i}", "at", (json_int_t)at, "count", (int)count);
 
-        (void)upkeep_json_store("", RENEWED_FILE, o);
+        (void)state_file_store("", RENEWED_FILE, o);
 }
 
-struct news_due news_due(const struct config *c, const struct trial *t, const struct pki_leaf *leaf,
-                         const struct due *d) {
-        CLEANUP(jread_decref) json_t *heard = upkeep_json_load("", HEARD_FILE);
+struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
+                                       const struct pki_leaf *leaf, const struct due *d) {
+        CLEANUP(jread_decref) json_t *heard = state_file_load("", HEARD_FILE);
         const char *other = json_text(heard, leaf->name);
-        struct news_due due = { .at = trial_due_at(t, leaf, d, *other) };
+        struct peer_status_due due = { .at = verify_due_at(t, leaf, d, *other) };
 
         if (due.at > due_at(leaf, d)) {
-                due.here = trial_state(t, leaf) == TRIAL_BACK;
+                due.here = verify_state(t, leaf) == VERIFY_ROLLED_BACK;
                 snprintf(due.by, sizeof due.by, "%s",
                          !due.here      ? other
                          : c->node_name ? c->node_name
@@ -59,11 +59,11 @@ struct news_due news_due(const struct config *c, const struct trial *t, const st
 /* ---- from the others ---- */
 
 static const char *key_of(const char *node, char out[KEY_SIZE]) {
-        snprintf(out, KEY_SIZE, NEWS_KEYS "%.*s", TURN_NODE - 1, node);
+        snprintf(out, KEY_SIZE, PEER_STATUS_KEYS "%.*s", NODE_NAME_SIZE - 1, node);
         return out;
 }
 
-int news_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e) {
+int peer_status_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e) {
         static const struct jread_field format_alone[] = { { 0 } };
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         CLEANUP(jread_decref) json_t *o = NULL;
@@ -79,7 +79,7 @@ int news_load(const struct etcd_client *client, const char *node, json_t **ret, 
 
 static int hear_one(const struct etcd_client *client, const char *node, json_t *heard, struct error *e) {
         CLEANUP(jread_decref) json_t *news = NULL;
-        int r = news_load(client, node, &news, e);
+        int r = peer_status_load(client, node, &news, e);
         const char *name;
         json_t *why;
 
@@ -90,7 +90,7 @@ static int hear_one(const struct etcd_client *client, const char *node, json_t *
 }
 
 static int hear(const struct config *c, const struct etcd_client *client, struct error *e) {
-        CLEANUP(jread_decref) json_t *heard = json_object(), *before = upkeep_json_load("", HEARD_FILE);
+        CLEANUP(jread_decref) json_t *heard = json_object(), *before = state_file_load("", HEARD_FILE);
         struct etcd_members members;
         int r = masters_list(c, client, &members, e);
 
@@ -100,9 +100,9 @@ static int hear(const struct config *c, const struct etcd_client *client, struct
         if (r < 0)
                 return r;
         if (json_object_size(heard) == 0)
-                upkeep_json_remove("", HEARD_FILE);
+                state_file_remove("", HEARD_FILE);
         else if (!json_equal(heard, before))
-                (void)upkeep_json_store("", HEARD_FILE, heard); /* a full disk begins no trial either */
+                (void)state_file_store("", HEARD_FILE, heard); /* a full disk begins no trial either */
         return 0;
 }
 
@@ -116,14 +116,14 @@ static json_t *own_news(const struct config *c) {
         time_t next = 0;
 
         for (size_t i = 0; pki_leaf_at(&p, i, &leaf, NULL) != 0; i++) {
-                struct news_due due;
-                struct trial t;
+                struct peer_status_due due;
+                struct verification t;
 
                 if (!leaf.signer || leaf.missing || leaf.external)
                         continue;
-                t = trial_load("", leaf.name);
-                due = news_due(c, &t, &leaf, &d);
-                if (trial_holds_others(&t, &leaf))
+                t = verify_load("", leaf.name);
+                due = peer_status_due(c, &t, &leaf, &d);
+                if (verify_holds_others(&t, &leaf))
                         json_object_set_new(refused, leaf.name,
                                             json_string(*t.why ? t.why : "its trial has not ended"));
                 if (*due.by)
@@ -134,7 +134,7 @@ static json_t *own_news(const struct config *c) {
                         next = due.at;
         }
         return json_pack("{s:i, s:I, s:o?, s:o, s:o}", "format", 1, "due", (json_int_t)next, "renewed",
-                         upkeep_json_load("", RENEWED_FILE), "refused", refused, "held", held);
+                         state_file_load("", RENEWED_FILE), "refused", refused, "held", held);
 }
 
 /* Compared with what etcd has, not with what was told before: etcd may have been set back. */
@@ -146,7 +146,7 @@ static int tell(const struct config *c, const struct etcd_client *client, struct
         return text ? etcd_put_own(client, key_of(c->node_name, key), text, e) : error_memory(e);
 }
 
-int news_carry(const struct config *c, const struct etcd_client *client, struct error *e) {
+int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e) {
         int r = hear(c, client, e);
 
         return r < 0 ? r : tell(c, client, e);

@@ -3,7 +3,7 @@
  * refused from etcd to this disk. It does so each hour and whenever a renewal asks. Without etcd, what was
  * heard last counts. Blocking.
  *
- * Each master writes NEWS_KEYS + its name; times in seconds since 1970, 0: none.
+ * Each master writes PEER_STATUS_KEYS + its name; times in seconds since 1970, 0: none.
  *
  *      {"format": 1, "due": SECONDS, "renewed": {"at": SECONDS, "count": 13},
  *       "refused": {"apiserver": "port 6443 is closed since"},
@@ -18,25 +18,25 @@
 #include "agent/clients/etcd.h"
 #include <jansson.h>
 
-#define NEWS_KEYS "/triarch/upkeep/leaves/"
+#define PEER_STATUS_KEYS "/triarch/upkeep/leaves/"
 
 /* Both ways. Errors as in agent/clients/etcd.h. */
-int news_carry(const struct config *c, const struct etcd_client *client, struct error *e);
+int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e);
 /* Of one master, for the caller to free; NULL: none, or not understood. Errors as in agent/clients/etcd.h. */
-int news_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e);
+int peer_status_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e);
 
 /* Starts the service, and waits for its end, at most so long. Whether it went is nobody's concern. */
-void news_ask(unsigned limit_ms);
+void peer_status_ask(unsigned limit_ms);
 /* For the next news. */
-void news_note_renewed(time_t at, size_t count);
+void peer_status_note_renewed(time_t at, size_t count);
 
 /* When a leaf of this master is signed by itself. */
-struct news_due {
+struct peer_status_due {
         time_t at;
-        bool here;          /* it is later than due_at(), because its own server has refused it */
-        char by[TURN_NODE]; /* the master whose server has; "": it is not later */
+        bool here;               /* it is later than due_at(), because its own server has refused it */
+        char by[NODE_NAME_SIZE]; /* the master whose server has; "": it is not later */
 };
-struct news_due news_due(const struct config *c, const struct trial *t, const struct pki_leaf *leaf,
-                         const struct due *d);
+struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
+                                       const struct pki_leaf *leaf, const struct due *d);
 
 #endif

@@ -24,7 +24,7 @@ struct run {
         const struct renewal_order *o;
         struct pki_params p;
         struct due due;
-        struct taken taken;
+        struct serving serving;
         bool asked;       /* for the other masters' news */
         bool news;        /* they wait for this master, or did */
         bool kubelet_old; /* it goes on with a certificate that was renewed */
@@ -62,11 +62,11 @@ static bool restart_kubelet(void) {
 static void note_kubelet(void) {
         CLEANUP(jread_decref) json_t *o = json_object();
 
-        (void)upkeep_json_store("", KUBELET_NOTE, o);
+        (void)state_file_store("", KUBELET_NOTE, o);
 }
 
 static bool kubelet_is_noted(void) {
-        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", KUBELET_NOTE);
+        CLEANUP(jread_decref) json_t *o = state_file_load("", KUBELET_NOTE);
 
         return o != NULL;
 }
@@ -103,9 +103,9 @@ static void add(struct run *r, const struct pki_leaf *leaf, const char *result, 
 /* Marks the last entry if the operator has run out of time to renew the certificate elsewhere. The kubelet
  * may rotate its serving certificate as late as nine tenths into its life. */
 static void mark_overdue(struct run *r, const struct pki_leaf *leaf) {
-        bool serving = strcmp(leaf->name, PKI_LEAF_SERVING) == 0;
+        bool is_serving = strcmp(leaf->name, PKI_LEAF_SERVING) == 0;
 
-        if (r->p.now >= (serving ? due_last_days : due_last_weeks)(leaf, &r->due))
+        if (r->p.now >= (is_serving ? due_last_days : due_last_weeks)(leaf, &r->due))
                 json_object_set_new(json_array_get(r->list, json_array_size(r->list) - 1), "overdue",
                                     json_true());
 }
@@ -153,7 +153,7 @@ static void tell_missing(struct run *r, const struct pki_leaf *leaf) {
         add(r, leaf, "failed", text);
 }
 
-static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct news_due *due) {
+static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct peer_status_due *due) {
         char text[PATH_MAX + 600], until[TIME_TEXT_SIZE];
 
         snprintf(text, sizeof text,
@@ -164,8 +164,8 @@ static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct n
 }
 
 /* In the place of "renewed". */
-static void tell_refused(struct run *r, const struct taken_one *x) {
-        char text[PATH_MAX + TAKEN_TEXT + 200];
+static void tell_refused(struct run *r, const struct serving_cert *x) {
+        char text[PATH_MAX + SERVING_TEXT + 200];
 
         for (size_t i = json_array_size(r->list); i-- > 0;)
                 if (!strcmp(json_text(json_array_get(r->list, i), "name"), x->leaf.name))
@@ -188,7 +188,7 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
 
         if (!*r->o->root && is_kubelets(leaf))
                 note_kubelet();
-        k = taken_renew(&r->taken, leaf->name, &pe);
+        k = serving_renew(&r->serving, leaf->name, &pe);
         if (k == -EREMOTE && leaf->missing && !leaf->optional) {
                 tell_missing(r, leaf);
         } else if (k == -EREMOTE && r->o->due && !leaf->missing && !leaf->unfit) {
@@ -207,15 +207,15 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
 }
 
 /* Of one that is due. */
-static bool is_held(struct run *r, const struct taken_one *x) {
-        struct news_due due;
+static bool is_held(struct run *r, const struct serving_cert *x) {
+        struct peer_status_due due;
 
         if (r->p.now >= due_last_weeks(&x->leaf, &r->due))
                 return false;
         if (!r->asked)
-                news_ask(limit_ms(r, NEWS_S, NEWS_PART));
+                peer_status_ask(limit_ms(r, NEWS_S, NEWS_PART));
         r->asked = true;
-        due = news_due(r->o->config, &x->trial, &x->leaf, &r->due);
+        due = peer_status_due(r->o->config, &x->verification, &x->leaf, &r->due);
         if (r->p.now < due.at)
                 tell_held(r, &x->leaf, &due);
         return r->p.now < due.at;
@@ -223,16 +223,16 @@ static bool is_held(struct run *r, const struct taken_one *x) {
 
 static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
         bool due = r->p.now >= due_at(leaf, &r->due);
-        const struct taken_one *x;
+        const struct serving_cert *x;
         struct served_port port;
 
         if (leaf->missing)
                 return r->o->name || !leaf->optional;
         if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
-                taken_add(&r->taken, leaf, &port);
-        x = taken_find(&r->taken, leaf->name);
-        r->news |= x && trial_holds_others(&x->trial, leaf);
-        if (taken_is_open(x) && r->o->due && !due) { /* by an earlier run: this one ends its trial */
+                serving_add(&r->serving, leaf, &port);
+        x = serving_find(&r->serving, leaf->name);
+        r->news |= x && verify_holds_others(&x->verification, leaf);
+        if (serving_is_pending(x) && r->o->due && !due) { /* by an earlier run: this one ends its trial */
                 add(r, leaf, "renewed", NULL);
                 return false;
         }
@@ -273,19 +273,19 @@ static int check_name(const struct run *r, struct error *e) {
 
 static void prove(struct run *r) {
         bool owed = !r->due.only_to_start &&
-                    (r->kubelet_old || taken_is_open(taken_find(&r->taken, PKI_LEAF_SERVING)));
+                    (r->kubelet_old || serving_is_pending(serving_find(&r->serving, PKI_LEAF_SERVING)));
 
         if (!owed || restart_kubelet())
-                upkeep_json_remove("", KUBELET_NOTE);
-        if (taken_wait(&r->taken, AT_ONCE_MS))
-                news_ask(0); /* so that no other master begins meanwhile */
-        taken_wait(&r->taken, r->taken.limit_ms);
-        if (taken_is_starting(&r->taken))
-                taken_wait(&r->taken, limit_ms(r, START_S, TAKEN_PART));
-        taken_judge(&r->taken);
-        for (size_t i = 0; i < r->taken.n; i++)
-                if (*r->taken.v[i].refusal) {
-                        tell_refused(r, &r->taken.v[i]);
+                state_file_remove("", KUBELET_NOTE);
+        if (serving_wait(&r->serving, AT_ONCE_MS))
+                peer_status_ask(0); /* so that no other master begins meanwhile */
+        serving_wait(&r->serving, r->serving.limit_ms);
+        if (serving_is_starting(&r->serving))
+                serving_wait(&r->serving, limit_ms(r, START_S, TAKEN_PART));
+        serving_evaluate(&r->serving);
+        for (size_t i = 0; i < r->serving.n; i++)
+                if (*r->serving.v[i].refusal) {
+                        tell_refused(r, &r->serving.v[i]);
                         r->news = true;
                 }
 }
@@ -297,9 +297,9 @@ static void send_news(const struct run *r) {
         for (size_t i = 0; i < json_array_size(r->list); i++)
                 renewed += !strcmp(json_text(json_array_get(r->list, i), "result"), "renewed");
         if (renewed > 0)
-                news_note_renewed(r->p.now, renewed);
+                peer_status_note_renewed(r->p.now, renewed);
         if (renewed > 0 || r->news)
-                news_ask(0);
+                peer_status_ask(0);
 }
 
 static void renew_at(struct run *r, size_t i) {
@@ -361,7 +361,8 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
                 reach_own_ports(o->config);
         r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
         r.kubelet_old = !*o->root && kubelet_is_noted();
-        r.taken = (struct taken){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
+        r.serving =
+                (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);
         k = go_through(&r, e);

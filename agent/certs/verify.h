@@ -5,37 +5,37 @@
 
 #include "agent/certs/verify_state.h"
 
-enum { TAKEN_MAX = 8, TAKEN_TEXT = 512 };
-struct taken {
+enum { SERVING_MAX = 8, SERVING_TEXT = 512 };
+struct serving {
         const struct pki_params *p; /* borrowed, as is the next; the caller sets these three */
         const struct due *due;
         unsigned limit_ms; /* that a server has to take up a file */
-        struct taken_one {
+        struct serving_cert {
                 struct pki_leaf leaf; /* as it is in the file now */
                 struct served_port port;
                 struct served served;
-                struct trial trial;
+                struct verification verification;
                 bool awaited;
-                char refusal[TAKEN_TEXT]; /* after taken_judge(): what happened, and what was done; "":
+                char refusal[SERVING_TEXT]; /* after serving_evaluate(): what happened, and what was done; "":
                                              nothing */
-        } v[TAKEN_MAX];
+        } v[SERVING_MAX];
         size_t n;
 };
 
 /* A leaf that this port serves, with the trial that an earlier run has left. */
-void taken_add(struct taken *t, const struct pki_leaf *leaf, const struct served_port *port);
+void serving_add(struct serving *t, const struct pki_leaf *leaf, const struct served_port *port);
 /* NULL: it was not added. */
-struct taken_one *taken_find(struct taken *t, const char *name);
+struct serving_cert *serving_find(struct serving *t, const char *name);
 /* On trial, and its port did not serve it at the last look. False for NULL. */
-bool taken_is_open(const struct taken_one *x);
+bool serving_is_pending(const struct serving_cert *x);
 
 /* pki_renew(), with a trial where the leaf was added. */
-int taken_renew(struct taken *t, const char *name, struct pki_error *e);
+int serving_renew(struct serving *t, const char *name, struct pki_error *e);
 /* Until no trial is open, at most limit_ms. True: one still is. */
-bool taken_wait(struct taken *t, unsigned limit_ms);
+bool serving_wait(struct serving *t, unsigned limit_ms);
 /* Is a server with an open trial away that had to start anew, by a boot or in its turn? That takes longer. */
-bool taken_is_starting(const struct taken *t);
+bool serving_is_starting(const struct serving *t);
 /* Ends the trials by the last look. Waits until the ports serve what was put back, at most limit_ms. */
-void taken_judge(struct taken *t);
+void serving_evaluate(struct serving *t);
 
 #endif

@@ -2,8 +2,8 @@
 #include "agent/base/jread.h"
 #include "agent/base/state_file.h"
 
-struct trial trial_from_json(const json_t *o) {
-        struct trial t = { 0 };
+struct verification verify_from_json(const json_t *o) {
+        struct verification t = { 0 };
         const struct jread_field fields[] = {
                 { .name = "old", .type = JREAD_HEX, .target = t.old, .size = sizeof t.old },
                 { .name = "new", .type = JREAD_HEX, .target = t.new, .size = sizeof t.new },
@@ -15,10 +15,10 @@ struct trial trial_from_json(const json_t *o) {
                 { 0 },
         };
 
-        return jread_object(o, fields, NULL) == 0 ? t : (struct trial){ 0 };
+        return jread_object(o, fields, NULL) == 0 ? t : (struct verification){ 0 };
 }
 
-json_t *trial_to_json(const struct trial *t) {
+json_t *verify_to_json(const struct verification *t) {
         char old[2 * sizeof t->old + 1], new[sizeof old];
 
         hex_encode(t->old, sizeof t->old, old);
@@ -33,22 +33,22 @@ static const char *file_of(const char *name, char out[NAME_MAX]) {
         return out;
 }
 
-struct trial trial_load(const char *root, const char *name) {
+struct verification verify_load(const char *root, const char *name) {
         char file[NAME_MAX];
-        CLEANUP(jread_decref) json_t *o = upkeep_json_load(root, file_of(name, file));
+        CLEANUP(jread_decref) json_t *o = state_file_load(root, file_of(name, file));
 
-        return trial_from_json(o);
+        return verify_from_json(o);
 }
 
-int trial_store(const char *root, const char *name, const struct trial *t) {
-        CLEANUP(jread_decref) json_t *o = trial_to_json(t);
+int verify_store(const char *root, const char *name, const struct verification *t) {
+        CLEANUP(jread_decref) json_t *o = verify_to_json(t);
         char file[NAME_MAX];
 
-        return upkeep_json_store(root, file_of(name, file), o);
+        return state_file_store(root, file_of(name, file), o);
 }
 
-void trial_remove(const char *root, const char *name) {
+void verify_remove(const char *root, const char *name) {
         char file[NAME_MAX];
 
-        upkeep_json_remove(root, file_of(name, file));
+        state_file_remove(root, file_of(name, file));
 }

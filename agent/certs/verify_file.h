@@ -10,13 +10,13 @@
 #include <jansson.h>
 
 /* Pure. What is not understood is no trial: it must not keep a certificate from its renewal. */
-struct trial trial_from_json(const json_t *o);
-json_t *trial_to_json(const struct trial *t);
+struct verification verify_from_json(const json_t *o);
+json_t *verify_to_json(const struct verification *t);
 
 /* name: of struct pki_leaf. */
-struct trial trial_load(const char *root, const char *name);
+struct verification verify_load(const char *root, const char *name);
 /* 0 or negative errno. */
-int trial_store(const char *root, const char *name, const struct trial *t);
-void trial_remove(const char *root, const char *name);
+int verify_store(const char *root, const char *name, const struct verification *t);
+void verify_remove(const char *root, const char *name);
 
 #endif

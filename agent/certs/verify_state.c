@@ -1,41 +1,41 @@
 #include "agent/certs/verify_state.h"
 #include "agent/certs/leaf_rules.h"
 
-enum trial_state trial_state(const struct trial *t, const struct pki_leaf *leaf) {
+enum verify_state verify_state(const struct verification *t, const struct pki_leaf *leaf) {
         if (t->last_days_s == 0 || leaf->missing || leaf->unfit)
-                return TRIAL_NONE;
+                return VERIFY_NONE;
         if (memcmp(leaf->hash, t->old, sizeof t->old) == 0)
-                return t->refusals > 0 ? TRIAL_BACK : TRIAL_NONE;
-        return memcmp(leaf->hash, t->new, sizeof t->new) == 0 || !LEAF_RULE(FOREIGN) ? TRIAL_OPEN
-                                                                                     : TRIAL_NONE;
+                return t->refusals > 0 ? VERIFY_ROLLED_BACK : VERIFY_NONE;
+        return memcmp(leaf->hash, t->new, sizeof t->new) == 0 || !LEAF_RULE(FOREIGN) ? VERIFY_OPEN
+                                                                                     : VERIFY_NONE;
 }
 
-bool trial_holds_others(const struct trial *t, const struct pki_leaf *leaf) {
-        return trial_state(t, leaf) != TRIAL_NONE && (t->refusals > 0 || LEAF_RULE(UNPROVEN));
+bool verify_holds_others(const struct verification *t, const struct pki_leaf *leaf) {
+        return verify_state(t, leaf) != VERIFY_NONE && (t->refusals > 0 || LEAF_RULE(UNPROVEN));
 }
 
 /* Who has a refusal of its own goes by that alone, or two would wait for each other. To ask an external CA
  * changes no file. */
-static bool waits(const struct trial *t, const struct pki_leaf *leaf, bool refused_elsewhere) {
-        if (leaf->external || trial_state(t, leaf) == TRIAL_OPEN)
+static bool waits(const struct verification *t, const struct pki_leaf *leaf, bool refused_elsewhere) {
+        if (leaf->external || verify_state(t, leaf) == VERIFY_OPEN)
                 return false;
-        if (trial_state(t, leaf) == TRIAL_BACK)
-                return t->refusals >= TRIAL_TRIES && LEAF_RULE(TRIES);
+        if (verify_state(t, leaf) == VERIFY_ROLLED_BACK)
+                return t->refusals >= VERIFY_TRIES && LEAF_RULE(TRIES);
         return refused_elsewhere && LEAF_RULE(HOLD);
 }
 
-time_t trial_due_at(const struct trial *t, const struct pki_leaf *leaf, const struct due *d,
-                    bool refused_elsewhere) {
+time_t verify_due_at(const struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+                     bool refused_elsewhere) {
         time_t due = due_at(leaf, d), last = LEAF_RULE(LAST) ? due_last_weeks(leaf, d) : INT64_MAX;
 
         return waits(t, leaf, refused_elsewhere) && last > due ? last : due;
 }
 
-bool trial_begin(struct trial *t, const struct pki_leaf *leaf, const struct due *d, const struct served *port,
-                 const unsigned char hash[32]) {
+bool verify_begin(struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+                  const struct served *port, const unsigned char hash[32]) {
         /* A server that is down since it refused one does not get the next one unwatched. */
-        if (trial_state(t, leaf) != TRIAL_BACK) {
-                *t = (struct trial){ 0 };
+        if (verify_state(t, leaf) != VERIFY_ROLLED_BACK) {
+                *t = (struct verification){ 0 };
                 if (leaf->unfit || !served_is(port, leaf->hash))
                         return false;
         }
@@ -47,23 +47,23 @@ bool trial_begin(struct trial *t, const struct pki_leaf *leaf, const struct due 
         return true;
 }
 
-enum trial_verdict trial_judge(struct trial *t, const struct served *port, time_t now) {
+enum verify_verdict verify_judge(struct verification *t, const struct served *port, time_t now) {
         if (served_is(port, t->new))
-                return TRIAL_PROVEN;
-        t->refusals += t->refusals < TRIAL_TRIES;
+                return VERIFY_PASSED;
+        t->refusals += t->refusals < VERIFY_TRIES;
         if (port->state == SERVED_CERT)
                 t->stays = now >= t->last_weeks_s;
         else
                 t->stays = (now >= t->last_days_s && LEAF_RULE(SPENT)) || !LEAF_RULE(BACK);
-        return t->stays ? TRIAL_STAYS : TRIAL_TAKE_BACK;
+        return t->stays ? VERIFY_UNCHANGED : VERIFY_ROLL_BACK;
 }
 
 /* A server that passes over a file that is of no use is right, and would not start with it. */
-bool trial_wants_restart(const struct trial *t, const struct pki_leaf *leaf, const struct served *port,
-                         time_t now) {
+bool verify_wants_restart(const struct verification *t, const struct pki_leaf *leaf,
+                          const struct served *port, time_t now) {
         if (leaf->missing || leaf->unfit || leaf->begins > now || !LEAF_RULE(RESTART))
                 return false;
-        if (trial_state(t, leaf) == TRIAL_OPEN && !t->stays) /* it may be about to take it */
+        if (verify_state(t, leaf) == VERIFY_OPEN && !t->stays) /* it may be about to take it */
                 return false;
         return port->state == SERVED_CERT && port->ends < leaf->ends &&
                (port->ends - now <= DUE_WEEKS_S || !LEAF_RULE(NEEDLESS));

@@ -6,45 +6,45 @@
 #include "agent/certs/due.h"
 #include "agent/clients/served.h"
 
-enum { TRIAL_TRIES = 3, TRIAL_WHY = 160 };
+enum { VERIFY_TRIES = 3, VERIFY_WHY = 160 };
 
-struct trial {                             /* zeros: there is none */
+struct verification {                      /* zeros: there is none */
         unsigned char old[32], new[32];    /* as the hash of struct pki_leaf */
         int64_t last_weeks_s, last_days_s; /* when those of the old one begin */
         int64_t refusals;
-        bool stays;          /* refused, and too late to take it back */
-        char why[TRIAL_WHY]; /* of the last refusal, for people */
+        bool stays;           /* refused, and too late to take it back */
+        char why[VERIFY_WHY]; /* of the last refusal, for people */
 };
 
-enum trial_state {
-        TRIAL_NONE, /* also: somebody else has written the file since */
-        TRIAL_OPEN, /* the new one is in the file */
-        TRIAL_BACK, /* it was refused, and the old one is in the file again */
+enum verify_state {
+        VERIFY_NONE,        /* also: somebody else has written the file since */
+        VERIFY_OPEN,        /* the new one is in the file */
+        VERIFY_ROLLED_BACK, /* it was refused, and the old one is in the file again */
 };
-enum trial_state trial_state(const struct trial *t, const struct pki_leaf *leaf);
+enum verify_state verify_state(const struct verification *t, const struct pki_leaf *leaf);
 /* Is it for the other masters to wait? They do from the beginning of a trial until its proof. */
-bool trial_holds_others(const struct trial *t, const struct pki_leaf *leaf);
+bool verify_holds_others(const struct verification *t, const struct pki_leaf *leaf);
 
 /* When the leaf is signed without anybody asking: due_at(), or later after refusals. */
-time_t trial_due_at(const struct trial *t, const struct pki_leaf *leaf, const struct due *d,
-                    bool refused_elsewhere);
+time_t verify_due_at(const struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+                     bool refused_elsewhere);
 
 /* Before `leaf` is replaced by the certificate with that hash. False: there is nobody to prove anything, as
  * the port does not serve this file. Else *t goes to the disk first. */
-bool trial_begin(struct trial *t, const struct pki_leaf *leaf, const struct due *d, const struct served *port,
-                 const unsigned char hash[32]);
+bool verify_begin(struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+                  const struct served *port, const unsigned char hash[32]);
 
-enum trial_verdict {
-        TRIAL_PROVEN,    /* forget the trial */
-        TRIAL_TAKE_BACK, /* *t goes to the disk first */
-        TRIAL_STAYS,     /* *t goes to the disk */
+enum verify_verdict {
+        VERIFY_PASSED,    /* forget the trial */
+        VERIFY_ROLL_BACK, /* *t goes to the disk first */
+        VERIFY_UNCHANGED, /* *t goes to the disk */
 };
 /* Of an open one, when its server has had its time. */
-enum trial_verdict trial_judge(struct trial *t, const struct served *port, time_t now);
+enum verify_verdict verify_judge(struct verification *t, const struct served *port, time_t now);
 
 /* Does this server need a restart to take up its file, whoever wrote it? Not before the last two weeks of
  * what it serves: it may have reasons, or another file. */
-bool trial_wants_restart(const struct trial *t, const struct pki_leaf *leaf, const struct served *port,
-                         time_t now);
+bool verify_wants_restart(const struct verification *t, const struct pki_leaf *leaf,
+                          const struct served *port, time_t now);
 
 #endif

@@ -73,8 +73,8 @@ static int read_options(const struct change_flags *f, struct declared_options *r
 
 static int preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
                    const struct declared_options *options, json_t **ret, struct error *e) {
-        const struct question q = { p->kind,          f->overwrite,       f->pull,
-                                    options->archive, s->declared.proven, p->route };
+        const struct preview_request q = { p->kind,          f->overwrite,       f->pull,
+                                           options->archive, s->declared.proven, p->route };
         size_t errors;
         int r = 0;
 
@@ -137,23 +137,23 @@ static void replace(json_t **list, json_t *new) {
 
 /* What the turn remembers of earlier generations holds nothing back, and would only confuse. */
 static void forget_refuted(struct session *s) {
-        char text[TURN_RECORD_MAX];
-        struct turn_record r;
+        char text[LOCK_RECORD_MAX];
+        struct lock_record r;
         struct error unused;
         uint64_t revision;
         size_t kept = 0;
         int n;
 
-        if (facts_record(&s->etcd, &r, &revision) != TURN_READ || *r.node)
+        if (facts_record(&s->etcd, &r, &revision) != LOCK_RECORD_READ || *r.node)
                 return;
-        for (size_t i = 0; i < r.n_refuted; i++)
+        for (size_t i = 0; i < r.n_failures; i++)
                 if (strncmp(r.refuted[i].change, STAGE_CHANGE, strlen(STAGE_CHANGE)) != 0)
                         r.refuted[kept++] = r.refuted[i];
-        if (kept == r.n_refuted)
+        if (kept == r.n_failures)
                 return;
-        r.n_refuted = kept;
-        if ((n = turn_record_render(&r, text, sizeof text)) > 0)
-                (void)etcd_put_if(&s->etcd.client, TURN_KEY, revision, text, (size_t)n, &unused);
+        r.n_failures = kept;
+        if ((n = lock_record_render(&r, text, sizeof text)) > 0)
+                (void)etcd_put_if(&s->etcd.client, LOCK_KEY, revision, text, (size_t)n, &unused);
 }
 
 static int declare(struct session *s, const struct proposal *p, const struct declared_options *options,
@@ -187,7 +187,7 @@ static int go_on(struct session *s, const struct change_flags *f, const json_t *
                 puts("the masters go on by themselves; `triarch status` tells how far they are");
                 return 0;
         }
-        if ((r = change_follow(s, e)) < 0 || s->declared.result != DECLARED_PROVEN)
+        if ((r = change_follow(s, e)) < 0 || s->declared.result != DECLARED_VERIFIED)
                 return r;
         if (!shown)
                 shown = now = json_pack("{s:o*}", "workers", survey_workers_due(s));

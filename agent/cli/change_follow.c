@@ -159,11 +159,11 @@ static int conclude(const struct declared *d, const json_t *status, bool sent_ba
                 return error_set(e, EXIT_FAILED, "%s has refuted it, and no other master begins; %.600s",
                                  d->refuter, line);
         }
-        if (d->result == DECLARED_REFUTED)
+        if (d->result == DECLARED_FAILED)
                 return error_set(e, EXIT_FAILED,
                                  "%s has refuted it: %.700s. All masters have generation %lld", d->refuter,
                                  d->why, number(status, "proven"));
-        if (d->result == DECLARED_PROVEN)
+        if (d->result == DECLARED_VERIFIED)
                 return 0;
         if (!sent_back)
                 return error_set(e, EXIT_FAILED, "somebody has undone it");

@@ -47,7 +47,7 @@ static json_t *way_back(const json_t *preview, enum declared_kind kind) {
         size_t n = json_array_size(route);
         const json_t *last = json_array_get(route, n - 1),
                      *before = n > 1 ? json_array_get(route, n - 2) : preview;
-        unsigned minor = side_minor(json_text(last, "etcd"));
+        unsigned minor = rendered_minor(json_text(last, "etcd"));
 
         if (kind == DECLARED_ADOPT)
                 return json_string("`triarch config undo`, unless a version is taken in");
@@ -56,7 +56,7 @@ static json_t *way_back(const json_t *preview, enum declared_kind kind) {
         if (kind == DECLARED_DOWNGRADE)
                 return json_string(
                         "`triarch upgrade apply` with the version of now, also while it is under way");
-        if (minor == side_minor(json_text(before, "etcd")))
+        if (minor == rendered_minor(json_text(before, "etcd")))
                 return json_string("`triarch upgrade undo`, also afterwards: etcd keeps its minor version");
         return json_sprintf(
                 "`triarch upgrade undo` until the last member of etcd gets 3.%u, on %s. That is the "
@@ -91,7 +91,7 @@ static void start_watch(void) {
                 (void)unit_start(b, UNIT_WATCH, START_S, NULL);
 }
 
-int preview_make(const struct session *s, const struct question *q, json_t *findings, json_t **ret,
+int preview_make(const struct session *s, const struct preview_request *q, json_t *findings, json_t **ret,
                  struct error *e) {
         CLEANUP(survey_done) struct survey survey = { .findings = findings };
         CLEANUP(jread_decref) json_t *answers = NULL;
@@ -99,7 +99,7 @@ int preview_make(const struct session *s, const struct question *q, json_t *find
         int r;
 
         start_watch();
-        if ((r = question_ask(&s->etcd.client, q, s->listed, &answers, e)) < 0)
+        if ((r = preview_ask(&s->etcd.client, q, s->listed, &answers, e)) < 0)
                 return r;
         survey_make(s, q, &survey);
         warn_of_few(answers, findings);
@@ -156,29 +156,29 @@ static bool is_upgrade(const json_t *preview) {
 }
 
 static void print_route(const json_t *preview, FILE *f) {
-        const json_t *route = json_object_get(preview, "route"), *before = preview, *leg;
+        const json_t *route = json_object_get(preview, "route"), *before = preview, *hop;
         size_t i;
 
         if (json_array_size(route) == 0)
                 fprintf(f, "generation %lld is proven, and nothing is to change\n",
                         (long long)json_integer_value(json_object_get(preview, "generation")));
-        json_array_foreach(route, i, leg) {
+        json_array_foreach(route, i, hop) {
                 static const char *const keys[][2] = { { "kubernetesVersion", "Kubernetes" },
                                                        { "etcd", "etcd" } };
 
                 fprintf(f, "generation %lld -> %lld",
                         (long long)json_integer_value(json_object_get(before, "generation")),
-                        (long long)json_integer_value(json_object_get(leg, "generation")));
+                        (long long)json_integer_value(json_object_get(hop, "generation")));
                 for (size_t k = 0; k < ARRAY_SIZE(keys); k++)
-                        if (strcmp(json_text(before, keys[k][0]), json_text(leg, keys[k][0])) != 0)
+                        if (strcmp(json_text(before, keys[k][0]), json_text(hop, keys[k][0])) != 0)
                                 fprintf(f, ", %s %s -> %s", keys[k][1], json_text(before, keys[k][0]),
-                                        json_text(leg, keys[k][0]));
+                                        json_text(hop, keys[k][0]));
                 if (i + 1 < json_array_size(route))
                         fputs(is_upgrade(preview) ? ": etcd's bridge, member by member"
                                                   : ": the new address or name is served beside the old one",
                               f);
                 fputc('\n', f);
-                before = leg;
+                before = hop;
         }
 }
 

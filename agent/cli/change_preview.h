@@ -12,7 +12,7 @@
 #include "agent/rollout/session.h"
 
 /* findings: those so far; it gains more. */
-int preview_make(const struct session *s, const struct question *q, json_t *findings, json_t **ret,
+int preview_make(const struct session *s, const struct preview_request *q, json_t *findings, json_t **ret,
                  struct error *e);
 size_t preview_errors(const json_t *preview);
 void preview_print(const json_t *preview, FILE *f);

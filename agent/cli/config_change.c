@@ -36,7 +36,7 @@ static int show(struct session *s, const struct input *in, struct error *e) {
                 return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->proven, "wanted",
                                             declared_wanted(d), "status", status),
                                   e);
-        printf(WISH_GENERATION "%lld\n", (long long)generation_number(d->proven));
+        printf(DESIRED_GENERATION "%lld\n", (long long)generation_number(d->proven));
         if (declared_wanted(d))
                 change_status_text(stdout, "# ", status);
         if (generation_patches_dir(patches, dir))
@@ -50,24 +50,24 @@ static int show(struct session *s, const struct input *in, struct error *e) {
         return 0;
 }
 
-static int read_file(const struct session *s, const json_t *base, const char *file, struct wish *ret,
+static int read_file(const struct session *s, const json_t *base, const char *file, struct desired *ret,
                      json_t *findings, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t size;
         int r = config_read_file(file, &text, &size, e);
 
         if (r == 0 && strlen(text) != size)
                 r = error_at(e, config_file_name(file), 0, 0, "has a NUL byte; save it as text in UTF-8");
-        return r < 0 ? r : wish_parse(text, config_file_name(file), base, s->own, ret, findings, e);
+        return r < 0 ? r : desired_parse(text, config_file_name(file), base, s->own, ret, findings, e);
 }
 
-static int wish_of(const struct session *s, const json_t *generation, struct wish *ret, struct error *e) {
+static int wish_of(const struct session *s, const json_t *generation, struct desired *ret, struct error *e) {
         ret->patches = json_incref(generation_patches(generation));
         return generation_config(generation, s->own, &ret->config, e);
 }
 
 /* With --overwrite the same generation is worth another round: files may come back. */
-static int propose(const struct session *s, const struct input *in, struct wish *w, struct proposal *p,
+static int propose(const struct session *s, const struct input *in, struct desired *w, struct proposal *p,
                    struct error *e) {
         const struct declared *d = &s->declared;
         json_t *again = NULL;
@@ -83,7 +83,7 @@ static int propose(const struct session *s, const struct input *in, struct wish 
 
 static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         const json_t *proven = s->declared.proven;
         int r;
 
@@ -99,13 +99,13 @@ static int diff(struct session *s, const struct input *in, struct error *e) {
 static bool is_under_way(const struct session *s, const struct input *in) {
         struct declared before = s->declared; /* borrows all */
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
         struct error unused;
 
         if (!goal || before.kind != DECLARED_CONFIG)
                 return false;
-        if (!before.first_leg && before.previous)
+        if (!before.first_hop && before.previous)
                 before.proven = before.previous;
         if (read_file(s, before.proven, in->file, &w, NULL, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
@@ -117,7 +117,7 @@ static bool is_under_way(const struct session *s, const struct input *in) {
 /* The way to call off an `undo`, which the same command only follows. */
 static bool is_called_off(const struct session *s, const struct input *in) {
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         const struct declared *d = &s->declared;
         struct error unused;
 
@@ -128,7 +128,7 @@ static bool is_called_off(const struct session *s, const struct input *in) {
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         int r;
 
         if (is_called_off(s, in))
@@ -144,11 +144,12 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 
 static int check_undo(const struct session *s, const struct config *before, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
-        char old[SIDE_TAG], new[SIDE_TAG];
+        char old[RENDERED_TAG], new[RENDERED_TAG];
         int r = generation_config(s->declared.proven, s->own, &now, e);
 
-        if (r < 0 || (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
-                      side_minor(side_etcd_tag(now, new)) == side_minor(side_etcd_tag(before, old))))
+        if (r < 0 ||
+            (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
+             rendered_minor(rendered_etcd_tag(now, new)) == rendered_minor(rendered_etcd_tag(before, old))))
                 return r;
         return error_set(e, EXIT_FAILED,
                          "the last change was one of versions: that is for `triarch upgrade undo`");
@@ -156,7 +157,7 @@ static int check_undo(const struct session *s, const struct config *before, stru
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array(), .undoes = true };
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         const struct declared *d = &s->declared;
         int r;
 
@@ -176,12 +177,12 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
 
 static int adopt(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT, .findings = json_array() };
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         int r;
 
         if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
                 return change_rejoin(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0 || (r = wish_of_what_runs(&s->declared, s->own, &w, e)) < 0 ||
+        if ((r = change_check_idle(s, e)) < 0 || (r = desired_from_live(&s->declared, s->own, &w, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         if (json_array_size(p.route) == 0 && s->declared.revision == 0)

@@ -6,16 +6,16 @@
 #include <errno.h>
 
 static int write_output(const char *file, const char *text, size_t size, struct error *e) {
-        char why[PKI_FILE_WHY_SIZE];
+        char why[FILE_WHY_SIZE];
         int r;
 
         if (!file)
                 return fwrite(text, 1, size, stdout) == size ? 0 : -EIO; /* said at exit, by main() */
-        r = pki_file_write(file, 0600, (gid_t)-1, text, size, PKI_FILE_EXCL);
+        r = file_write(file, 0600, (gid_t)-1, text, size, FILE_EXCL);
         if (r == -EEXIST)
                 return error_at(e, file, 0, 0, "is there already; give another name to --new-config");
         if (r < 0)
-                error_at(e, file, 0, 0, "cannot be written: %s", pki_file_why(r, file, why));
+                error_at(e, file, 0, 0, "cannot be written: %s", file_why(r, file, why));
         return r;
 }
 
@@ -31,7 +31,7 @@ int cmd_config_migrate(const char *old_file, const char *new_file) {
                 r = config_migrate(old_text, old_size, config_file_name(old_file), &new_text, &new_size, &e);
         if (r == 0)
                 r = write_output(new_file, new_text, new_size, &e);
-        pki_wipe_free(old_text);
-        pki_wipe_free(new_text);
+        secret_free(old_text);
+        secret_free(new_text);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -69,7 +69,7 @@ static int load(const char *file, struct report *report, struct config **ret, st
                 take_warning(report, why);
                 r = 0;
         }
-        pki_wipe_free(text);
+        secret_free(text);
         return r;
 }
 

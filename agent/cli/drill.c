@@ -39,7 +39,7 @@ struct drill {
         uint64_t vrid, rounds;
         char url[512], ca_file[PATH_MAX];
         struct drill_plan plan;
-        struct gauge *probe;
+        struct gap_meter *probe;
         char owner[256]; /* now */
         int64_t longest_us;
         unsigned n_moves;
@@ -47,7 +47,7 @@ struct drill {
 };
 
 static void drill_done(struct drill *d) {
-        gauge_free(d->probe);
+        gap_meter_free(d->probe);
         config_free(d->config);
         json_decref(d->moves);
 }
@@ -137,7 +137,7 @@ static int post_move(const struct drill *d, const char *to, struct error *e) {
         return agent_post(d->socket_path, "/v1/vip/move", text, NULL, e);
 }
 
-static int report_move(struct drill *d, const char *from, const char *to, const struct gauge_measure *m) {
+static int report_move(struct drill *d, const char *from, const char *to, const struct gap_meter_measure *m) {
         double ms = (double)m->gap_us / 1000;
 
         if (m->gap_us > d->longest_us)
@@ -154,26 +154,26 @@ static int report_move(struct drill *d, const char *from, const char *to, const 
 }
 
 static int answers(const struct drill *d, struct error *e) {
-        struct gauge_measure m;
+        struct gap_meter_measure m;
 
         wait_pause(SETTLE_MS / 4);
-        gauge_take(d->probe, &m);
+        gap_meter_take(d->probe, &m);
         return m.answered > 0 ? 0
                               : error_set(e, EXIT_FAILED, "%s does not answer through %s: %s", d->url,
                                           d->owner, *m.problem ? m.problem : "no answer yet");
 }
 
 static int move_to(struct drill *d, const char *to, struct error *e) {
-        struct gauge_measure m;
+        struct gap_meter_measure m;
         char from[sizeof d->owner];
         int r;
 
         snprintf(from, sizeof from, "%s", d->owner);
-        gauge_take(d->probe, &m);
+        gap_meter_take(d->probe, &m);
         if ((r = post_move(d, to, e)) < 0 || (r = wait_for_owner(d, to, e)) < 0)
                 return r;
         wait_pause(SETTLE_MS);
-        gauge_take(d->probe, &m);
+        gap_meter_take(d->probe, &m);
         report_move(d, from, to, &m);
         if ((r = answers(d, e)) < 0)
                 return r;
@@ -197,16 +197,16 @@ static void go_home(struct drill *d, struct error *e) {
 }
 
 static int measure_before(struct drill *d, struct error *e) {
-        struct gauge_question q = {
+        struct gap_meter_question q = {
                 .url = d->url, .ca_file = d->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
         };
-        struct gauge_measure m;
+        struct gap_meter_measure m;
         int r;
 
-        if ((r = gauge_new(&q, &d->probe, e)) < 0)
+        if ((r = gap_meter_new(&q, &d->probe, e)) < 0)
                 return r;
         wait_pause(SETTLE_MS);
-        gauge_take(d->probe, &m);
+        gap_meter_take(d->probe, &m);
         if (m.answered == 0) {
                 error_set(e, EXIT_PREFLIGHT, "not healthy enough for a drill: %s does not answer: %s", d->url,
                           *m.problem ? m.problem : "no answer yet");

@@ -88,7 +88,7 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
                 return r;
         preflight_kubelet_tell_fallback(c);
         if (file == in->default_config && !in->flags.kubernetes_version &&
-            (r = in_force(c, in->common.root, false, &now, e)) < 0)
+            (r = live_config(c, in->common.root, false, &now, e)) < 0)
                 return r;
         *ret = now ? TAKE_PTR(now) : TAKE_PTR(c);
         return 0;

@@ -146,7 +146,7 @@ static int go_by_own_configuration(struct init *in, struct error *e) {
 }
 
 /* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
- * upgraded since the first one. A stored version above the default is found by in_force_upgraded(). */
+ * upgraded since the first one. A stored version above the default is found by live_config_upgraded(). */
 static const char *replace_default_version(char out[TMPL_VERSION_SIZE], bool *ret_stored) {
         const char *kubelet = preflight_kubelet_fallback(out);
         CLEANUP(config_freep) struct config *own = NULL;
@@ -155,7 +155,7 @@ static const char *replace_default_version(char out[TMPL_VERSION_SIZE], bool *re
         *ret_stored = config_load(TRIARCH_CONFIG_FILE, NULL, &own, &unused) == 0 && own->cluster;
         if (!*ret_stored || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
                 return kubelet;
-        if (in_force_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
+        if (live_config_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
                 return NULL;
         snprintf(out, TMPL_VERSION_SIZE, "%s", own->kubernetes_version);
         return out;
@@ -232,7 +232,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         ctx.files = &files;
         ctx.placeless = placeless;
         ctx.one_phase = p != NULL;
-        if (!placeless && ((r = in_force_upgraded(&ctx, &c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
+        if (!placeless && ((r = live_config_upgraded(&ctx, &c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
                            (r = phase_warnings(&ctx, warn, NULL, e)) < 0))
                 return r;
         if ((r = retired_refuse(ctx.root, e)) < 0)

@@ -37,15 +37,15 @@ struct work {
         struct command *command;
 };
 
-/* The runner calls this with the lock held, and calls it again after TURN_FAILS. */
-static enum turn_result begin_work(void *userdata, const struct turn_journal *j, uint64_t until_us,
+/* The runner calls this with the lock held, and calls it again after LOCK_ERROR. */
+static enum lock_result begin_work(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                    struct error *e) {
         struct work *w = userdata;
 
-        return vacate_step(&w->vacate, e) ? command_begin(w->command, j, until_us, e) : TURN_FAILS;
+        return vacate_step(&w->vacate, e) ? command_begin(w->command, j, until_us, e) : LOCK_ERROR;
 }
 
-static int has_begun(struct runner *r, const struct turn_action *a, enum turn_result result,
+static int has_begun(struct runner *r, const struct lock_action *a, enum lock_result result,
                      struct error *e) {
         const struct command *c = ((const struct work *)r->userdata)->command;
 
@@ -55,13 +55,13 @@ static int has_begun(struct runner *r, const struct turn_action *a, enum turn_re
 
 /* The name that the masters know it by: refuted on one, it begins on no other. Without its arguments, which
  * may have a password in them: everybody who opens etcd reads it, for years. */
-static void name_change(const struct command *c, char out[TURN_CHANGE]) {
+static void name_change(const struct command *c, char out[LOCK_CHANGE]) {
         const char *slash = c->argv ? strrchr(c->argv[0], '/') : NULL;
 
         if (c->argv)
-                snprintf(out, TURN_CHANGE, "command %s", slash ? slash + 1 : c->argv[0]);
+                snprintf(out, LOCK_CHANGE, "command %s", slash ? slash + 1 : c->argv[0]);
         else
-                snprintf(out, TURN_CHANGE, "maintenance");
+                snprintf(out, LOCK_CHANGE, "maintenance");
         clean_blank(out);
 }
 
@@ -75,11 +75,11 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
         if (k < 0)
                 return k;
         r.config = work.vacate.config = config;
-        r.wish = (struct turn_due){ .step = c->argv ? TURN_STEP_COMMAND : TURN_STEP_MAINTENANCE,
-                                    .by_command = true,
-                                    .again = m->again };
-        name_change(c, r.wish.change);
-        if ((k = upkeep_runner(&r, e)) < 0 || (k = wish_follow(&r, has_begun, e)) < 0)
+        r.request = (struct lock_due){ .step = c->argv ? LOCK_STEP_COMMAND : LOCK_STEP_MAINTENANCE,
+                                       .by_command = true,
+                                       .again = m->again };
+        name_change(c, r.request.change);
+        if ((k = upkeep_runner(&r, e)) < 0 || (k = request_follow(&r, has_begun, e)) < 0)
                 return k;
         if (upkeep_start_service(&later) < 0 && c->argv == NULL)
                 clean_line(stderr, "triarch: %s", later.message);
@@ -111,22 +111,22 @@ static int begin_alone(const struct maintenance *m, struct error *e) {
 
 /* Of a master that is not there to do it. */
 static int end_other(const struct config *config, const char *node, struct error *e) {
-        char text[TURN_RECORD_MAX];
+        char text[LOCK_RECORD_MAX];
         struct upkeep_etcd etcd;
-        struct turn_journal own;
-        struct turn_record record;
+        struct lock_journal own;
+        struct lock_record record;
         uint64_t revision;
         int r, n;
 
         if ((r = upkeep_journal_load(&own, e)) < 0 || (r = upkeep_etcd_init(&etcd, config, e)) < 0)
                 return r;
-        if (facts_record(&etcd, &record, &revision) != TURN_READ)
+        if (facts_record(&etcd, &record, &revision) != LOCK_RECORD_READ)
                 return error_set(e, EXIT_FAILED, "etcd does not tell who has the turn");
-        if (turn_record_clear(&record, node, own.seen) < 0)
+        if (lock_record_clear(&record, node, own.seen) < 0)
                 return error_set(e, EXIT_FAILED, "%s does not have the turn", node);
-        if ((n = turn_record_render(&record, text, sizeof text)) < 0)
+        if ((n = lock_record_render(&record, text, sizeof text)) < 0)
                 return error_memory(e);
-        if ((r = etcd_put_if(&etcd.client, TURN_KEY, revision, text, (size_t)n, e)) == 0)
+        if ((r = etcd_put_if(&etcd.client, LOCK_KEY, revision, text, (size_t)n, e)) == 0)
                 return error_set(e, EXIT_FAILED, "the turn has changed just now; look again");
         if (r > 0)
                 clean_line(stdout, "%s has the turn no more", node);
@@ -145,12 +145,12 @@ static int end_own(const struct config *config, struct error *e) {
                 ;
         if (k < 0 || (k = upkeep_note_load(&note, e)) < 0)
                 return k;
-        if (r.turn.journal.phase == TURN_IDLE || r.turn.journal.phase == TURN_LATER) {
+        if (r.lock_state.journal.phase == LOCK_IDLE || r.lock_state.journal.phase == LOCK_LATER) {
                 puts("this machine is in no maintenance");
                 return 0;
         }
-        if (note.id != r.turn.journal.id)
-                note = (struct upkeep_note){ .id = r.turn.journal.id };
+        if (note.id != r.lock_state.journal.id)
+                note = (struct upkeep_note){ .id = r.lock_state.journal.id };
         note.ended = true;
         if ((k = upkeep_note_store(&note, e)) < 0)
                 return k;

@@ -201,7 +201,7 @@ static int run(struct master *m, struct error *e) {
                 return error_set(e, EXIT_FAILED, "this machine is no master; run the command on one");
         if ((r = upkeep_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
                 return r;
-        if ((r = removal_look(&m->r, c, NULL, &why)) < 0)
+        if ((r = removal_probe(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,
                                   "%.900s; run the command on a master whose etcd answers", why.message);
         if (m->r.roster.agreed && (r = gone_read(&m->r.x.client, &m->lost, NULL, e)) < 0)

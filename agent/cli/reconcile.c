@@ -16,7 +16,7 @@ static const char usage[] =
         "Brings the list of the virtual address's members in step with etcd's voting members. Run by\n"
         "triarch-reconcile.service, which follows every change; by hand it looks once.";
 
-enum { PAUSE_MS = 500, RETRY_MS = 2000, LOOK_MS = 30000 };
+enum { PAUSE_MS = 500, RETRY_MS = 2000, PROBE_TIMEOUT_MS = 30000 };
 
 static void say(void *userdata, const char *text) {
         (void)userdata;
@@ -44,7 +44,7 @@ static void ask_others(struct reconcile *x, struct asking *a) {
 
         if (r < 0 && r != -EOWNERDEAD) /* which reconcile_once() says */
                 error_print(&e);
-        a->every_ms = r == 0 || 2 * a->every_ms > LOOK_MS ? LOOK_MS : 2 * a->every_ms;
+        a->every_ms = r == 0 || 2 * a->every_ms > PROBE_TIMEOUT_MS ? PROBE_TIMEOUT_MS : 2 * a->every_ms;
         a->next = wait_begin(a->every_ms * UINT64_C(1000), 0);
 }
 
@@ -71,7 +71,7 @@ static _Noreturn void follow(struct reconcile *x) {
                         wait_pause(RETRY_MS);
                 }
                 if (!*x->root)
-                        space_alarm_wake(x->config, &alarm_us);
+                        nospace_alarm_wake(x->config, &alarm_us);
         }
 }
 

@@ -226,6 +226,6 @@ int cmd_recover(int argc, char **argv) {
         if (r == 0 && (r = refuse_options(&x, &common, only_check, &e)) == 0 &&
             (!key_file || (r = snapshot_key_read(key_file, key, &e)) == 0))
                 r = only_check ? check(&x, common.json, &e) : recover(&x, &e);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -29,7 +29,7 @@ static void default_name(char out[300]) {
         snprintf(out, 300, "triarch-report-%s-%s", host, when);
 }
 
-static int report(struct support *s, const char *output, struct error *e) {
+static int report(struct report_writer *s, const char *output, struct error *e) {
         CLEANUP(archive_file_freep) struct archive_file *archive = NULL;
         char name[300], path[PATH_MAX];
         size_t size;
@@ -40,7 +40,7 @@ static int report(struct support *s, const char *output, struct error *e) {
         if ((r = archive_file_new(name, &archive, e)) < 0)
                 return r;
         s->archive = archive;
-        if ((r = support_collect(s, e)) < 0 || (r = archive_file_write(archive, path, &size, e)) < 0)
+        if ((r = report_collect(s, e)) < 0 || (r = archive_file_write(archive, path, &size, e)) < 0)
                 return r;
         printf("%s: %u pieces, %zu bytes", path, s->n_pieces, size);
         printf(s->n_missing ? "; %u could not be had, errors.txt in it says why\n" : "\n", s->n_missing);
@@ -74,10 +74,10 @@ int cmd_report(int argc, char **argv) {
                 r = error_set(&e, EXIT_INPUT, "--journal-lines: \"%s\" must be a number, 1 to %d", lines_text,
                               MAX_LINES);
         else {
-                struct support s = { .root = common.root,
-                                     .socket_path = socket_path,
-                                     .config_file = config_file,
-                                     .journal_lines = (unsigned)lines };
+                struct report_writer s = { .root = common.root,
+                                           .socket_path = socket_path,
+                                           .config_file = config_file,
+                                           .journal_lines = (unsigned)lines };
 
                 r = report(&s, output, &e);
                 free(s.missing);

@@ -121,7 +121,7 @@ static int check(const struct args *a, struct error *e) {
                 r = snapshot_key_read(a->key_file, key, e);
         if (r == 0)
                 r = snapshot_check_file(file, a->key_file ? key : NULL, v, e);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         if (r < 0)
                 return r;
         if (a->common.json)
@@ -150,7 +150,7 @@ static int unseal(const struct args *a, struct error *e) {
         if ((r = snapshot_key_read(a->key_file, key, e)) == 0 && (r = snapshot_out_open(&out, &to, e)) == 0 &&
             (r = snapshot_unseal(a->common.args[1], key, &out, e)) == 0)
                 r = snapshot_out_end(&out, e);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         return r;
 }
 
@@ -249,8 +249,8 @@ static int new_key(const struct args *a, struct error *e) {
                "cluster.\n"
                "%s\n",
                seal, open);
-        pki_wipe(private, sizeof private);
-        pki_wipe(open, sizeof open);
+        secret_wipe(private, sizeof private);
+        secret_wipe(open, sizeof open);
         return 0;
 }
 

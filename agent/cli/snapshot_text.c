@@ -114,7 +114,7 @@ static bool parse_key_at(const char *at, bool public, uint8_t key[PKI_X25519_SIZ
                 if (!strchr(" \t\r\n>", *at))
                         text[n++] = (char)tolower((unsigned char)*at);
         valid = !isxdigit((unsigned char)*at) && pki_seal_key_parse(text, public, key) == 0;
-        pki_wipe(text, sizeof text);
+        secret_wipe(text, sizeof text);
         return valid;
 }
 
@@ -148,7 +148,7 @@ int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct err
         if (r < 0)
                 return error_at(e, file, 0, 0, "cannot be read: %s", pki_text_why(r));
         r = snapshot_key_find(text, false, key);
-        pki_wipe(text, size);
+        secret_wipe(text, size);
         free(text);
         if (r == -EINVAL)
                 return error_at(e, file, 0, 0,

@@ -39,7 +39,7 @@ void status_space_add(json_t *report, const char *config_file) {
         struct error e;
         bool may_ask = members && config_load(config_file, NULL, &c, &e) >= 0;
 
-        json_object_set_new(report, "etcdFull", may_ask ? space_alarm_json(c) : json_null());
+        json_object_set_new(report, "etcdFull", may_ask ? nospace_alarm_json(c) : json_null());
         if (may_ask && json_array_size(json_object_get(report, "members")) == 0)
                 ask_others(c, members, json_object_get(report, "etcdSpace"));
 }

@@ -33,7 +33,7 @@ static int propose(const struct session *s, const struct input *in, const char *
 /* "": there is none. */
 static void newest_of(unsigned minor, const char *now, char out[ROUTE_VERSION]) {
         snprintf(out, ROUTE_VERSION, "v1.%u.%u", minor, tmpl_patch_newest(minor));
-        if (minor > tmpl_minor_last() || !tmpl_version_find(out) || in_force_compare(out, now) <= 0)
+        if (minor > tmpl_minor_last() || !tmpl_version_find(out) || live_config_compare(out, now) <= 0)
                 *out = '\0';
 }
 
@@ -44,8 +44,8 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
         const char *now = json_text(runs, "kubernetesVersion");
         int r = change_check_idle(s, e);
 
-        newest_of(side_minor(now), now, patch);
-        newest_of(side_minor(now) + 1, now, minor);
+        newest_of(rendered_minor(now), now, patch);
+        newest_of(rendered_minor(now) + 1, now, minor);
         memcpy(goal, *minor ? minor : patch, sizeof goal);
         if (r < 0 || (in->version && (r = route_version(in->version, goal, e)) < 0))
                 return r;
@@ -63,7 +63,7 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
                         p.findings, FINDING_NOTE,
                         "skew: API servers differ by one minor at most, and only meanwhile; with %s kubelets "
                         "and kube-proxy may be 1.%u to 1.%u. To begin: triarch upgrade apply %s",
-                        goal, side_minor(goal) - SKEW, side_minor(goal), goal);
+                        goal, rendered_minor(goal) - SKEW, rendered_minor(goal), goal);
         return change_show(s, &p, &in->flags, e);
 }
 
@@ -93,11 +93,11 @@ static int check_undo(const struct declared *d, struct error *e) {
         CLEANUP(jread_decref)
         json_t *now = preview_versions(d->proven), *before = preview_versions(d->previous);
 
-        if (!d->previous || in_force_compare(json_text(before, "kubernetesVersion"),
-                                             json_text(now, "kubernetesVersion")) >= 0)
+        if (!d->previous || live_config_compare(json_text(before, "kubernetesVersion"),
+                                                json_text(now, "kubernetesVersion")) >= 0)
                 return error_set(e, EXIT_FAILED,
                                  "the last change was no upgrade of Kubernetes; nothing is undone");
-        if (side_minor(json_text(now, "etcd")) == side_minor(json_text(before, "etcd")))
+        if (rendered_minor(json_text(now, "etcd")) == rendered_minor(json_text(before, "etcd")))
                 return 0;
         return error_set(e, EXIT_FAILED,
                          "all members of etcd have %s, and etcd does not go back to %s. `triarch recover` "

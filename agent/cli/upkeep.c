@@ -46,27 +46,27 @@ static void tell(char last[1024], const char *text) {
         snprintf(last, 1024, "%s", text);
 }
 
-static void tell_phase(char last[1024], const struct turn_journal *j) {
+static void tell_phase(char last[1024], const struct lock_journal *j) {
         char text[1024];
 
-        if (j->phase == TURN_IDLE || j->phase == TURN_LATER)
+        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return;
-        snprintf(text, sizeof text, "%s: %s%s", j->due.change, turn_phase_word(j->phase),
-                 j->outcome == TURN_PROVEN ? ", all is well" : "");
+        snprintf(text, sizeof text, "%s: %s%s", j->due.change, lock_phase_word(j->phase),
+                 j->outcome == LOCK_VERIFIED ? ", all is well" : "");
         tell(last, text);
 }
 
 /* What is left needs no process of ours for now: the timer looks again. Another master's turn is waited for,
  * and so is the next try: only this process counts its hour. */
-static bool may_leave(const struct runner *r, const struct turn_action *a) {
-        const struct turn_journal *j = &r->turn.journal;
+static bool may_leave(const struct runner *r, const struct lock_action *a) {
+        const struct lock_journal *j = &r->lock_state.journal;
 
-        if (j->phase == TURN_STRANGE)
+        if (j->phase == LOCK_UNRECOGNIZED)
                 return true;
-        if (r->facts.full || j->rescue || r->guest->active)
+        if (r->facts.full || j->rescue || r->ops->active)
                 return false;
-        return (j->phase == TURN_IDLE || j->phase == TURN_LATER) &&
-               (a->why == TURN_WHY_NOTHING || turn_why_person(a->why));
+        return (j->phase == LOCK_IDLE || j->phase == LOCK_LATER) &&
+               (a->why == LOCK_WHY_NOTHING || lock_why_needs_operator(a->why));
 }
 
 /* What etcd does not take now is carried the next time. */
@@ -74,45 +74,45 @@ static void carry_news(const struct runner *r) {
         struct etcd_client client = r->etcd.client;
         struct error unused;
 
-        client.timeout_ms = LOOK_MS;
+        client.timeout_ms = PROBE_TIMEOUT_MS;
         if (!r->facts.full)
-                (void)news_carry(r->config, &client, &unused);
+                (void)peer_status_exchange(r->config, &client, &unused);
 }
 
 static int follow(struct runner *r, struct error *e) {
         char last[1024] = "", text[1024];
-        struct turn_action a, said = { 0 };
+        struct lock_action a, said = { 0 };
         int k;
 
         carry_news(r); /* a renewal may be waiting for it */
         while (!stop) {
                 if ((k = runner_lock(r, e)) == -EBUSY) {
-                        runner_rest(r, upkeep_now_us() + BUSY_MS * UINT64_C(1000), &stop);
+                        runner_wait(r, upkeep_now_us() + BUSY_MS * UINT64_C(1000), &stop);
                         continue;
                 }
                 if (k < 0)
                         return k;
-                if (runner_round(r, &a, e) != TURN_WENT) {
-                        if (a.what != TURN_PUT) { /* the next look tells who was faster */
+                if (runner_round(r, &a, e) != LOCK_OK) {
+                        if (a.what != LOCK_PUT) { /* the next look tells who was faster */
                                 tell(last, e->message);
-                                runner_tell(r, e->message);
+                                runner_publish_state(r, e->message);
                         }
                         runner_unlock(r);
                         carry_news(r);
-                        runner_rest(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
-                } else if (a.what == TURN_WAIT) {
+                        runner_wait(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
+                } else if (a.what == LOCK_WAIT) {
                         upkeep_why_text(r, &a, text, sizeof text);
-                        if (!upkeep_same_why(&said, &a) || *r->guest->why)
+                        if (!upkeep_same_why(&said, &a) || *r->ops->why)
                                 tell(last, text);
-                        runner_tell(r, a.why == TURN_WHY_NOTHING && !*r->guest->why ? "" : text);
+                        runner_publish_state(r, a.why == LOCK_WHY_NOTHING && !*r->ops->why ? "" : text);
                         runner_unlock(r); /* a person's command goes before */
                         carry_news(r);
                         if (may_leave(r, &a))
                                 return 0;
-                        runner_rest(r, a.until_us, &stop);
-                } else if (a.what == TURN_KEEP) {
+                        runner_wait(r, a.until_us, &stop);
+                } else if (a.what == LOCK_WRITE_JOURNAL) {
                         tell_phase(last, &a.journal);
-                        runner_tell(r, "");
+                        runner_publish_state(r, "");
                 } else if (upkeep_deed_text(r, &a, text, sizeof text)) {
                         tell(last, text);
                         said = a;

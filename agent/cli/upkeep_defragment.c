@@ -7,25 +7,25 @@
 #include <time.h>
 
 /* Under the alarm: is this machine's part done? Its service may have done it. */
-static bool has_made_room(const struct runner *r, const struct turn_action *a) {
-        const struct look_master *self = look_self(&r->look);
+static bool has_made_room(const struct runner *r, const struct lock_action *a) {
+        const struct master_probe *self = probe_self(&r->cluster_probe);
 
-        return self && etcd_space_has_room(&self->space) && !r->turn.journal.rescue &&
-               (!r->facts.full || (a->what == TURN_WAIT && a->why == TURN_WHY_FULL));
+        return self && etcd_space_has_room(&self->space) && !r->lock_state.journal.rescue &&
+               (!r->facts.full || (a->what == LOCK_WAIT && a->why == LOCK_WHY_FULL));
 }
 
-static int over(struct runner *r, const struct turn_action *a, enum turn_result result, struct error *e) {
+static int over(struct runner *r, const struct lock_action *a, enum lock_result result, struct error *e) {
         bool *was_full = r->userdata;
         char text[1024];
 
         *was_full |= r->facts.full;
-        if (result == TURN_WENT && upkeep_deed_text(r, a, text, sizeof text)) {
+        if (result == LOCK_OK && upkeep_deed_text(r, a, text, sizeof text)) {
                 clean_line(stdout, "%s", text);
-                return a->what != TURN_MAKE_ROOM;
+                return a->what != LOCK_FREE_SPACE;
         }
-        if (result == TURN_UNSURE && (a->what == TURN_ACT || a->what == TURN_MAKE_ROOM))
+        if (result == LOCK_IN_DOUBT && (a->what == LOCK_ACT || a->what == LOCK_FREE_SPACE))
                 return -EIO;
-        if (a->what == TURN_WAIT && (a->why == TURN_WHY_DISK || a->why == TURN_WHY_FULL_DATA)) {
+        if (a->what == LOCK_WAIT && (a->why == LOCK_WHY_DISK || a->why == LOCK_WHY_FULL_DATA)) {
                 upkeep_why_text(r, a, text, sizeof text);
                 return error_set(e, EXIT_FAILED, "%s", text);
         }
@@ -47,10 +47,10 @@ int upkeep_defragment(const struct config *c, bool force, struct error *e) {
         if (c->etcd_external.endpoints.n)
                 return error_set(e, EXIT_FAILED,
                                  "etcd is external: its administrator defragments it, by etcdctl defrag");
-        r.wish = space_step(time(NULL));
-        r.wish.by_command = r.wish.again = true;
+        r.request = defrag_step(time(NULL));
+        r.request.by_command = r.request.again = true;
         r.force = force;
-        if ((k = upkeep_runner(&r, e)) < 0 || (k = wish_follow(&r, over, e)) < 0)
+        if ((k = upkeep_runner(&r, e)) < 0 || (k = request_follow(&r, over, e)) < 0)
                 return k;
         if (!was_full)
                 puts("the next master follows when this one has been well for two minutes");

@@ -45,67 +45,67 @@ static int lock(struct runner *r, char last[1024], struct error *e) {
 /* Nothing was begun: the turn goes back, if it was taken, and the address may come again. */
 static void give_back(struct runner *r) {
         struct waiting w = wait_begin(GIVE_BACK_MS * UINT64_C(1000), 0);
-        struct turn_action a;
+        struct lock_action a;
         struct error e;
 
-        r->wish = (struct turn_due){ 0 };
+        r->request = (struct lock_due){ 0 };
         stop = 0;
-        while (r->lock >= 0 && r->turn.journal.phase != TURN_IDLE && !r->facts.full && !wait_is_over(&w) &&
-               !stop)
-                if (runner_round(r, &a, &e) != TURN_WENT || a.what == TURN_WAIT)
+        while (r->lock >= 0 && r->lock_state.journal.phase != LOCK_IDLE && !r->facts.full &&
+               !wait_is_over(&w) && !stop)
+                if (runner_round(r, &a, &e) != LOCK_OK || a.what == LOCK_WAIT)
                         wait_pause(FAILED_MS);
         if (r->lock >= 0 && !r->facts.full)
-                runner_tell(r, "");
+                runner_publish_state(r, "");
         runner_unlock(r);
-        if (r->turn.journal.phase != TURN_IDLE || r->turn.journal.rescue)
+        if (r->lock_state.journal.phase != LOCK_IDLE || r->lock_state.journal.rescue)
                 upkeep_start_service(&e);
 }
 
 /* Or is about to have it, for this command. */
 static bool has_turn(const struct runner *r) {
-        return r->turn.journal.phase == TURN_ASKING || r->turn.journal.phase == TURN_READY ||
-               r->turn.journal.rescue;
+        return r->lock_state.journal.phase == LOCK_ASKING || r->lock_state.journal.phase == LOCK_READY ||
+               r->lock_state.journal.rescue;
 }
 
 /* Until the command has begun: 0. -EINTR: a signal came before. */
-static int take_turn(struct runner *r, wish_over_fn over, struct error *e) {
+static int take_turn(struct runner *r, request_done_fn over, struct error *e) {
         char last[1024] = "", text[1024];
-        struct turn_action a, said = { 0 };
+        struct lock_action a, said = { 0 };
         struct error unused;
         int k = lock(r, last, e);
 
         while (k == 0 && !stop) {
-                enum turn_result result = runner_round(r, &a, e);
+                enum lock_result result = runner_round(r, &a, e);
 
                 if ((k = over(r, &a, result, e)) != 0)
                         break;
-                if (result != TURN_WENT) {
-                        if (a.what != TURN_PUT) { /* the next look tells who was faster */
+                if (result != LOCK_OK) {
+                        if (a.what != LOCK_PUT) { /* the next look tells who was faster */
                                 tell(last, e->message);
-                                runner_tell(r, e->message);
+                                runner_publish_state(r, e->message);
                         }
-                        runner_rest(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
-                } else if (a.what == TURN_WAIT) {
+                        runner_wait(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
+                } else if (a.what == LOCK_WAIT) {
                         upkeep_why_text(r, &a, text, sizeof text);
                         if (!upkeep_same_why(&said, &a))
                                 tell(last, text);
-                        runner_tell(r, text);
+                        runner_publish_state(r, text);
                         if (!has_turn(r)) /* `end` is what it may be waiting for */
                                 runner_unlock(r);
-                        runner_rest(r, a.until_us, &stop);
+                        runner_wait(r, a.until_us, &stop);
                         if (r->lock < 0)
                                 k = lock(r, last, e);
-                } else if (a.what == TURN_KEEP) {
-                        runner_tell(r, "");
+                } else if (a.what == LOCK_WRITE_JOURNAL) {
+                        runner_publish_state(r, "");
                         /* It ends what this leaves, should it be killed. */
-                        if (a.journal.phase == TURN_ASKING || a.journal.rescue)
+                        if (a.journal.phase == LOCK_ASKING || a.journal.rescue)
                                 upkeep_start_service(&unused);
                 }
         }
         return k < 0 ? k : k > 0 ? 0 : -EINTR;
 }
 
-int wish_follow(struct runner *r, wish_over_fn over, struct error *e) {
+int request_follow(struct runner *r, request_done_fn over, struct error *e) {
         int k;
 
         catch_signals();
@@ -115,7 +115,7 @@ int wish_follow(struct runner *r, wish_over_fn over, struct error *e) {
                                                r->tried ? "" : ", nothing was begun")
                                    : k;
         }
-        runner_tell(r, "");
+        runner_publish_state(r, "");
         runner_unlock(r);
         return 0;
 }

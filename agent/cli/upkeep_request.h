@@ -5,11 +5,11 @@
 #include "agent/maintenance/runner.h"
 
 /* After each round. 0: go on; 1: the wish has begun; negative errno with *e: it will not. */
-typedef int (*wish_over_fn)(struct runner *r, const struct turn_action *a, enum turn_result result,
-                            struct error *e);
+typedef int (*request_done_fn)(struct runner *r, const struct lock_action *a, enum lock_result result,
+                               struct error *e);
 
 /* Goes round until `over` says so, or a signal comes. 0: the caller starts the service, which ends the turn.
  * Negative with *e: the turn was given back. Ends without the lock. */
-int wish_follow(struct runner *r, wish_over_fn over, struct error *e);
+int request_follow(struct runner *r, request_done_fn over, struct error *e);
 
 #endif

@@ -28,16 +28,16 @@ static json_t *gap(int64_t us) {
         return us < 0 ? json_null() : json_real((double)us / 1000);
 }
 
-static json_t *turn_json(const struct turn_record *r) {
+static json_t *turn_json(const struct lock_record *r) {
         return *r->node ? json_pack("{s:s, s:s, s:s, s:o, s:b}", "node", r->node, "step", r->step, "stops",
-                                    turn_stops_word(r->stops), "since", moment(r->since_s), "held", r->held)
+                                    lock_stops_word(r->stops), "since", moment(r->since_s), "held", r->held)
                         : json_null();
 }
 
-static json_t *refuted_json(const struct turn_record *r) {
+static json_t *refuted_json(const struct lock_record *r) {
         json_t *list = json_array();
 
-        for (size_t i = 0; i < r->n_refuted; i++)
+        for (size_t i = 0; i < r->n_failures; i++)
                 json_array_append_new(list, json_pack("{s:s, s:s}", "change", r->refuted[i].change, "node",
                                                       r->refuted[i].node));
         return list;
@@ -100,7 +100,7 @@ static int masters_json(const struct config *c, const struct etcd_client *client
                 const char *name = members.v[i].name;
 
                 if (*name && (r = node_state_load(client, name, &s, e)) == 0 &&
-                    (r = news_load(client, name, &news, e)) == 0)
+                    (r = peer_status_load(client, name, &news, e)) == 0)
                         json_array_append_new(ret, master_json(name, &s, news));
         }
         return r;
@@ -109,7 +109,7 @@ static int masters_json(const struct config *c, const struct etcd_client *client
 int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value paused = { 0 };
         CLEANUP(jread_decref) json_t *masters = json_array();
-        struct turn_record record;
+        struct lock_record record;
         struct upkeep_etcd x;
         uint64_t revision;
         int r;
@@ -118,11 +118,11 @@ int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
             (r = etcd_get(&x.client, UPKEEP_PAUSED, &paused, e)) < 0 ||
             (r = masters_json(c, &x.client, masters, e)) < 0)
                 return r;
-        if (facts_record(&x, &record, &revision) != TURN_READ)
-                return error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version", TURN_KEY);
+        if (facts_record(&x, &record, &revision) != LOCK_RECORD_READ)
+                return error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version", LOCK_KEY);
         *ret = json_pack("{s:b, s:o, s:o, s:O, s:o}", "paused", paused.revision > 0, "turn",
                          turn_json(&record), "refuted", refuted_json(&record), "masters", masters, "etcdFull",
-                         space_alarm_json(c));
+                         nospace_alarm_json(c));
         return *ret ? 0 : error_memory(e);
 }
 
@@ -178,17 +178,17 @@ static void print_master(FILE *f, const json_t *m) {
 }
 
 void upkeep_status_text(FILE *f, const json_t *status) {
-        const json_t *turn = json_object_get(status, "turn"), *o;
+        const json_t *lock_state = json_object_get(status, "turn"), *o;
         size_t i;
 
         status_space_text(f, status);
         if (json_is_true(json_object_get(status, "paused")))
                 fputs("paused: only commands of people begin anything; `triarch upkeep resume` ends that\n",
                       f);
-        if (json_is_object(turn))
-                clean_line(f, "turn: %s since %s, for %s%s", json_text(turn, "node"),
-                           json_text(turn, "since"), json_text(turn, "step"),
-                           json_is_true(json_object_get(turn, "held"))
+        if (json_is_object(lock_state))
+                clean_line(f, "turn: %s since %s, for %s%s", json_text(lock_state, "node"),
+                           json_text(lock_state, "since"), json_text(lock_state, "step"),
+                           json_is_true(json_object_get(lock_state, "held"))
                                    ? "; it failed, and waits until somebody has looked"
                                    : "");
         else

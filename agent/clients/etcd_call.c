@@ -36,9 +36,9 @@ struct call {
 
 static void call_done(struct call *c) {
         curl_easy_cleanup(c->easy);
-        pki_wipe(c->reply, c->size);
+        secret_wipe(c->reply, c->size);
         free(c->reply);
-        pki_wipe(c->frame, c->frame_size);
+        secret_wipe(c->frame, c->frame_size);
         free(c->frame);
 }
 
@@ -255,7 +255,7 @@ static int on_message(void *userdata, const uint8_t *data, size_t size) {
 
         if (r < 0)
                 return r;
-        pki_wipe(c->frame, c->frame_size);
+        secret_wipe(c->frame, c->frame_size);
         free(c->frame);
         c->frame = json_dumps(o, JSON_COMPACT);
         c->frame_size = c->frame ? strlen(c->frame) : 0;
@@ -274,7 +274,7 @@ static int to_json(struct call *c, struct error *e) {
                 text = json_dumps(refusal, JSON_COMPACT);
                 r = text ? 0 : -ENOMEM;
         } else if (c->status == 0) {
-                pki_wipe(c->frame, c->frame_size);
+                secret_wipe(c->frame, c->frame_size);
                 free(c->frame);
                 c->frame = NULL;
                 r = grpc_frames_feed(&frames, c->reply, c->size, on_message, c);
@@ -288,7 +288,7 @@ static int to_json(struct call *c, struct error *e) {
                           c->name, c->client->endpoint);
                 return r;
         }
-        pki_wipe(c->reply, c->size);
+        secret_wipe(c->reply, c->size);
         free(c->reply);
         c->reply = text;
         c->size = strlen(text);
@@ -298,7 +298,7 @@ static int to_json(struct call *c, struct error *e) {
 /* 1: ask by gRPC. */
 static int run(struct call *c, const json_t *request, char **ret, size_t *ret_size, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
-        CLEANUP(pki_wipe_freep) char *body = NULL;
+        CLEANUP(secret_freep) char *body = NULL;
         int r;
 
         if ((r = prepare(c, request, &headers, &body, e)) < 0 || (r = perform(c, e)) < 0)
@@ -367,7 +367,7 @@ static int events_by(bool grpc, const struct etcd_client *client, const char *na
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
         CLEANUP(call_done)
         struct call c = { .client = client, .name = name, .grpc = grpc, .more = grpc };
-        CLEANUP(pki_wipe_freep) char *body = NULL;
+        CLEANUP(secret_freep) char *body = NULL;
         CURLcode code;
         int r;
 
@@ -424,7 +424,7 @@ int etcd_call_stream(const struct etcd_client *client, const char *name, const j
                      grpc_reply_fn take, void *userdata, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
         CLEANUP(call_done) struct call c = { .client = client, .name = name, .grpc = true };
-        CLEANUP(pki_wipe_freep) char *body = NULL;
+        CLEANUP(secret_freep) char *body = NULL;
         struct stream s = { .take = take, .userdata = userdata };
         int r = prepare(&c, request, &headers, &body, e);
 

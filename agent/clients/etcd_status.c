@@ -51,7 +51,7 @@ int etcd_status(const struct etcd_client *c, struct etcd_status *ret, struct err
         return r < 0 ? r : etcd_status_parse(reply, size, ret, e);
 }
 
-bool etcd_status_in_step(const struct etcd_status *s, uint64_t leader, uint64_t committed,
+bool etcd_status_in_sync(const struct etcd_status *s, uint64_t leader, uint64_t committed,
                          char why[ETCD_STATUS_WHY]) {
         *why = '\0';
         if (s->learner)

@@ -21,7 +21,7 @@ int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, st
  * same leader, has no problem, and has applied the log but for what is on its way. `leader` and `committed`
  * are of the member that knows most. Why not: into `why`, "" where it is. */
 enum { ETCD_STATUS_WHY = 200 };
-bool etcd_status_in_step(const struct etcd_status *s, uint64_t leader, uint64_t committed,
+bool etcd_status_in_sync(const struct etcd_status *s, uint64_t leader, uint64_t committed,
                          char why[ETCD_STATUS_WHY]);
 
 #endif

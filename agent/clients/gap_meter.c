@@ -7,8 +7,8 @@
 
 enum { UNDER_WAY = 256 };
 
-struct gauge {
-        struct gauge_question question;
+struct gap_meter {
+        struct gap_meter_question question;
         CURLM *multi;
         CURL *free_handle[UNDER_WAY]; /* those that ask nothing now */
         size_t n_free;
@@ -18,7 +18,7 @@ struct gauge {
         bool running;
         atomic_bool ending;
         pthread_mutex_t lock; /* of what follows */
-        struct gauge_measure measure;
+        struct gap_meter_measure measure;
         int64_t answered_us; /* the last time */
 };
 
@@ -28,7 +28,7 @@ static size_t ignore(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-static CURL *new_handle(const struct gauge_question *q) {
+static CURL *new_handle(const struct gap_meter_question *q) {
         CURL *c = curl_easy_init();
 
         if (!c)
@@ -44,7 +44,7 @@ static CURL *new_handle(const struct gauge_question *q) {
         return c;
 }
 
-static CURL *take_handle(struct gauge *p) {
+static CURL *take_handle(struct gap_meter *p) {
         if (p->n_free == 0 && p->n_handles < UNDER_WAY &&
             (p->free_handle[0] = new_handle(&p->question)) != NULL) {
                 p->handle[p->n_handles++] = p->free_handle[0];
@@ -54,7 +54,7 @@ static CURL *take_handle(struct gauge *p) {
 }
 
 /* With UNDER_WAY questions open none is added: those say enough. */
-static void ask(struct gauge *p) {
+static void ask(struct gap_meter *p) {
         CURL *c = take_handle(p);
 
         if (!c || curl_multi_add_handle(p->multi, c) != CURLM_OK)
@@ -64,12 +64,12 @@ static void ask(struct gauge *p) {
         pthread_mutex_unlock(&p->lock);
 }
 
-static void note_gap(struct gauge *p, int64_t now_us) {
+static void note_gap(struct gap_meter *p, int64_t now_us) {
         if (now_us - p->answered_us > p->measure.gap_us)
                 p->measure.gap_us = now_us - p->answered_us;
 }
 
-static void note(struct gauge *p, CURLcode code, long status) {
+static void note(struct gap_meter *p, CURLcode code, long status) {
         pthread_mutex_lock(&p->lock);
         if (code == CURLE_OK && status < 500) {
                 int64_t now_us = monotonic_us();
@@ -85,7 +85,7 @@ static void note(struct gauge *p, CURLcode code, long status) {
         pthread_mutex_unlock(&p->lock);
 }
 
-static void collect(struct gauge *p) {
+static void collect(struct gap_meter *p) {
         CURLMsg *m;
         int left;
 
@@ -102,7 +102,7 @@ static void collect(struct gauge *p) {
 }
 
 static void *run(void *arg) {
-        struct gauge *p = arg;
+        struct gap_meter *p = arg;
         int64_t next_us = monotonic_us();
         int running;
 
@@ -124,8 +124,8 @@ static void *run(void *arg) {
         return NULL;
 }
 
-int gauge_new(const struct gauge_question *q, struct gauge **ret, struct error *e) {
-        CLEANUP(gauge_freep) struct gauge *p = calloc(1, sizeof *p);
+int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, struct error *e) {
+        CLEANUP(gap_meter_freep) struct gap_meter *p = calloc(1, sizeof *p);
         int r;
 
         if (!p)
@@ -142,15 +142,15 @@ int gauge_new(const struct gauge_question *q, struct gauge **ret, struct error *
         return 0;
 }
 
-void gauge_take(struct gauge *p, struct gauge_measure *ret) {
+void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret) {
         pthread_mutex_lock(&p->lock);
         note_gap(p, monotonic_us());
         *ret = p->measure;
-        p->measure = (struct gauge_measure){ 0 };
+        p->measure = (struct gap_meter_measure){ 0 };
         pthread_mutex_unlock(&p->lock);
 }
 
-void gauge_free(struct gauge *p) {
+void gap_meter_free(struct gap_meter *p) {
         if (!p)
                 return;
         p->ending = true;

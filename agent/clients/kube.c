@@ -13,10 +13,10 @@ void kube_free(struct kube *k) {
         free(k->server);
         free(k->ca_pem);
         free(k->crt_pem);
-        pki_wipe_free(k->key_pem);
+        secret_free(k->key_pem);
         free(k->crt_file);
         free(k->key_file);
-        pki_wipe_free(k->authorization);
+        secret_free(k->authorization);
         free(k);
 }
 
@@ -90,12 +90,12 @@ static int file_error(const char *path, int r, struct error *e) {
 
 int kube_open(const char *kubeconfig, const char *server, struct kube **ret, struct error *e) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig c = { 0 };
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char why[200] = "";
         size_t size;
         int r;
 
-        if ((r = pki_file_read(kubeconfig, KUBECONFIG_MAX, &text, &size)) < 0)
+        if ((r = file_read(kubeconfig, KUBECONFIG_MAX, &text, &size)) < 0)
                 return file_error(kubeconfig, r, e);
         if ((r = pki_kubeconfig_parse(text, size, &c, why)) < 0)
                 return r == -EINVAL ? error_at(e, kubeconfig, 0, 0, "%s", why) : file_error(kubeconfig, r, e);

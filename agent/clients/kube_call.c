@@ -23,7 +23,7 @@ struct exchange {
 };
 
 void kube_reply_done(struct kube_reply *r) {
-        pki_wipe(r->body, r->size);
+        secret_wipe(r->body, r->size);
         free(r->body);
         *r = (struct kube_reply){ 0 };
 }
@@ -41,7 +41,7 @@ static int grow(struct exchange *x, size_t want) {
                 return -ENOMEM;
         if (x->reply->body)
                 memcpy(body, x->reply->body, x->reply->size);
-        pki_wipe(x->reply->body, x->reply->size);
+        secret_wipe(x->reply->body, x->reply->size);
         free(x->reply->body);
         x->reply->body = body;
         x->room = room;

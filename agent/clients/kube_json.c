@@ -70,7 +70,7 @@ json_t *kube_reply_json(const struct kube_reply *reply) {
         memcpy(copy, reply->body, reply->size);
         repair(copy, reply->size);
         o = json_loadb(copy, reply->size, 0, NULL);
-        pki_wipe(copy, reply->size);
+        secret_wipe(copy, reply->size);
         free(copy);
         return o;
 }

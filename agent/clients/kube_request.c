@@ -44,7 +44,7 @@ struct target {
 /* With a body: dumped, sent and wiped, since it may be a Secret's. NULL: none. */
 static int send_to(struct kube *k, const struct target *to, const char *content_type, const json_t *body,
                    json_t **ret, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = body ? json_dumps(body, JSON_COMPACT) : NULL;
+        CLEANUP(secret_freep) char *text = body ? json_dumps(body, JSON_COMPACT) : NULL;
 
         if (body && !text)
                 return no_memory(to->subject, e);

@@ -19,7 +19,7 @@ struct values {
 
 static void values_done(struct values *v) {
         for (size_t i = 0; i < v->n; i++)
-                pki_wipe_free(v->owned[i]);
+                secret_free(v->owned[i]);
 }
 
 /* value NULL: the entry is left out. */
@@ -144,7 +144,7 @@ static int compare(struct kube *k, const json_t *want, const struct kube_token *
 int kube_bootstrap_token_put(struct kube *k, const struct kube_token *t, enum kube_outcome *ret_outcome,
                              struct error *e) {
         CLEANUP(jread_decref) json_t *objects = NULL;
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t size;
         int r;
 

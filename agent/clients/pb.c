@@ -7,7 +7,7 @@ enum { MAX_VARINT = 10, MAX_FIELD = 536870911 };
 
 void pb_out_done(struct pb_out *o) {
         if (o->data)
-                pki_wipe(o->data, o->capacity);
+                secret_wipe(o->data, o->capacity);
         free(o->data);
         *o = (struct pb_out){ 0 };
 }
@@ -30,7 +30,7 @@ static bool make_room(struct pb_out *o, size_t more) {
         }
         if (o->data) {
                 memcpy(data, o->data, o->size);
-                pki_wipe(o->data, o->size);
+                secret_wipe(o->data, o->size);
                 free(o->data);
         }
         o->data = data;

@@ -82,6 +82,6 @@ int config_join_load(const char *file, struct config_join *ret, struct error *e)
         if (k < 0)
                 return k;
         k = config_join_parse(text, size, file, ret, e);
-        pki_wipe_free(text);
+        secret_free(text);
         return k;
 }

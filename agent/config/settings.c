@@ -132,6 +132,6 @@ int config_load(const char *file, const struct config_flags *flags, struct confi
         if ((k = config_read_file(file, &text, &size, e)) < 0)
                 return k;
         k = config_parse(text, size, config_file_name(file), flags, ret, e);
-        pki_wipe_free(text); /* it may hold tokens */
+        secret_free(text); /* it may hold tokens */
         return k;
 }

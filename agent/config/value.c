@@ -37,7 +37,7 @@ void config_done_string(const struct field *f, void *target) {
 
 void config_done_secret(const struct field *f, void *target) {
         (void)f;
-        pki_wipe_free(*(char **)target);
+        secret_free(*(char **)target);
         *(char **)target = NULL;
 }
 

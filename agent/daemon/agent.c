@@ -159,7 +159,7 @@ static int on_bring_up(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-void agent_look_again(struct agent *a) {
+void agent_recheck(struct agent *a) {
         sd_event_source_set_time_relative(a->bring_up, 0);
         sd_event_source_set_enabled(a->bring_up, SD_EVENT_ONESHOT);
 }

@@ -14,12 +14,12 @@ void agent_answer(struct control_page *ret, json_t *o) {
 
 /* ---- what is asked ---- */
 
-bool agent_wish_parse(const struct control_request *q, json_t **ret_doc, struct agent_wish *w,
-                      struct control_page *ret) {
+bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *w,
+                         struct control_page *ret) {
         json_int_t vrid = 0;
         json_error_t e;
 
-        *w = (struct agent_wish){ .on = -1 };
+        *w = (struct agent_request){ .on = -1 };
         *ret_doc = json_loadb(q->size ? q->body : "{}", q->size ? q->size : 2, JSON_REJECT_DUPLICATES, &e);
         if (!*ret_doc ||
             json_unpack_ex(*ret_doc, &e, JSON_STRICT, "{s?s, s?I, s?b, s?b, s?b}", "to", &w->to, "group",
@@ -75,7 +75,8 @@ static void refuse_count(const struct agent *a, size_t n, int64_t vrid, struct c
 }
 
 /* The one group that is meant; NULL with the refusal. */
-struct agent_group *agent_wish_group(struct agent *a, const struct agent_wish *w, struct control_page *ret) {
+struct agent_group *agent_request_group(struct agent *a, const struct agent_request *w,
+                                        struct control_page *ret) {
         size_t n = count(a, w->vrid);
 
         if (n != 1)
@@ -87,9 +88,9 @@ struct agent_group *agent_wish_group(struct agent *a, const struct agent_wish *w
 }
 
 /* What is switched on or off. */
-static bool parse_switch(const struct control_request *q, json_t **doc, struct agent_wish *w,
+static bool parse_switch(const struct control_request *q, json_t **doc, struct agent_request *w,
                          struct control_page *ret) {
-        if (!agent_wish_parse(q, doc, w, ret))
+        if (!agent_request_parse(q, doc, w, ret))
                 return false;
         if (w->on < 0)
                 control_refuse(ret, 400, "\"on\" is missing: true or false");
@@ -112,13 +113,13 @@ static bool may_step_back(const struct agent_group *g, struct control_page *ret)
 }
 
 /* Upkeep ends only the standby that it began. */
-static void set_standby(struct agent_group *g, const struct agent_wish *w) {
+static void set_standby(struct agent_group *g, const struct agent_request *w) {
         bool on = w->on || (w->upkeep && g->standby_before);
 
         if (!w->on)
-                g->in_step = g->standby_before = false;
-        else if (w->upkeep && !g->in_step) {
-                g->in_step = true;
+                g->in_maintenance = g->standby_before = false;
+        else if (w->upkeep && !g->in_maintenance) {
+                g->in_maintenance = true;
                 g->standby_before = g->standby;
         }
         agent_group_standby(g, on);
@@ -127,7 +128,7 @@ static void set_standby(struct agent_group *g, const struct agent_wish *w) {
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
-        struct agent_wish w;
+        struct agent_request w;
 
         if (!parse_switch(q, &doc, &w, ret))
                 return;
@@ -156,7 +157,7 @@ void agent_control_standby(void *userdata, const struct control_request *q, stru
 void agent_control_upkeep(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
-        struct agent_wish w;
+        struct agent_request w;
 
         if (!parse_switch(q, &doc, &w, ret))
                 return;

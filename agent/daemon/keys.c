@@ -59,7 +59,7 @@ static int reload_work(void *arg) {
 }
 
 static void reload_drop(void *arg) {
-        pki_wipe(arg, sizeof(struct reload));
+        secret_wipe(arg, sizeof(struct reload));
         free(arg);
 }
 

@@ -258,7 +258,7 @@ int agent_members_init(struct agent *a, struct error *e) {
                 return 0;
         }
         a->several_interfaces = several_interfaces(c);
-        if ((r = pki_mkdir_p(c->state_dir, STATE_DIR_MODE)) < 0)
+        if ((r = file_mkdir_p(c->state_dir, STATE_DIR_MODE)) < 0)
                 return error_set(e, EXIT_FAILED, "%s, where the list of members is kept, cannot be made: %s",
                                  c->state_dir, strerror(-r));
         return c->cluster ? watch_root_list(a, e) : 0;

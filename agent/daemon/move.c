@@ -59,7 +59,7 @@ static void refuse_stranger(const struct agent_transport *t, const char *name, s
         control_refuse(ret, 404, "there is no member \"%.80s\"; %s", name, members);
 }
 
-static bool find_target(const struct agent_group *g, const struct agent_wish *w, uint64_t *ret_id,
+static bool find_target(const struct agent_group *g, const struct agent_request *w, uint64_t *ret_id,
                         struct control_page *ret) {
         const struct vrrp_list_member *m;
 
@@ -94,7 +94,7 @@ static const char *target_problem(const struct agent_group *g, uint64_t id) {
         return "is not heard";
 }
 
-static void hand_over(struct agent_group *g, const struct agent_wish *w, uint64_t id,
+static void hand_over(struct agent_group *g, const struct agent_request *w, uint64_t id,
                       struct control_page *ret) {
         const char *problem = target_problem(g, id);
         int r;
@@ -128,8 +128,9 @@ static const char *owner_name(const struct agent_group *g, const struct vrrp_rou
 
 /* ---- the owner is elsewhere ---- */
 
-static void ask_owner(struct agent_group *g, const struct agent_wish *w, const struct vrrp_router_status *s,
-                      uint64_t id, struct control_ticket *ticket, struct control_page *ret) {
+static void ask_owner(struct agent_group *g, const struct agent_request *w,
+                      const struct vrrp_router_status *s, uint64_t id, struct control_ticket *ticket,
+                      struct control_page *ret) {
         struct agent *a = g->agent;
         struct agent_move *m = &a->moves[a->n_moves];
         enum exchange_moved unused;
@@ -212,7 +213,7 @@ void agent_move_done(struct agent *a) {
 
 /* ---- the request ---- */
 
-static void move(struct agent_group *g, const struct agent_wish *w, struct control_ticket *ticket,
+static void move(struct agent_group *g, const struct agent_request *w, struct control_ticket *ticket,
                  struct control_page *ret) {
         struct vrrp_router_status s;
         uint64_t id;
@@ -240,8 +241,8 @@ static void move(struct agent_group *g, const struct agent_wish *w, struct contr
 void agent_control_move(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent_group *g;
-        struct agent_wish w;
+        struct agent_request w;
 
-        if (agent_wish_parse(q, &doc, &w, ret) && (g = agent_wish_group(userdata, &w, ret)))
+        if (agent_request_parse(q, &doc, &w, ret) && (g = agent_request_group(userdata, &w, ret)))
                 move(g, &w, q->ticket, ret);
 }

@@ -49,11 +49,11 @@ struct agent_transport {
 struct agent_group {
         struct agent *agent;
         struct vip_config *vip;
-        uint8_t family;                    /* ip: of its addresses; sealed: AF_UNSPEC, all of vip's */
-        struct vrrp_router *router;        /* NULL: not yet, problem says why */
-        struct agent_transport *transport; /* sealed */
-        bool link_up, standby;             /* standby: as configured or asked for */
-        bool in_step, standby_before;      /* a step of upkeep has put it on standby; it was so before */
+        uint8_t family;                      /* ip: of its addresses; sealed: AF_UNSPEC, all of vip's */
+        struct vrrp_router *router;          /* NULL: not yet, problem says why */
+        struct agent_transport *transport;   /* sealed */
+        bool link_up, standby;               /* standby: as configured or asked for */
+        bool in_maintenance, standby_before; /* a step of upkeep has put it on standby; it was so before */
         char problem[AGENT_PROBLEM];
         uint64_t became_active, lost_active;
 };
@@ -130,17 +130,18 @@ void agent_clients_role_changed(struct agent_group *g);
 void agent_clients_done(struct agent *a); /* after the worker has stopped */
 
 /* control.c: what changes something, by the control socket */
-struct agent_wish {
+struct agent_request {
         const char *to; /* name of a member, NULL: not given; borrowed from the document */
         int64_t vrid;   /* 0: not given */
         int on, force;  /* on -1: not given */
         int upkeep;     /* a step of upkeep asks, no person */
 };
 /* False with the refusal. The caller owns *ret_doc in either case. */
-bool agent_wish_parse(const struct control_request *q, json_t **ret_doc, struct agent_wish *w,
-                      struct control_page *ret);
+bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *w,
+                         struct control_page *ret);
 /* The one group that is meant; NULL with the refusal. */
-struct agent_group *agent_wish_group(struct agent *a, const struct agent_wish *w, struct control_page *ret);
+struct agent_group *agent_request_group(struct agent *a, const struct agent_request *w,
+                                        struct control_page *ret);
 void agent_answer(struct control_page *ret, json_t *o); /* 200; o is taken over */
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret);
 void agent_control_reload(void *userdata, const struct control_request *q, struct control_page *ret);
@@ -247,6 +248,6 @@ void agent_record(struct agent *a, const struct journal_entry *e);
 void agent_note(struct agent *a, int priority, const char *what, const char *text);
 void agent_notify_status(struct agent *a);
 /* Something that may have been waited for came. */
-void agent_look_again(struct agent *a);
+void agent_recheck(struct agent *a);
 
 #endif

@@ -15,7 +15,7 @@ static int read_work(void *arg) {
         struct reading *x = arg;
         size_t size;
 
-        if (pki_file_read(KUBELET_PROBE_FILE, sizeof x->text, &text, &size) == 0)
+        if (file_read(KUBELET_PROBE_FILE, sizeof x->text, &text, &size) == 0)
                 snprintf(x->text, sizeof x->text, "%s", text);
         return 0;
 }

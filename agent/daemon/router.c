@@ -72,7 +72,7 @@ static void on_link(void *userdata, bool up) {
         agent_health_link(g->agent);
         if (up && g->transport) { /* its sockets may have gone with an interface that was made anew */
                 g->transport->incomplete = true;
-                agent_look_again(g->agent);
+                agent_recheck(g->agent);
         }
 }
 

@@ -250,7 +250,7 @@ static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, 
                 if (r == -ENOENT)
                         continue;
                 if (r == 0)
-                        r = pki_file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size);
+                        r = file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size);
                 /* An adopted master on plain VRRP has no key, but the protocol requires one. It stays unused.
                  */
                 if (r == -ENOENT && i == ENROLL_VIP_KEY && !uses_vip_key(s->config)) {
@@ -346,7 +346,7 @@ static int grant(struct session *x, struct enroll_grant *ret) {
                        : r == -ENOTSUP ? refuse(x, ENROLL_FAILED, 0, &e)
                                        : refuse_failed(x, &e);
         r = pki_bundle_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
-        pki_wipe_free(plain);
+        secret_free(plain);
         if (r < 0) {
                 error_set(&e, EXIT_FAILED, "cannot seal the bundle: %s", strerror(-r));
                 return refuse_failed(x, &e);

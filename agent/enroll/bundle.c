@@ -100,7 +100,7 @@ int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_
         if (!text)
                 return -ENOMEM;
         if (strlen(text) > ENROLL_SEALED_MAX - 128) {
-                pki_wipe_free(text);
+                secret_free(text);
                 return -EMSGSIZE;
         }
         *ret = text;
@@ -233,7 +233,7 @@ int enroll_bundle_decode(const void *data, size_t size, struct enroll_bundle *re
 
 void enroll_bundle_done(struct enroll_bundle *b) {
         for (size_t i = 0; i < ENROLL_ENTRIES; i++) {
-                pki_wipe_free(b->entries[i]);
+                secret_free(b->entries[i]);
                 b->entries[i] = NULL;
         }
         free(b->config);

@@ -183,7 +183,7 @@ static int open_bundle(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SI
 
         if (r == 0) {
                 r = enroll_bundle_decode(plain, size, &ret->bundle);
-                pki_wipe(plain, size);
+                secret_wipe(plain, size);
                 free(plain);
         }
         if (r == 0 && (r = check_bundle(&ret->bundle, j)) < 0)

@@ -99,7 +99,7 @@ static int host_config(void *userdata, enum enroll_role role, char **ret, struct
         const struct enroll_host *h = userdata;
         CLEANUP(config_freep) struct config *now = NULL;
         size_t size;
-        int r = in_force(h->config, h->root, true, &now, e);
+        int r = live_config(h->config, h->root, true, &now, e);
 
         if (r <= 0)
                 return r;

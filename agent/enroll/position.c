@@ -196,12 +196,12 @@ int enroll_position_take(const struct token_store *s, const struct enroll_newcom
         if (!s->etcd && ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
                          flock(fd, LOCK_EX) < 0))
                 return error_errno(e, -errno, lock, "cannot lock the masters' positions");
-        if ((r = pki_file_read(file, 65536, &before, &size)) < 0 && r != -ENOENT)
+        if ((r = file_read(file, 65536, &before, &size)) < 0 && r != -ENOENT)
                 return error_errno(e, r, file, "cannot read the masters' positions");
         if (s->etcd)
                 return take_in_etcd(s->etcd, before, who, ret, e);
         if ((r = update(before, who, ret, &text, e)) < 0 || !text)
                 return r;
-        r = pki_file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+        r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, file, "cannot note the joiner's position") : 0;
 }

@@ -66,7 +66,7 @@ int enroll_tls_client(struct enroll_trust *trust, SSL_CTX **ret, struct error *e
 static int add_ca(SSL_CTX *ctx, const char *ca_file, struct error *e) {
         CLEANUP(freep) char *pem = NULL;
         size_t size;
-        int r = pki_file_read(ca_file, ENROLL_TEXT_MAX, &pem, &size);
+        int r = file_read(ca_file, ENROLL_TEXT_MAX, &pem, &size);
         BIO *bio;
         X509 *ca;
 

@@ -26,7 +26,7 @@ static int lock_store(const char *root, int *ret_fd, struct error *e) {
         if ((r = root_path(base, root, TRIARCH_STATE_DIR)) < 0 ||
             (r = root_path(dir, root, TRIARCH_TOKEN_DIR)) < 0 || (r = root_path(lock, root, TOKEN_LOCK)) < 0)
                 return error_errno(e, r, root, "the path is too long");
-        if ((r = pki_mkdir_p(base, 0700)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0)
+        if ((r = file_mkdir_p(base, 0700)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, dir, "cannot make the directory");
         fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
         if (fd < 0)
@@ -50,7 +50,7 @@ static int store(const char *root, const struct token *t, unsigned flags, struct
                 return error_errno(e, -ENOMEM, "", "cannot write the token");
         if ((r = token_path(path, root, t->id)) < 0)
                 return error_errno(e, r, root, "cannot name the token's file");
-        r = pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), flags);
+        r = file_write(path, 0600, (gid_t)-1, text, strlen(text), flags);
         return r < 0 && r != -EEXIST ? error_errno(e, r, path, "cannot write the token") : r;
 }
 
@@ -61,7 +61,7 @@ int token_file_get(const char *root, const char *id, struct token *ret, struct e
         int r = token_path(path, root, id);
 
         if (r == 0)
-                r = pki_file_read(path, TOKEN_FILE_MAX, &text, &size);
+                r = file_read(path, TOKEN_FILE_MAX, &text, &size);
         if (r == -ENOENT)
                 return token_unknown(id, e);
         if (r < 0)
@@ -119,7 +119,7 @@ int token_file_delete(const char *root, const char *id, struct error *e) {
         r = token_file_get(root, id, &t, e);
         if (r < 0 && r != -EBADMSG) /* a broken file can be deleted too */
                 return r;
-        if ((r = token_path(path, root, id)) < 0 || (r = pki_file_remove(path)) < 0)
+        if ((r = token_path(path, root, id)) < 0 || (r = file_remove(path)) < 0)
                 return error_errno(e, r, path, "cannot delete the token");
         return 0;
 }
@@ -149,7 +149,7 @@ int token_file_purge(const char *root, int64_t now_s, struct error *e) {
 }
 
 int token_file_add(const char *root, const struct token *t, struct error *e) {
-        return store(root, t, PKI_FILE_EXCL, e);
+        return store(root, t, FILE_EXCL, e);
 }
 
 bool token_file_any(const char *root) {

@@ -100,9 +100,9 @@ static int write_patch(const json_t *patch, const char *dir, char path[PATH_MAX]
         if (r < 0)
                 return r;
         snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
-        if ((r = pki_mkdir_p(dir, 0700)) < 0 || (r = pki_mkdir_p(parent, 0700)) < 0)
+        if ((r = file_mkdir_p(dir, 0700)) < 0 || (r = file_mkdir_p(parent, 0700)) < 0)
                 return r;
-        return pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        return file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
 }
 
 int generation_patches_write(const json_t *patches, const char *dir, struct error *e) {

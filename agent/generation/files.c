@@ -41,7 +41,7 @@ static struct pki_bytes bytes_of(const char *text) {
 
 static json_t *encrypt_set(const struct file_set *s, const uint8_t key[PKI_AEAD_KEY]) {
         CLEANUP(jread_decref) json_t *o = file_set_to_json(s);
-        CLEANUP(pki_wipe_freep) char *plain = o ? json_dumps(o, JSON_COMPACT) : NULL;
+        CLEANUP(secret_freep) char *plain = o ? json_dumps(o, JSON_COMPACT) : NULL;
         size_t size = (plain ? strlen(plain) : 0) + PKI_AEAD_EXTRA;
         CLEANUP(freep) uint8_t *encrypted = malloc(size), *base64 = malloc(2 * size);
 
@@ -56,7 +56,7 @@ static int decrypt_set(const json_t *files, const uint8_t key[PKI_AEAD_KEY], str
         const char *base64 = json_text(files, "encrypted"), *dir = json_text(files, "directory");
         const size_t n = strlen(base64);
         CLEANUP(freep) uint8_t *encrypted = malloc(n + 1);
-        CLEANUP(pki_wipe_freep) char *plain = calloc(1, n + 1);
+        CLEANUP(secret_freep) char *plain = calloc(1, n + 1);
         CLEANUP(jread_decref) json_t *o = NULL;
         int size, r;
 
@@ -114,7 +114,7 @@ int generation_files_attach(json_t *g, const struct file_set *given, const struc
         if ((r = derive_key(root, own, key, e)) < 0)
                 return r;
         files = encrypt_set(given, key);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         return put_files(g, files, e);
 }
 
@@ -133,7 +133,7 @@ int generation_files(const json_t *g, const char *root, const struct config *own
         if ((r = derive_key(root, own, key, e)) < 0)
                 return r;
         r = decrypt_set(files_in(g, dir), key, ret);
-        pki_wipe(key, sizeof key);
+        secret_wipe(key, sizeof key);
         if (r == 0)
                 return 0;
         file_set_done(ret);

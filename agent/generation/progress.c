@@ -63,7 +63,7 @@ static bool takes_part(const struct declared *d, const json_t *listed, const cha
         case DECLARED_PREPARE:
                 return !d->back;
         case DECLARED_SNAPSHOT:
-                return !d->back && d->first_leg && d->kind >= DECLARED_UPGRADE && is_speaker(d, listed, name);
+                return !d->back && d->first_hop && d->kind >= DECLARED_UPGRADE && is_speaker(d, listed, name);
         case DECLARED_MASTERS:
                 return moves;
         case DECLARED_KUBELETS:
@@ -127,24 +127,24 @@ void progress_begin(struct declared *d, int64_t id) {
         d->id = id;
         d->last = generation_number(json_array_get(d->route, json_array_size(d->route) - 1));
         d->result = DECLARED_OPEN;
-        d->first_leg = true;
+        d->first_hop = true;
         renew(&d->notes);
         begin_leg(d);
 }
 
 /* `undo` goes back over a whole route, but not over a bridge of etcd. */
 static void prove(struct declared *d) {
-        if (d->first_leg || d->kind >= DECLARED_UPGRADE) {
+        if (d->first_hop || d->kind >= DECLARED_UPGRADE) {
                 json_decref(d->previous);
                 d->previous = json_incref(d->proven);
         }
         json_decref(d->proven);
         d->proven = json_incref(declared_wanted(d));
         json_array_remove(d->route, 0);
-        d->first_leg = false;
+        d->first_hop = false;
         begin_leg(d);
         if (!declared_wanted(d))
-                d->result = DECLARED_PROVEN;
+                d->result = DECLARED_VERIFIED;
 }
 
 static bool others_touched(const struct declared *d, const json_t *listed, const char *name) {
@@ -160,7 +160,7 @@ static void arrive_back(struct declared *d, const json_t *listed) {
                 enter(d, DECLARED_HALTED);
                 return;
         }
-        d->result = d->alone ? DECLARED_REFUTED : DECLARED_UNDONE;
+        d->result = d->alone ? DECLARED_FAILED : DECLARED_UNDONE;
         renew(&d->route);
 }
 

@@ -111,7 +111,7 @@ int declared_parse(const char *text, size_t size, struct declared *ret) {
                 FLAG("noEviction", ret->options.no_eviction),
                 FLAG("hold", ret->options.hold),
                 TEXT("archive", ret->options.archive),
-                FLAG("firstLeg", ret->first_leg),
+                FLAG("firstLeg", ret->first_hop),
                 FLAG("back", ret->back),
                 FLAG("alone", ret->alone),
                 FLAG("published", ret->published),
@@ -146,7 +146,7 @@ char *declared_render(const struct declared *d) {
                 "{s:o, s:o, s:o, s:s, s:o, s:o, s:I, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:o}", "order",
                 list_of(d->order), "witnesses", list_of(d->witnesses), "late", list_of(d->late), "stage",
                 stages[d->stage], "done", list_of(d->done), "touched", list_of(d->touched), "round",
-                (json_int_t)d->round, "firstLeg", d->first_leg, "back", d->back, "alone", d->alone,
+                (json_int_t)d->round, "firstLeg", d->first_hop, "back", d->back, "alone", d->alone,
                 "published", d->published, "passed", d->passed, "result", results[d->result], "refuter",
                 d->refuter, "why", d->why, "notes", list_of(d->notes));
         return json_object_update(o, progress) == 0 ? json_dumps(o, JSON_COMPACT) : NULL;

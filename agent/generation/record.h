@@ -31,7 +31,7 @@ enum declared_stage {
         DECLARED_HALTED,   /* refuted, and other masters have it: a person says where to go */
         DECLARED_STAGES,
 };
-enum declared_result { DECLARED_OPEN, DECLARED_PROVEN, DECLARED_UNDONE, DECLARED_REFUTED, DECLARED_RESULTS };
+enum declared_result { DECLARED_OPEN, DECLARED_VERIFIED, DECLARED_UNDONE, DECLARED_FAILED, DECLARED_RESULTS };
 
 /* What a person has said beside the route. */
 struct declared_options {
@@ -57,7 +57,7 @@ struct declared {
         json_t *done;    /* with this stage */
         json_t *touched; /* may have something of the wanted generation */
         int64_t round;   /* one more whenever the way is taken anew, forth or back */
-        bool first_leg;  /* nothing of the route is proven yet */
+        bool first_hop;  /* nothing of the route is proven yet */
         bool back;       /* to the proven generation */
         bool alone;      /* only `refuter` goes back */
         bool published;  /* the cluster's objects may be those of the wanted generation */

@@ -29,7 +29,7 @@ int expiry_write(const struct pki_params *p, struct error *e) {
                 return error_memory(e);
         if (snprintf(path, sizeof path, "%s%s", p->root, EXPIRY_FILE) >= (int)sizeof path)
                 return error_errno(e, -ENAMETOOLONG, p->root, "is too long a path");
-        r = pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, path, "cannot be written") : 0;
 }
 
@@ -71,7 +71,7 @@ int expiry_read(const char *path, struct expiry *ret) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = pki_file_read(path, SIZE_MAX_FILE, &text, &size);
+        int r = file_read(path, SIZE_MAX_FILE, &text, &size);
 
         memset(ret, 0, sizeof *ret);
         if (r < 0)

@@ -26,7 +26,7 @@ static struct curl_slist *headers_of(const struct pod_probe *p) {
                 if ((longer = curl_slist_append(list, line)))
                         list = longer;
         }
-        pki_wipe(line, sizeof line); /* it may have held a bearer token */
+        secret_wipe(line, sizeof line); /* it may have held a bearer token */
         return list;
 }
 
@@ -129,5 +129,5 @@ void kubelet_probe_publish(unsigned *failures) {
         if (r.outcome == KUBELET_PROBE_OK || r.outcome == KUBELET_PROBE_NOT_READY)
                 *failures = 0;
         else if (++*failures >= FAILURES_TO_PUBLISH)
-                (void)pki_file_write(KUBELET_PROBE_FILE, 0644, (gid_t)-1, r.why, strlen(r.why), 0);
+                (void)file_write(KUBELET_PROBE_FILE, 0644, (gid_t)-1, r.why, strlen(r.why), 0);
 }

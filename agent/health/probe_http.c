@@ -56,7 +56,7 @@ static bool describe_ended(const struct http_probe *p, char detail[HEALTH_REASON
         char when[TIME_TEXT_SIZE];
         time_t end;
 
-        if (!p->request.cert_file || pki_ends_at(p->request.cert_file, &end) < 0 || end >= time(NULL))
+        if (!p->request.cert_file || pki_expires_at(p->request.cert_file, &end) < 0 || end >= time(NULL))
                 return false;
         time_text((struct timespec){ .tv_sec = end }, when);
         snprintf(detail, HEALTH_REASON,

@@ -49,7 +49,7 @@ static int look(const struct phase_ctx *ctx, const char *path, struct seen *ret,
                         "place, or leave the phase out (--skip-phases) and set by hand what it would",
                         S_ISLNK(ret->st.st_mode) ? "link" : "directory or device");
         }
-        if ((r = pki_file_read(real, MANAGED_FILE_MAX, &ret->text, &ret->size)) < 0)
+        if ((r = file_read(real, MANAGED_FILE_MAX, &ret->text, &ret->size)) < 0)
                 return error_errno(e, r, path, "cannot be read");
         ret->there = true;
         managed_digest(ret->text, ret->size, ret->digest);
@@ -91,12 +91,12 @@ static int keep_copy(const struct phase_ctx *ctx, struct managed_entry *x, const
         char dir[PATH_MAX], path[PATH_MAX];
         int r;
 
-        if ((r = root_path(dir, ctx->root, TRIARCH_STATE_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0 ||
-            (r = root_path(dir, ctx->root, MANAGED_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0)
+        if ((r = root_path(dir, ctx->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
+            (r = root_path(dir, ctx->root, MANAGED_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, MANAGED_DIR, "cannot be made; nothing was changed");
         snprintf(x->before, sizeof x->before, "%.16s.before", s->digest);
         if ((r = root_path_below(path, ctx->root, MANAGED_DIR, x->before)) == 0)
-                r = pki_file_write(path, 0600, (gid_t)-1, s->text, s->size, 0);
+                r = file_write(path, 0600, (gid_t)-1, s->text, s->size, 0);
         if (r < 0)
                 return error_errno(e, r, x->key, "a copy of it cannot be kept, so it was not changed");
         x->mode = s->st.st_mode & 07777;
@@ -167,10 +167,10 @@ static int write_file(const struct change *c, const struct seen *s, mode_t mode)
 
         phase_path(c->ctx, c->path, real);
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(real, '/') - real), real);
-        if ((r = pki_mkdir_p(dir, 0755)) < 0)
+        if ((r = file_mkdir_p(dir, 0755)) < 0)
                 return r;
-        r = pki_file_write(real, mode, s->there ? s->st.st_gid : (gid_t)-1, c->data, c->size,
-                           s->there ? 0 : PKI_FILE_EXCL);
+        r = file_write(real, mode, s->there ? s->st.st_gid : (gid_t)-1, c->data, c->size,
+                       s->there ? 0 : FILE_EXCL);
         if (r == 0 && s->there && s->st.st_uid != geteuid() && chown(real, s->st.st_uid, (gid_t)-1) < 0)
                 r = -errno;
         return r;
@@ -257,7 +257,7 @@ static int make_link(const struct phase_ctx *ctx, const char *path, const char *
         if ((r = managed_journal_save(ctx->root, &j, e)) < 0)
                 return r;
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(real, '/') - real), real);
-        if ((r = pki_mkdir_p(dir, 0755)) < 0 || (r = pki_symlink(target, real)) < 0)
+        if ((r = file_mkdir_p(dir, 0755)) < 0 || (r = file_symlink(target, real)) < 0)
                 return error_errno(e, r, path, "cannot be made");
         return 0;
 }

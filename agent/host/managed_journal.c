@@ -109,7 +109,7 @@ int managed_journal_load(const char *root, struct managed_journal *ret, struct e
 
         *ret = (struct managed_journal){ 0 };
         if (r == 0)
-                r = pki_file_read(path, MANAGED_JOURNAL_MAX, &text, &size);
+                r = file_read(path, MANAGED_JOURNAL_MAX, &text, &size);
         if (r == -ENOENT)
                 return 0;
         if (r < 0)
@@ -155,8 +155,8 @@ int managed_journal_save(const char *root, const struct managed_journal *j, stru
         if (o && entries_write(j, json_object_get(o, "changes")) == 0)
                 text = json_dumps(o, JSON_INDENT(1));
         if (text && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0 &&
-            (r = pki_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_DIR)) == 0 &&
-            (r = pki_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_JOURNAL)) == 0)
-                r = pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_DIR)) == 0 &&
+            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_JOURNAL)) == 0)
+                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, MANAGED_JOURNAL, "cannot be written; nothing was changed") : 0;
 }

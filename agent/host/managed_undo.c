@@ -20,7 +20,7 @@ static int digest_of(const char *real, char ret[MANAGED_DIGEST], struct stat *st
                 return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
         if (!S_ISREG(st->st_mode))
                 return -ESTALE;
-        r = pki_file_read(real, MANAGED_FILE_MAX, &text, &size);
+        r = file_read(real, MANAGED_FILE_MAX, &text, &size);
         if (r < 0)
                 return r;
         managed_digest(text, size, ret);
@@ -33,7 +33,7 @@ static int read_copy(const char *root, const struct managed_entry *x, char **ret
         int r = root_path_below(path, root, MANAGED_DIR, x->before);
 
         if (r == 0)
-                r = pki_file_read(path, MANAGED_FILE_MAX, ret, ret_size);
+                r = file_read(path, MANAGED_FILE_MAX, ret, ret_size);
         if (r < 0)
                 return error_errno(e, r, x->before, "the copy of what was changed cannot be read");
         managed_digest(*ret, *ret_size, digest);
@@ -47,7 +47,7 @@ static int put_back(const char *root, const char *real, const struct managed_ent
 
         if ((r = read_copy(root, x, &text, &size, e)) < 0)
                 return r;
-        r = pki_file_write(real, x->mode, x->gid, text, size, 0);
+        r = file_write(real, x->mode, x->gid, text, size, 0);
         if (r == 0 && x->uid != geteuid() && chown(real, x->uid, (gid_t)-1) < 0)
                 r = -errno;
         return r < 0 ? error_errno(e, r, x->key, "cannot be put back") : 1;
@@ -59,7 +59,7 @@ static int remove_temp(const char *real) {
         const char *name = strrchr(real, '/') + 1;
         int n = snprintf(temp, sizeof temp, "%.*s.%s.triarch", (int)(name - real), real, name);
 
-        return n < (int)sizeof temp ? pki_file_remove(temp) : -ENAMETOOLONG;
+        return n < (int)sizeof temp ? file_remove(temp) : -ENAMETOOLONG;
 }
 
 static bool as_before(const struct managed_entry *x, const char *now, const struct stat *st) {
@@ -84,7 +84,7 @@ static int undo_file(const char *root, const char *real, const struct managed_en
                 return -ESTALE;
         if (*x->was) /* also when it was deleted since: the machine had it */
                 return put_back(root, real, x, e);
-        r = pki_file_remove(real);
+        r = file_remove(real);
         return r < 0 ? error_errno(e, r, x->key, "cannot be removed") : 1;
 }
 
@@ -98,7 +98,7 @@ static int undo_link(const char *real, const struct managed_entry *x, struct err
         have[n] = '\0';
         if (strcmp(have, x->wrote) != 0)
                 return -ESTALE;
-        r = pki_file_remove(real);
+        r = file_remove(real);
         return r < 0 ? error_errno(e, r, x->key, "cannot be removed") : 1;
 }
 
@@ -158,7 +158,7 @@ static int leave(struct undoing *u, const struct managed_journal *j, const struc
                 if ((r = read_copy(u->root, x, &text, &size, e)) < 0)
                         return r;
                 if ((r = root_path(real, u->root, beside)) == 0)
-                        r = pki_file_write(real, x->mode & 0600, (gid_t)-1, text, size, 0);
+                        r = file_write(real, x->mode & 0600, (gid_t)-1, text, size, 0);
                 if (r < 0)
                         return error_errno(e, r, beside, "cannot be written");
         }
@@ -232,7 +232,7 @@ static int undo_guards(const char *root, const struct managed_journal *j, struct
 
                 if (strcmp(x->kind, MANAGED_GUARD) != 0 || root_path(real, root, x->key) < 0)
                         continue;
-                r = *x->was ? put_back(root, real, x, e) : pki_file_remove(real);
+                r = *x->was ? put_back(root, real, x, e) : file_remove(real);
         }
         return r < 0 ? r : 0;
 }
@@ -246,7 +246,7 @@ static int remove_copies(const char *root) {
         while (d && r == 0 && (x = readdir(d)))
                 if (strstr(x->d_name, ".before") &&
                     (r = root_path_below(path, root, MANAGED_DIR, x->d_name)) == 0)
-                        r = pki_file_remove(path);
+                        r = file_remove(path);
         if (d)
                 closedir(d);
         return r;
@@ -258,7 +258,7 @@ static int forget(const char *root, struct error *e) {
         int r = root_path(path, root, MANAGED_JOURNAL);
 
         if (r == 0)
-                r = pki_file_remove(path);
+                r = file_remove(path);
         if (r == 0)
                 r = remove_copies(root);
         if (r == 0 && root_path(path, root, MANAGED_DIR) == 0)

@@ -44,7 +44,7 @@ static bool is_file_system(const char *name) {
         size_t size;
 
         snprintf(line, sizeof line, "\t%s\n", name);
-        return pki_file_read("/proc/filesystems", 65536, &text, &size) == 0 && strstr(text, line);
+        return file_read("/proc/filesystems", 65536, &text, &size) == 0 && strstr(text, line);
 }
 
 /* What fails is said by us. */

@@ -22,7 +22,7 @@ static bool enforcing(void) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
 
-        return pki_file_read("/sys/fs/selinux/enforce", 16, &text, &size) == 0 && *text == '1';
+        return file_read("/sys/fs/selinux/enforce", 16, &text, &size) == 0 && *text == '1';
 }
 
 /* Does the loaded policy know the type? The kernel answers a write with an error if not. */
@@ -41,7 +41,7 @@ static int label_dir(struct phase_ctx *ctx, const char *dir, mode_t mode, struct
         ssize_t n;
         int r;
 
-        if ((r = pki_mkdir_p(dir, mode)) < 0 ||
+        if ((r = file_mkdir_p(dir, mode)) < 0 ||
             (n = getxattr(dir, LABEL_ATTR, before, sizeof before - 1)) < 0) {
                 host_warn("the label of %s cannot be read: %s", dir, strerror(r < 0 ? -r : errno));
                 return 0;

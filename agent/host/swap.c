@@ -101,7 +101,7 @@ static int mask_fstab(struct phase_ctx *ctx, bool *ret_changed, struct error *e)
         size_t size;
         int r = 0;
 
-        if (!phase_path(ctx, "/etc/fstab", real) || pki_file_read(real, 1 << 20, &text, &size) < 0)
+        if (!phase_path(ctx, "/etc/fstab", real) || file_read(real, 1 << 20, &text, &size) < 0)
                 return 0;
         for (size_t i = 0; r >= 0 && host_fstab_swap(text, i, &line, path); i++) {
                 snprintf(where, sizeof where, "/etc/fstab line %u", line);
@@ -139,7 +139,7 @@ static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         char path[256], priority[16];
         int r = 0;
 
-        if (pki_file_read("/proc/swaps", 65536, &text, &size) < 0)
+        if (file_read("/proc/swaps", 65536, &text, &size) < 0)
                 return 0;
         for (const char *s = strchr(text, '\n'); s && s[1] && r >= 0; s = strchr(s + 1, '\n')) {
                 if (sscanf(s + 1, "%255s %*s %*s %*s %15s", path, priority) != 2)

@@ -73,7 +73,7 @@ static void check_file(const char *root, const char *path, const struct setting 
         unsigned number = 0;
         size_t size;
 
-        if (root_path(real, root, path) < 0 || pki_file_read(real, 1 << 20, &text, &size) < 0)
+        if (root_path(real, root, path) < 0 || file_read(real, 1 << 20, &text, &size) < 0)
                 return;
         for (const char *s = text; *s; s += strcspn(s, "\n"), s += *s == '\n') {
                 number++;
@@ -132,7 +132,7 @@ static int read_value(const char *key, char out[64]) {
         int r;
 
         proc_path(key, path);
-        if ((r = pki_file_read(path, 4096, &text, &size)) < 0)
+        if ((r = file_read(path, 4096, &text, &size)) < 0)
                 return r;
         snprintf(out, 64, "%.*s", (int)strcspn(text, "\n"), text);
         return 0;

@@ -136,7 +136,7 @@ static char *next_document(const char **text) {
 /* The output goes into tickets: what a Secret holds is not for them. */
 static int print_object(struct phase_ctx *ctx, const char *phase, const json_t *object, const char **text,
                         struct error *e) {
-        CLEANUP(pki_wipe_freep) char *document = next_document(text);
+        CLEANUP(secret_freep) char *document = next_document(text);
         char subject[KUBE_SUBJECT_SIZE];
         struct kube_ref ref;
         int r = kube_ref_of(object, &ref, e);
@@ -188,7 +188,7 @@ int phase_kube_put(struct phase_ctx *ctx, const char *phase, struct kube *k, con
 
 int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
                      const struct tmpl_pair *pairs, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         struct kube_text t = { .name = name, .mode = KUBE_OURS };
         int r = phase_render_objects(name, pairs, &text, &t.size, e);
 

@@ -166,7 +166,7 @@ static int read_ca(const struct phase_ctx *ctx, char **ret, struct error *e) {
         int r = root_path_below(path, ctx->root, ctx->config->cert_dir, "ca.crt");
 
         if (r == 0)
-                r = pki_file_read(path, CA_MAX, ret, &size);
+                r = file_read(path, CA_MAX, ret, &size);
         if (r == -ENOENT && ctx->config->dry_run) /* it would have been made before */
                 return (*ret = strdup("(the CA's certificate)")) ? 0 : no_memory("cluster-info", e);
         if (r < 0) {
@@ -210,7 +210,7 @@ static int put_token(struct phase_ctx *ctx, struct kube *k, const struct bootstr
                 .usages = &t->usages,
                 .groups = &t->groups,
         };
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         enum kube_outcome outcome;
         struct kube_text shown = { .name = "bootstrap-token" };
         char object[64];

@@ -57,7 +57,7 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return r;
         if (!phase_wanted(v, "etcd"))
                 return enlist(ctx, e);
-        r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : pki_mkdir_p(real, 0700);
+        r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
         if (r < 0)
                 return error_errno(e, r, dir, "make the directory");
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
@@ -78,7 +78,7 @@ static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
         char dir[PATH_MAX];
         int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
                 : phase_is_dry(ctx)                       ? 0
-                                                          : pki_mkdir_p(dir, 0700);
+                                                          : file_mkdir_p(dir, 0700);
 
         return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "make the directory") : 0;
 }

@@ -175,8 +175,7 @@ static void keep_words(const struct phase_ctx *ctx, char **text, size_t *size) {
         struct error unused;
         char path[PATH_MAX];
 
-        if (!phase_path(ctx, TRIARCH_CONFIG_FILE, path) ||
-            pki_file_read(path, YAML_MAX_SIZE, &old, &n_old) < 0 ||
+        if (!phase_path(ctx, TRIARCH_CONFIG_FILE, path) || file_read(path, YAML_MAX_SIZE, &old, &n_old) < 0 ||
             config_parse(old, n_old, path, NULL, &c, &unused) < 0 ||
             config_render(c, false, &again, &n_again) < 0 || n_again != *size ||
             memcmp(again, *text, *size) != 0)

@@ -41,7 +41,7 @@ static int key_file(struct phase_ctx *ctx, struct error *e) {
                 return r;
         if (!phase_path(ctx, TRIARCH_VIP_KEY, path) || !phase_path(ctx, TRIARCH_PKI_DIR, dir))
                 return too_long(e, TRIARCH_VIP_KEY);
-        if (!ctx->join && (r = pki_mkdir_p(dir, 0755)) < 0) {
+        if (!ctx->join && (r = file_mkdir_p(dir, 0755)) < 0) {
                 return error_errno(e, r, NULL, "%s cannot be made", dir);
         }
         if ((r = ctx->join ? vip_key_check(path, gid, e) : vip_key_ensure(path, gid, &made, e)) < 0)
@@ -69,7 +69,7 @@ static void forget_old_lists(const struct phase_ctx *ctx) {
         char path[PATH_MAX];
 
         if (root_path_below(path, ctx->root, ctx->config->state_dir, "members.json") == 0)
-                pki_file_remove(path);
+                file_remove(path);
 }
 
 static int members_file(struct phase_ctx *ctx, struct error *e) {

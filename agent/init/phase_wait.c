@@ -89,7 +89,7 @@ static int api_server_open(const struct phase_ctx *ctx, struct probe *p) {
         return 0;
 }
 
-enum { CAUSE_SIZE = LAST_WORDS_SIZE + 64 };
+enum { CAUSE_SIZE = LOG_TAIL_SIZE + 64 };
 enum { MAX_PROBES = 1 + COMPONENTS }; /* beside the API server, as kubeadm waits for them */
 
 /* 1: *p is open; 0: this machine has no such pod, or it listens nowhere. */
@@ -171,7 +171,7 @@ static void progress(const struct probe *p, double elapsed, unsigned limit_s, do
 
 /* Sets `out` only if the kubelet reports a problem with the pod. */
 static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
-        char manifest[PATH_MAX], reason[LAST_WORDS_SIZE], log[LAST_WORDS_SIZE] = "";
+        char manifest[PATH_MAX], reason[LOG_TAIL_SIZE], log[LOG_TAIL_SIZE] = "";
         enum pod_reason kind;
         struct stat st;
 
@@ -179,7 +179,7 @@ static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
         if (stat(manifest, &st) < 0 || (kind = pod_reason_find(name, st.st_mtime, reason)) < POD_REASON_CRASH)
                 return false;
         if (kind == POD_REASON_CRASH)
-                last_words_of_pod("", name, st.st_mtime, log);
+                log_tail_of_pod("", name, st.st_mtime, log);
         if (*log)
                 snprintf(out, CAUSE_SIZE, "%s keeps exiting: %s", name, log);
         else

@@ -89,7 +89,7 @@ static int dry_known(struct join *j, struct error *e) {
         struct phase_ctx *ctx = &j->ctx;
         int r = join_load_config(j, e);
 
-        if (r < 0 || (!j->worker && (r = in_force_upgraded(ctx, &j->config, e)) < 0))
+        if (r < 0 || (!j->worker && (r = live_config_upgraded(ctx, &j->config, e)) < 0))
                 return r;
         j->config->dry_run = true;
         ctx->initial_cluster = *j->state.initial_cluster ? j->state.initial_cluster : NULL;

@@ -121,7 +121,7 @@ static int store_bundle(struct join *j, const struct enroll_bundle *b, struct er
                 return error_errno(e, r, NULL, "cannot write the bundle");
         }
         r = join_file_put(j->root, JOIN_BUNDLE, text, size, e);
-        pki_wipe_free(text);
+        secret_free(text);
         return r;
 }
 
@@ -157,7 +157,7 @@ int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e)
         if (r < 0)
                 return r;
         r = enroll_bundle_decode(text, size, ret);
-        pki_wipe_free(text);
+        secret_free(text);
         if (r < 0)
                 error_set(e, EXIT_FAILED, "the join journal is damaged; `triarch reset` starts over");
         return r;
@@ -268,7 +268,7 @@ static int check_bundle(const struct join *j, const struct enroll_bundle *b, str
                 same ? "the" : "another", enroll_role_name(b->role));
 }
 
-int join_enrol(struct join *j, struct error *e) {
+int join_enroll(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
         struct enroll_bundle b = { 0 };
         int r = join_bundle_load(j, &b, e);
@@ -290,7 +290,7 @@ static int make_directory_of(const char *path, struct error *e) {
         int r;
 
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
-        if ((r = pki_mkdir_p(dir, 0755)) < 0)
+        if ((r = file_mkdir_p(dir, 0755)) < 0)
                 return error_errno(e, r, NULL, "cannot make %s", dir);
         return r;
 }
@@ -310,11 +310,11 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
                 return r;
         if (place->agent && (r = phase_agent_gid(&j->ctx, &gid, e)) < 0)
                 return r;
-        r = pki_file_read(path, ENROLL_TEXT_MAX, &old, &size);
+        r = file_read(path, ENROLL_TEXT_MAX, &old, &size);
         same = r == 0 && size == strlen(text) && CRYPTO_memcmp(old, text, size) == 0;
-        pki_wipe_free(old);
+        secret_free(old);
         if (r == -ENOENT)
-                r = pki_file_write(path, place->mode, gid, text, strlen(text), PKI_FILE_EXCL);
+                r = file_write(path, place->mode, gid, text, strlen(text), FILE_EXCL);
         else if (r == 0 && same) {
                 phase_report(&j->ctx, "certs", false, path + strlen(j->root));
                 return 0;
@@ -344,7 +344,7 @@ int join_shared_pki(struct join *j, struct error *e) {
                        root_path(dirs[2], j->root, TRIARCH_PKI_DIR) < 0))
                 r = error_set(e, EXIT_FAILED, "the certificates' directory has too long a name");
         for (size_t i = 0; i < n_dirs && r == 0; i++)
-                if ((r = pki_mkdir_p(dirs[i], 0755)) < 0)
+                if ((r = file_mkdir_p(dirs[i], 0755)) < 0)
                         error_set(e, EXIT_FAILED, "cannot make %s: %s", dirs[i], strerror(-r));
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES && r == 0; i++)
                 if (b.entries[i])

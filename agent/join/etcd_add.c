@@ -49,7 +49,7 @@ static int note_cluster(struct join *j, const struct etcd_members *m, const char
         if ((r = join_initial_cluster(m, j->state.node_name, url, list, sizeof list)) < 0)
                 return error_set(e, EXIT_FAILED, "etcd has too many members for its command line");
         if (*j->state.initial_cluster && strcmp(j->state.initial_cluster, list) != 0 &&
-            phase_path(&j->ctx, KUBE_ETCD_MANIFEST, path) && (r = pki_file_remove(path)) < 0) {
+            phase_path(&j->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
                 return error_errno(e, r, NULL, "cannot replace %s", path);
         }
         memcpy(j->state.initial_cluster, list, sizeof list);
@@ -149,7 +149,7 @@ static bool list_is_stale(const struct join_etcd *x) {
 }
 
 int join_etcd_resume(struct join *j, struct error *e) {
-        char said[LAST_WORDS_SIZE];
+        char said[LOG_TAIL_SIZE];
         struct join_etcd x;
         int r;
 
@@ -172,7 +172,7 @@ int join_etcd_resume(struct join *j, struct error *e) {
                 return r;
         if (!x.own->learner || learner_is_called())
                 return 0;
-        last_words_of_pod(j->root, "etcd", 0, said);
+        log_tail_of_pod(j->root, "etcd", 0, said);
         if (*said && (r = end_back_off(j, e)) < 0)
                 return r;
         return (*x.own->name ? !has_data(j) : list_is_stale(&x)) ? back_to_add(j, e) : 0;

@@ -24,7 +24,7 @@ static int look(struct join_etcd *x, struct sight *s) {
 
         if (monotonic_us() - s->at_us < LOOK_US && !wait_is_over(&x->waiting))
                 return 0;
-        learner_look(x->join->root, x->join->config, &x->client, &x->members, x->own, &f);
+        learner_probe(x->join->root, x->join->config, &x->client, &x->members, x->own, &f);
         s->at_us = monotonic_us();
         s->well = f.called && f.behind == 0;
         s->starting = f.listens && !f.answers;

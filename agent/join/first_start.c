@@ -38,7 +38,7 @@ static int read_pod(struct first *f, const struct join *j, struct error *why) {
 
         if (static_pod_load(j->root, "etcd", &f->pod, why) < 0)
                 return error_set(why, EXIT_FAILED, "its manifest cannot be read");
-        if ((lacks = run_lacks(&f->pod)))
+        if ((lacks = run_missing(&f->pod)))
                 return error_set(why, EXIT_FAILED, "its pod has a value of \"%s\" that needs a kubelet",
                                  lacks);
         if ((urls = static_pod_flag(&f->pod, "listen-metrics-urls")))
@@ -98,7 +98,7 @@ static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
         struct learner_facts facts;
         struct error unused;
 
-        learner_look(x->join->root, x->join->config, &x->client, &x->members, x->own, &facts);
+        learner_probe(x->join->root, x->join->config, &x->client, &x->members, x->own, &facts);
         if (!facts.called || facts.data_bytes == *bytes)
                 return false;
         *bytes = facts.data_bytes;

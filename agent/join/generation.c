@@ -47,7 +47,7 @@ int join_check_generation(struct join *j, struct error *e) {
         if ((r = ask(j, &d, e)) < 0 || !d.proven || (r = generation_config(d.proven, c, &proven, e)) < 0)
                 return r;
         if (!declared_wanted(&d) && !came_since_enrolment(d.proven) &&
-            in_force_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
+            live_config_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(proven) ||
              config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))
                 return 0;

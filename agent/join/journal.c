@@ -29,10 +29,10 @@ static int make_dirs(const char *root) {
         char path[PATH_MAX];
         int r;
 
-        if ((r = root_path(path, root, TRIARCH_STATE_DIR)) < 0 || (r = pki_mkdir_p(path, 0700)) < 0 ||
+        if ((r = root_path(path, root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(path, 0700)) < 0 ||
             (r = root_path(path, root, JOIN_DIR)) < 0)
                 return r;
-        return pki_mkdir_p(path, 0700);
+        return file_mkdir_p(path, 0700);
 }
 
 int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e) {
@@ -40,7 +40,7 @@ int join_file_put(const char *root, const char *name, const void *data, size_t s
         int r;
 
         if ((r = make_dirs(root)) == 0 && (r = path_of(path, root, name)) == 0)
-                r = pki_file_write(path, 0600, (gid_t)-1, data, size, 0);
+                r = file_write(path, 0600, (gid_t)-1, data, size, 0);
         return r < 0 ? fail(e, r, name, "cannot write the join journal") : 0;
 }
 
@@ -49,7 +49,7 @@ int join_file_get(const char *root, const char *name, char **ret, size_t *ret_si
         int r = path_of(path, root, name);
 
         if (r == 0)
-                r = pki_file_read(path, FILE_MAX, ret, ret_size);
+                r = file_read(path, FILE_MAX, ret, ret_size);
         return r < 0 && r != -ENOENT ? fail(e, r, name, "cannot read the join journal") : r;
 }
 
@@ -58,7 +58,7 @@ int join_file_remove(const char *root, const char *name, struct error *e) {
         int r = path_of(path, root, name);
 
         if (r == 0)
-                r = pki_file_remove(path);
+                r = file_remove(path);
         return r < 0 ? fail(e, r, name, "cannot remove from the join journal") : 0;
 }
 
@@ -194,7 +194,7 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
         if (!text)
                 return fail(e, -ENOMEM, STATE, "cannot write the join journal");
         r = join_file_put(root, STATE, text, strlen(text), e);
-        pki_wipe_free(text);
+        secret_free(text);
         return r < 0 ? r : words_save(root, s, e);
 }
 
@@ -257,7 +257,7 @@ int join_state_load(const char *root, struct join_state *ret, struct error *e) {
         if (r < 0)
                 return r;
         r = state_from_text(text, size, ret);
-        pki_wipe_free(text);
+        secret_free(text);
         if (r < 0)
                 return fail(e, r, STATE, "not a join journal of this version; `triarch reset` starts over");
         return *ret->cluster_id ? words_load(root, ret, e) : 0;

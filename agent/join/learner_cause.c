@@ -92,19 +92,19 @@ static void look_at_pod(const char *root, struct learner_facts *f) {
 
         if (root_path(manifest, root, KUBE_ETCD_MANIFEST) < 0 || stat(manifest, &st) < 0)
                 return;
-        last_words_of_pod(root, "etcd", st.st_mtime, f->etcd_said);
+        log_tail_of_pod(root, "etcd", st.st_mtime, f->etcd_said);
         if (*root || f->listens || unit_bus_open(&b, NULL) < 0 ||
             unit_state(b, UNIT_KUBELET, f->kubelet, NULL) < 0)
                 return;
         if (strcmp(f->kubelet, "active") != 0)
-                last_words_of_kubelet(st.st_mtime, f->kubelet_said);
+                log_tail_of_kubelet(st.st_mtime, f->kubelet_said);
         else
                 pod_reason_find("etcd", st.st_mtime, f->kubelet_said);
 }
 
-void learner_look(const char *root, const struct config *c, const struct etcd_client *voter,
-                  const struct etcd_members *members, const struct etcd_member *own,
-                  struct learner_facts *ret) {
+void learner_probe(const char *root, const struct config *c, const struct etcd_client *voter,
+                   const struct etcd_members *members, const struct etcd_member *own,
+                   struct learner_facts *ret) {
         struct etcd_files peer;
 
         *ret = (struct learner_facts){ .data_dir = c->etcd_data_dir,

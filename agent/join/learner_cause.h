@@ -16,14 +16,14 @@ struct learner_facts {
         bool listens, answers; /* our peer port */
         bool called;           /* another member has a connection to it */
         char kubelet[32];      /* its unit's state; "": unknown */
-        char kubelet_said[LAST_WORDS_SIZE], etcd_said[LAST_WORDS_SIZE];
+        char kubelet_said[LOG_TAIL_SIZE], etcd_said[LOG_TAIL_SIZE];
         uint64_t behind; /* as learner_behind() */
 };
 
 /* Takes some seconds where packets are dropped. `voter` reaches one of `members`; `own` is among them. */
-void learner_look(const char *root, const struct config *c, const struct etcd_client *voter,
-                  const struct etcd_members *members, const struct etcd_member *own,
-                  struct learner_facts *ret);
+void learner_probe(const char *root, const struct config *c, const struct etcd_client *voter,
+                   const struct etcd_members *members, const struct etcd_member *own,
+                   struct learner_facts *ret);
 /* The fact `called` alone, at once. */
 bool learner_is_called(void);
 /* Pure: the cause, and what to do about it. */

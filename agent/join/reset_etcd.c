@@ -283,7 +283,7 @@ void reset_etcd_member(struct reset *r) {
                 return;
         }
         if (!l || !list || root_path(path, r->root, KUBE_ETCD_MANIFEST) < 0 ||
-            pki_file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
+            file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
                 leave_by_journal(r);
                 return;
         }

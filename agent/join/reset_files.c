@@ -26,7 +26,7 @@ static int remove_file(struct reset *r, const char *path, struct error *e) {
                 return error_errno(e, -ENAMETOOLONG, path, "cannot be removed");
         if (faccessat(AT_FDCWD, real, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
                 r->removed++;
-        if ((k = pki_file_remove(temp)) < 0 || (k = pki_file_remove(real)) < 0)
+        if ((k = file_remove(temp)) < 0 || (k = file_remove(real)) < 0)
                 return error_errno(e, k, path, "cannot be removed");
         return 0;
 }

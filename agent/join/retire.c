@@ -15,7 +15,7 @@
 #include <errno.h>
 
 enum { MANIFEST_MAX = 1 << 20, UNIT_TIMEOUT_S = 90, GRACE_S = 2, CALL_MS = 5000, PATIENCE_MS = 15000 };
-enum { LOOK_MS = 250, CLOSED_MS = 3000 };
+enum { PROBE_TIMEOUT_MS = 250, CLOSED_MS = 3000 };
 
 /* etcd first: with it ends the second quorum. */
 static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler" };
@@ -25,14 +25,14 @@ static int keep(const char *root, const char *pod, const char *text, size_t size
         char name[128], path[PATH_MAX];
         int r;
 
-        if ((r = root_path(path, root, KUBE_RETIRED_DIR)) < 0 || (r = pki_mkdir_p(path, 0700)) < 0)
+        if ((r = root_path(path, root, KUBE_RETIRED_DIR)) < 0 || (r = file_mkdir_p(path, 0700)) < 0)
                 return r;
         snprintf(name, sizeof name, KUBE_RETIRED_DIR "/%s.yaml", pod);
         for (unsigned n = 1; root_has(root, name); n++)
                 snprintf(name, sizeof name, KUBE_RETIRED_DIR "/%s.yaml.%u", pod, n);
         if ((r = root_path(path, root, name)) < 0)
                 return r;
-        return pki_file_write(path, 0600, (gid_t)-1, text, size, PKI_FILE_EXCL);
+        return file_write(path, 0600, (gid_t)-1, text, size, FILE_EXCL);
 }
 
 /* Copied, not renamed: the kubelet's directory may be a mount of its own. */
@@ -45,9 +45,8 @@ static int set_aside(const char *root, const char *pod, struct error *e) {
         snprintf(name, sizeof name, KUBE_MANIFESTS_DIR "/%s.yaml", pod);
         if (!root_has(root, name))
                 return 0;
-        if ((r = root_path(path, root, name)) < 0 ||
-            (r = pki_file_read(path, MANIFEST_MAX, &text, &size)) < 0 ||
-            (r = keep(root, pod, text, size)) < 0 || (r = pki_file_remove(path)) < 0)
+        if ((r = root_path(path, root, name)) < 0 || (r = file_read(path, MANIFEST_MAX, &text, &size)) < 0 ||
+            (r = keep(root, pod, text, size)) < 0 || (r = file_remove(path)) < 0)
                 return error_errno(e, r, name, "it cannot be moved to " KUBE_RETIRED_DIR);
         printf("[retire] %s moved to " KUBE_RETIRED_DIR "\n", name);
         return 0;
@@ -92,10 +91,10 @@ static unsigned open_port(const struct reconcile *x) {
 /* The kubelet ends a pod whose manifest is gone. One that has just begun has no port yet: so they must stay
  * closed. */
 static void leave_to_kubelet(const struct reconcile *x) {
-        struct waiting w = wait_begin(UNIT_TIMEOUT_S * UINT64_C(1000000), LOOK_MS);
+        struct waiting w = wait_begin(UNIT_TIMEOUT_S * UINT64_C(1000000), PROBE_TIMEOUT_MS);
 
         for (unsigned closed_ms = 0; closed_ms < CLOSED_MS && wait_more(&w);)
-                closed_ms = open_port(x) ? 0 : closed_ms + LOOK_MS;
+                closed_ms = open_port(x) ? 0 : closed_ms + PROBE_TIMEOUT_MS;
 }
 
 /* By the runtime where it answers: the kubelet may be slow, or dead. */

@@ -159,7 +159,7 @@ static int complete(struct join *j, struct error *e) {
         if ((r = config_load(file, NULL, &j->config, e)) < 0 ||
             (r = *j->root ? 0 : config_resolve(j->config, e)) < 0)
                 return r;
-        if ((r = in_force(j->config, j->root, !*j->root, &now, e)) < 0)
+        if ((r = live_config(j->config, j->root, !*j->root, &now, e)) < 0)
                 return r;
         if (now) {
                 config_free(j->config);

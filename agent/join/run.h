@@ -53,7 +53,7 @@ enum { JOIN_CONNECT_MS = 10000 }; /* to the master that is asked */
 int join_dry_run(struct join *j, struct error *e);
 
 /* Steps in files of their own. */
-int join_enrol(struct join *j, struct error *e);
+int join_enroll(struct join *j, struct error *e);
 /* Before enrolment nothing is known of the cluster: this node's own values are checked, and the machine. *ret
  * stays in j->ctx.config, too. */
 int join_prepare(struct join *j, struct config **ret, struct error *e);

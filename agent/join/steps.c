@@ -84,7 +84,7 @@ static int step_mark(struct join *j, struct error *e) {
  * then this machine adds itself, and the others have somebody to ask from their first claim on.
  * Controller-manager and scheduler start beside all that, and are waited for last. */
 static const struct join_step master_steps[] = {
-        { "enrol", join_enrol },
+        { "enrol", join_enroll },
         { "host", step_host },
         { "runtime", step_runtime },
         { "images", step_images },
@@ -111,7 +111,7 @@ static const struct join_step master_steps[] = {
 };
 /* Without an agent: a worker votes on nothing and holds no address. */
 static const struct join_step worker_steps[] = {
-        { "enrol", join_enrol },
+        { "enrol", join_enroll },
         { "host", step_host },
         { "runtime", step_runtime },
         { "shared-pki", join_shared_pki },

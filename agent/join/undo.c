@@ -108,7 +108,7 @@ static int leave(struct join *j, struct reset *r, struct unit_bus *b, struct err
         return join_mark(j->root, JOIN_LEFT, e);
 }
 
-static int take_back(struct join *j, struct error *e) {
+static int roll_back(struct join *j, struct error *e) {
         CLEANUP(reset_done) struct reset r = { 0 };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
@@ -143,7 +143,7 @@ int join_undo(struct join *j, struct error *e) {
                                  "reset` takes it out of the cluster",
                                  j->state.node_name);
         /* Enrolment alone changes nothing but the journal. */
-        if ((j->state.n_done > 1 || (r == 0 && join_has(j->root, JOIN_FOUND))) && (r = take_back(j, e)) < 0)
+        if ((j->state.n_done > 1 || (r == 0 && join_has(j->root, JOIN_FOUND))) && (r = roll_back(j, e)) < 0)
                 return r;
         join_journal_remove(j->root, false);
         if (root_has(j->root, JOIN_DIR))

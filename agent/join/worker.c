@@ -23,7 +23,7 @@ static int stored_key(struct join *j, char **ret, struct error *e) {
 }
 
 int join_worker_key(struct join *j, char **ret_key_pem, char **ret_csr_pem, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *key = NULL;
+        CLEANUP(secret_freep) char *key = NULL;
         int r = stored_key(j, &key, e);
 
         if (r < 0)
@@ -53,7 +53,7 @@ static int install(struct join *j, const char *key, const char *certificate, str
 
 /* The kubelet watches the directory of static pods, and complains for as long as it is not there. */
 int join_worker_credentials(struct join *j, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *key = NULL;
+        CLEANUP(secret_freep) char *key = NULL;
         struct enroll_bundle b = { 0 };
         char dir[PATH_MAX];
         int r;
@@ -63,7 +63,7 @@ int join_worker_credentials(struct join *j, struct error *e) {
         enroll_bundle_done(&b);
         if (r < 0)
                 return r;
-        r = phase_path(&j->ctx, KUBE_MANIFESTS_DIR, dir) ? pki_mkdir_p(dir, 0700) : -ENAMETOOLONG;
+        r = phase_path(&j->ctx, KUBE_MANIFESTS_DIR, dir) ? file_mkdir_p(dir, 0700) : -ENAMETOOLONG;
         return r < 0 ? error_set(e, EXIT_FAILED, "cannot make %s: %s", KUBE_MANIFESTS_DIR, strerror(-r)) : 0;
 }
 

@@ -43,12 +43,12 @@ static int spawn(struct command *c) {
         return r;
 }
 
-static enum turn_result give_up(void) {
+static enum lock_result give_up(void) {
         upkeep_note_store(&(struct upkeep_note){ 0 }, NULL);
-        return TURN_FAILS;
+        return LOCK_ERROR;
 }
 
-enum turn_result command_begin(void *userdata, const struct turn_journal *j, uint64_t until_us,
+enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                struct error *e) {
         struct command *c = userdata;
         struct upkeep_note note = { .id = j->id };
@@ -56,10 +56,10 @@ enum turn_result command_begin(void *userdata, const struct turn_journal *j, uin
 
         if ((r = boot_id(note.boot)) < 0) {
                 error_errno(e, r, NULL, "this boot has no id");
-                return TURN_FAILS;
+                return LOCK_ERROR;
         }
         if (upkeep_note_store(&note, e) < 0)
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (upkeep_now_us() >=
             until_us) { /* the disk took its time; what was seen of the others is too old */
                 error_set(e, EXIT_FAILED, "it took too long to begin");
@@ -73,7 +73,7 @@ enum turn_result command_begin(void *userdata, const struct turn_journal *j, uin
         c->begun = true;
         if (c->pid > 0 && upkeep_note_process(&note, c->pid) == 0)
                 upkeep_note_store(&note, NULL); /* else its end is not waited for by others than us */
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
 int command_wait(const struct command *c) {

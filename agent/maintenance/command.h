@@ -15,8 +15,8 @@ struct command {
         bool refused; /* the system does not run it: to try again would not help */
 };
 
-/* For runner.h. TURN_FAILS: nothing was started. */
-enum turn_result command_begin(void *userdata, const struct turn_journal *j, uint64_t until_us,
+/* For runner.h. LOCK_ERROR: nothing was started. */
+enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                struct error *e);
 /* Is there such a program? -ENOENT with *e: said before anybody waits for a turn. */
 int command_check(const char *program, struct error *e);

@@ -26,49 +26,49 @@ static int64_t count_of(const json_t *o, const char *key, int64_t most) {
         return v < 0 || v > most ? 0 : v;
 }
 
-struct space_try space_last(void) {
-        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", TRY_FILE);
-        struct space_try t = { .turn = strtoull(json_text(o, "turn"), NULL, 16),
-                               .at_s = count_of(o, "at", INT64_MAX),
-                               .room = json_is_true(json_object_get(o, "room")),
-                               .took_s = count_of(o, "took", DAY_S),
-                               .revision = (uint64_t)count_of(o, "revision", INT64_MAX) };
+struct defrag_attempt defrag_last(void) {
+        CLEANUP(jread_decref) json_t *o = state_file_load("", TRY_FILE);
+        struct defrag_attempt t = { .lock_state = strtoull(json_text(o, "turn"), NULL, 16),
+                                    .at_s = count_of(o, "at", INT64_MAX),
+                                    .room = json_is_true(json_object_get(o, "room")),
+                                    .took_s = count_of(o, "took", DAY_S),
+                                    .revision = (uint64_t)count_of(o, "revision", INT64_MAX) };
 
         snprintf(t.problem, sizeof t.problem, "%s", json_text(o, "problem"));
         return t;
 }
 
-static int store(const struct space_try *t) {
+static int store(const struct defrag_attempt *t) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->turn), "at",
-                      (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision", (json_int_t)t->revision,
-                      "room", t->room, "problem", t->problem);
-        return upkeep_json_store("", TRY_FILE, o);
+        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->lock_state),
+                      "at", (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision",
+                      (json_int_t)t->revision, "room", t->room, "problem", t->problem);
+        return state_file_store("", TRY_FILE, o);
 }
 
 /* ---- when ---- */
 
 /* A try in the future was made by another clock, and holds nothing back. */
-static bool within(const struct space_try *t, int64_t now_s, int64_t span_s) {
+static bool within(const struct defrag_attempt *t, int64_t now_s, int64_t span_s) {
         return t->at_s && now_s >= t->at_s && now_s - t->at_s < span_s;
 }
 
-bool space_is_due(const struct etcd_space *s, const struct space_try *last, int64_t now_s) {
+bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last, int64_t now_s) {
         return etcd_space_is_wasted(s) && (*last->problem || !within(last, now_s, DAY_S));
 }
 
 /* The size in use cannot tell: etcd counts it anew only as it writes. But under the alarm each new revision
  * is a deletion. */
-bool space_in_vain(const struct space_try *last, uint64_t revision, int64_t now_s) {
+bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision, int64_t now_s) {
         bool same = revision == last->revision && !*last->problem;
 
-        return last->turn == 0 && !last->room &&
+        return last->lock_state == 0 && !last->room &&
                within(last, now_s, same ? HOUR_S : REST_S + REST_TIMES * last->took_s);
 }
 
-struct turn_due space_step(int64_t now_s) {
-        struct turn_due due = { .step = TURN_STEP_DEFRAGMENT, .change = "defragmentation" };
+struct lock_due defrag_step(int64_t now_s) {
+        struct lock_due due = { .step = LOCK_STEP_DEFRAGMENT, .change = "defragmentation" };
         struct tm tm;
 
         if (gmtime_r(&(time_t){ now_s }, &tm))
@@ -77,16 +77,16 @@ struct turn_due space_step(int64_t now_s) {
 }
 
 /* After a failure, too, the turn stays until the member is there again. */
-enum turn_effect space_effect(const struct turn_journal *j, const struct look *l) {
-        struct space_try last = space_last();
+enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l) {
+        struct defrag_attempt last = defrag_last();
 
-        if (last.turn != j->id)
-                return TURN_NOT_DONE;
-        return *last.problem && l->well ? TURN_FAILED : TURN_DONE;
+        if (last.lock_state != j->id)
+                return LOCK_NOT_DONE;
+        return *last.problem && l->well ? LOCK_FAILED : LOCK_DONE;
 }
 
-bool space_no_disk(const struct config *c, const struct look *l, struct error *e) {
-        const struct look_master *self = look_self(l);
+bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e) {
+        const struct master_probe *self = probe_self(l);
         uint64_t need, left;
         struct statvfs v;
 
@@ -105,16 +105,16 @@ bool space_no_disk(const struct config *c, const struct look *l, struct error *e
 
 /* ---- snapshots ---- */
 
-bool space_snapshot_runs(const struct upkeep_etcd *x) {
+bool defrag_snapshot_runs(const struct upkeep_etcd *x) {
         struct etcd_client client = x->client;
 
-        client.timeout_ms = LOOK_MS;
+        client.timeout_ms = PROBE_TIMEOUT_MS;
         return etcd_sends_snapshot(&client);
 }
 
 /* etcdctl takes no lock, so etcd's metrics are read once more. */
 static int refuse_snapshot(int lock, const struct upkeep_etcd *x, struct error *e) {
-        if (lock != -EWOULDBLOCK && !space_snapshot_runs(x))
+        if (lock != -EWOULDBLOCK && !defrag_snapshot_runs(x))
                 return 0;
         return error_set(
                 e, EXIT_FAILED,
@@ -124,14 +124,14 @@ static int refuse_snapshot(int lock, const struct upkeep_etcd *x, struct error *
 /* ---- how ---- */
 
 /* Rather a whole master than a witness, and rather one that will not have to hand it on again. */
-static unsigned fitness(const struct look_master *m) {
-        if (m->self || !m->votes || !m->in_step)
+static unsigned fitness(const struct master_probe *m) {
+        if (m->self || !m->votes || !m->in_sync)
                 return 0;
         return 1U + 2U * !m->witness + (etcd_space_has_room(&m->space) && !etcd_space_is_wasted(&m->space));
 }
 
-static int stop_leading(const struct etcd_client *own, const struct look *l, struct error *e) {
-        const struct look_master *best = &l->v[0];
+static int stop_leading(const struct etcd_client *own, const struct cluster_probe *l, struct error *e) {
+        const struct master_probe *best = &l->v[0];
         struct etcd_status now;
         int r = etcd_status(own, &now, e);
 
@@ -144,8 +144,8 @@ static int stop_leading(const struct etcd_client *own, const struct look *l, str
 }
 
 /* Noted before it begins: etcd goes on when this process is killed. */
-static int begin(const struct space_try *t, uint64_t until_us, struct error *e) {
-        struct space_try before = space_last();
+static int begin(const struct defrag_attempt *t, uint64_t until_us, struct error *e) {
+        struct defrag_attempt before = defrag_last();
         int r = store(t);
 
         if (r < 0)
@@ -156,10 +156,11 @@ static int begin(const struct space_try *t, uint64_t until_us, struct error *e) 
         return error_set(e, EXIT_FAILED, "it took too long to begin; the others are asked again");
 }
 
-enum turn_result space_defragment(const struct config *c, const struct upkeep_etcd *x, const struct look *l,
-                                  uint64_t turn, uint64_t until_us, struct error *e) {
+enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
+                            const struct cluster_probe *l, uint64_t lock_state, uint64_t until_us,
+                            struct error *e) {
         CLEANUP(closep) int lock = etcd_data_lock("", c, LOCK_EX | LOCK_NB);
-        struct space_try t = { .turn = turn, .at_s = time(NULL) };
+        struct defrag_attempt t = { .lock_state = lock_state, .at_s = time(NULL) };
         struct etcd_client patient = x->client;
         struct etcd_space after;
         uint64_t began_us;
@@ -167,9 +168,9 @@ enum turn_result space_defragment(const struct config *c, const struct upkeep_et
 
         patient.timeout_ms = WORK_MS;
         /* The API servers compact by themselves, but they agree on it by a put. */
-        if ((turn == 0 && etcd_compact(&patient, x->at, e) < 0) || stop_leading(&x->client, l, e) < 0 ||
+        if ((lock_state == 0 && etcd_compact(&patient, x->at, e) < 0) || stop_leading(&x->client, l, e) < 0 ||
             refuse_snapshot(lock, x, e) < 0 || begin(&t, until_us, e) < 0)
-                return TURN_FAILS;
+                return LOCK_ERROR;
         began_us = upkeep_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)
                 snprintf(t.problem, sizeof t.problem, "%.255s", e->message);
@@ -178,5 +179,5 @@ enum turn_result space_defragment(const struct config *c, const struct upkeep_et
         t.revision = x->at;
         t.room = r == 0 && etcd_space_ask(&x->client, &after, e) == 0 && etcd_space_has_room(&after);
         (void)store(&t);
-        return r < 0 ? TURN_UNSURE : TURN_WENT;
+        return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }

@@ -10,33 +10,34 @@
 
 #include "agent/maintenance/facts.h"
 
-struct space_try {
-        uint64_t turn;        /* id; 0: under the alarm */
+struct defrag_attempt {
+        uint64_t lock_state;  /* id; 0: under the alarm */
         int64_t at_s, took_s; /* at_s: when it ended, 0: there was none */
         uint64_t revision;    /* of the store then */
         bool room;            /* the member had some afterwards */
         char problem[256];    /* "": etcd has done it, or the process was killed */
 };
-struct space_try space_last(void);
+struct defrag_attempt defrag_last(void);
 
 /* Pure: is a defragmentation due by itself? Once a day at most. */
-bool space_is_due(const struct etcd_space *s, const struct space_try *last, int64_t now_s);
+bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last, int64_t now_s);
 /* Pure, under the alarm: the last one has made no room, and another is not worth it yet. */
-bool space_in_vain(const struct space_try *last, uint64_t revision, int64_t now_s);
+bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision, int64_t now_s);
 
 /* The step, as it is called today. */
-struct turn_due space_step(int64_t now_s);
+struct lock_due defrag_step(int64_t now_s);
 /* Of the defragmentation that the journal names. */
-enum turn_effect space_effect(const struct turn_journal *j, const struct look *l);
+enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l);
 /* Would the copy that etcd makes not fit on its disk? *e says what is needed. */
-bool space_no_disk(const struct config *c, const struct look *l, struct error *e);
+bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e);
 
 /* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
-bool space_snapshot_runs(const struct upkeep_etcd *x);
+bool defrag_snapshot_runs(const struct upkeep_etcd *x);
 
 /* Hands the leadership away, and defragments. turn 0: under the alarm; then it compacts first. Begins before
- * until_us (CLOCK_BOOTTIME), or not at all: TURN_FAILS. */
-enum turn_result space_defragment(const struct config *c, const struct upkeep_etcd *x, const struct look *l,
-                                  uint64_t turn, uint64_t until_us, struct error *e);
+ * until_us (CLOCK_BOOTTIME), or not at all: LOCK_ERROR. */
+enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
+                            const struct cluster_probe *l, uint64_t lock_state, uint64_t until_us,
+                            struct error *e);
 
 #endif

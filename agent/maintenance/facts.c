@@ -38,23 +38,24 @@ int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error
 static struct etcd_client reader(const struct upkeep_etcd *x) {
         struct etcd_client client = x->client;
 
-        client.timeout_ms = LOOK_MS;
+        client.timeout_ms = PROBE_TIMEOUT_MS;
         return client;
 }
 
-enum turn_read facts_record(struct upkeep_etcd *x, struct turn_record *ret, uint64_t *ret_revision) {
+enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct etcd_client client = reader(x);
         struct error e;
 
-        *ret = (struct turn_record){ 0 };
+        *ret = (struct lock_record){ 0 };
         *ret_revision = x->at = 0;
-        if (etcd_get(&client, TURN_KEY, &v, &e) < 0)
-                return TURN_UNREAD;
+        if (etcd_get(&client, LOCK_KEY, &v, &e) < 0)
+                return LOCK_RECORD_UNREAD;
         *ret_revision = v.revision;
         x->at = v.at;
         /* What is no record at all is no free turn either. */
-        return v.revision == 0 || turn_record_parse(v.data, v.size, ret) == 0 ? TURN_READ : TURN_NEWER;
+        return v.revision == 0 || lock_record_parse(v.data, v.size, ret) == 0 ? LOCK_RECORD_READ
+                                                                              : LOCK_RECORD_NEWER;
 }
 
 static bool is_paused(const struct upkeep_etcd *x) {
@@ -67,28 +68,29 @@ static bool is_paused(const struct upkeep_etcd *x) {
 
 /* Whether its agent speaks, and is in a step, by the agent of this machine. Where agents do not speak with
  * one another (no virtual address, plain VRRP), who answers is heard. */
-static void hear(const struct aside *aside, struct turn_master *m) {
-        const json_t *said = aside_member(aside, m->name);
-        bool silent = json_array_size(json_object_get(aside->report, "members")) < 2;
+static void hear(const struct standby_state *standby_state, struct lock_master *m) {
+        const json_t *said = standby_member(standby_state, m->name);
+        bool silent = json_array_size(json_object_get(standby_state->report, "members")) < 2;
 
         m->heard = m->self || json_is_true(json_object_get(said, "session")) ||
-                   (silent && (m->answers || m->in_step));
+                   (silent && (m->answers || m->in_sync));
         m->busy = !m->self && m->heard && json_is_true(json_object_get(said, "upkeep"));
 }
 
-static void take_masters(const struct look *l, const struct aside *aside, struct turn_facts *f) {
-        for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < TURN_MASTERS; f->n_masters++) {
-                const struct look_master *from = &l->v[f->n_masters];
-                struct turn_master *m = &f->masters[f->n_masters];
+static void take_masters(const struct cluster_probe *l, const struct standby_state *standby_state,
+                         struct lock_facts *f) {
+        for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
+                const struct master_probe *from = &l->v[f->n_masters];
+                struct lock_master *m = &f->masters[f->n_masters];
 
-                *m = (struct turn_master){ .self = from->self,
+                *m = (struct lock_master){ .self = from->self,
                                            .witness = from->witness,
                                            .voter = from->votes,
-                                           .in_step = from->in_step,
+                                           .in_sync = from->in_sync,
                                            .room = etcd_space_has_room(&from->space),
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
-                hear(aside, m);
+                hear(standby_state, m);
         }
 }
 
@@ -99,53 +101,53 @@ static bool goes_down(void) {
 }
 
 /* Of what a person asked for: by the note, which is written when it begins. */
-static enum turn_effect effect_of_command(const struct turn_journal *j, const struct upkeep_note *n,
+static enum lock_effect effect_of_command(const struct lock_journal *j, const struct upkeep_note *n,
                                           const char *boot) {
         if (n->id != j->id)
-                return TURN_NOT_DONE;
-        if (j->due.step == TURN_STEP_COMMAND) {
+                return LOCK_NOT_DONE;
+        if (j->due.step == LOCK_STEP_COMMAND) {
                 if (strcmp(n->boot, boot) != 0)
-                        return TURN_DONE;
-                return upkeep_note_runs(n, boot) || goes_down() ? TURN_RUNNING : TURN_DONE;
+                        return LOCK_DONE;
+                return upkeep_note_runs(n, boot) || goes_down() ? LOCK_RUNNING : LOCK_DONE;
         }
-        return !n->ended || goes_down() ? TURN_RUNNING : TURN_DONE;
+        return !n->ended || goes_down() ? LOCK_RUNNING : LOCK_DONE;
 }
 
-void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct turn_journal *j,
-                  struct look *look, struct turn_facts *ret) {
-        CLEANUP(aside_done) struct aside aside;
+void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
+                  struct cluster_probe *cluster_probe, struct lock_facts *ret) {
+        CLEANUP(standby_done) struct standby_state standby_state;
         struct upkeep_note note;
         struct error e;
 
         etcd_own_pick(c, &x->client);
-        *ret = (struct turn_facts){ .looked_us = upkeep_now_us(), .wall_s = time(NULL) };
+        *ret = (struct lock_facts){ .looked_us = upkeep_now_us(), .wall_s = time(NULL) };
         snprintf(ret->node, sizeof ret->node, "%s", c->node_name);
         boot_id(ret->boot);
         if (getrandom(&ret->random, sizeof ret->random, 0) != sizeof ret->random || !ret->random)
                 ret->random = ret->looked_us | 1;
-        aside_read(c, &aside);
-        aside_tell(c, &aside, turn_busy(j));
+        standby_read(c, &standby_state);
+        standby_set_busy(c, &standby_state, lock_busy(j));
         ret->lease = config_by_majority(c);
-        ret->standby = aside.standby;
-        ret->address = aside.address;
-        look_around(c, look, &e);
-        ret->well = look->well;
-        ret->full = look->full;
-        ret->no_disk = space_no_disk(c, look, &e);
-        take_masters(look, &aside, ret);
+        ret->standby = standby_state.standby;
+        ret->address = standby_state.address;
+        probe_masters(c, cluster_probe, &e);
+        ret->well = cluster_probe->well;
+        ret->full = cluster_probe->full;
+        ret->no_disk = defrag_lacks_disk(c, cluster_probe, &e);
+        take_masters(cluster_probe, &standby_state, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
-        ret->paused = ret->read != TURN_UNREAD && is_paused(x);
+        ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
         if (upkeep_note_load(&note, &e) < 0)
                 note = (struct upkeep_note){ 0 };
         ret->ended = note.id && note.id == j->id && note.ended;
-        if (j->due.step == TURN_STEP_COMMAND || j->due.step == TURN_STEP_MAINTENANCE)
+        if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
                 ret->effect = effect_of_command(j, &note, ret->boot);
-        else if (j->due.step == TURN_STEP_DEFRAGMENT)
-                ret->effect = space_effect(j, look);
-        else if (turn_step_is_new(j->due.step))
-                ret->effect = TURN_RUNNING; /* unless the runner's guest knows better */
+        else if (j->due.step == LOCK_STEP_DEFRAGMENT)
+                ret->effect = defrag_effect(j, cluster_probe);
+        else if (lock_step_is_new(j->due.step))
+                ret->effect = LOCK_RUNNING; /* unless the runner's guest knows better */
         else
                 ret->effect = restart_effect(c, j->due.step);
-        ret->proof = look->well ? TURN_IS_PROVEN : TURN_NO_PROOF;
+        ret->proof = cluster_probe->well ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
         ret->now_us = upkeep_now_us();
 }

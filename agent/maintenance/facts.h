@@ -23,11 +23,12 @@ int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error
 /* CLOCK_BOOTTIME: it goes on while the machine sleeps. */
 uint64_t upkeep_now_us(void);
 
-/* All but `due`, `in_vain` and `force`, which are planned elsewhere. *look is what was seen, for people. */
-void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct turn_journal *j,
-                  struct look *look, struct turn_facts *ret);
+/* All but `due`, `ineffective` and `force`, which are planned elsewhere. *look is what was seen, for people.
+ */
+void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
+                  struct cluster_probe *cluster_probe, struct lock_facts *ret);
 
 /* The record alone. */
-enum turn_read facts_record(struct upkeep_etcd *x, struct turn_record *ret, uint64_t *ret_revision);
+enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision);
 
 #endif

@@ -2,59 +2,60 @@
 
 static const struct {
         const char *word;
-        enum turn_stops stops;
-} steps[TURN_STEPS] = {
-        [TURN_STEP_NONE] = { "none", TURN_STOPS_NOTHING },
-        [TURN_STEP_FILES] = { "files", TURN_STOPS_NOTHING },
-        [TURN_STEP_CONTROLLER_MANAGER] = { "controller-manager", TURN_STOPS_CONTROLLERS },
-        [TURN_STEP_SCHEDULER] = { "scheduler", TURN_STOPS_CONTROLLERS },
-        [TURN_STEP_APISERVER] = { "apiserver", TURN_STOPS_APISERVER },
-        [TURN_STEP_ETCD] = { "etcd", TURN_STOPS_ETCD },
-        [TURN_STEP_COMMAND] = { "command", TURN_STOPS_MACHINE },
-        [TURN_STEP_MAINTENANCE] = { "maintenance", TURN_STOPS_MACHINE },
-        [TURN_STEP_DEFRAGMENT] = { "defragment", TURN_STOPS_ETCD },
-        [TURN_STEP_NEW_HOST] = { "new-host", TURN_STOPS_CONTROLLERS },
-        [TURN_STEP_NEW_CREDENTIALS] = { "new-credentials", TURN_STOPS_NOTHING },
-        [TURN_STEP_NEW_ETCD] = { "new-etcd", TURN_STOPS_ETCD },
-        [TURN_STEP_NEW_APISERVER] = { "new-apiserver", TURN_STOPS_APISERVER },
-        [TURN_STEP_NEW_CONTROLLER_MANAGER] = { "new-controller-manager", TURN_STOPS_CONTROLLERS },
-        [TURN_STEP_NEW_SCHEDULER] = { "new-scheduler", TURN_STOPS_CONTROLLERS },
-        [TURN_STEP_NEW_KUBELET] = { "new-kubelet", TURN_STOPS_MACHINE },
-        [TURN_STEP_NEW_AGENT] = { "new-agent", TURN_STOPS_MACHINE },
+        enum lock_stops stops;
+} steps[LOCK_STEPS] = {
+        [LOCK_STEP_NONE] = { "none", LOCK_STOPS_NOTHING },
+        [LOCK_STEP_FILES] = { "files", LOCK_STOPS_NOTHING },
+        [LOCK_STEP_CONTROLLER_MANAGER] = { "controller-manager", LOCK_STOPS_CONTROLLERS },
+        [LOCK_STEP_SCHEDULER] = { "scheduler", LOCK_STOPS_CONTROLLERS },
+        [LOCK_STEP_APISERVER] = { "apiserver", LOCK_STOPS_APISERVER },
+        [LOCK_STEP_ETCD] = { "etcd", LOCK_STOPS_ETCD },
+        [LOCK_STEP_COMMAND] = { "command", LOCK_STOPS_MACHINE },
+        [LOCK_STEP_MAINTENANCE] = { "maintenance", LOCK_STOPS_MACHINE },
+        [LOCK_STEP_DEFRAGMENT] = { "defragment", LOCK_STOPS_ETCD },
+        [LOCK_STEP_NEW_HOST] = { "new-host", LOCK_STOPS_CONTROLLERS },
+        [LOCK_STEP_NEW_CREDENTIALS] = { "new-credentials", LOCK_STOPS_NOTHING },
+        [LOCK_STEP_NEW_ETCD] = { "new-etcd", LOCK_STOPS_ETCD },
+        [LOCK_STEP_NEW_APISERVER] = { "new-apiserver", LOCK_STOPS_APISERVER },
+        [LOCK_STEP_NEW_CONTROLLER_MANAGER] = { "new-controller-manager", LOCK_STOPS_CONTROLLERS },
+        [LOCK_STEP_NEW_SCHEDULER] = { "new-scheduler", LOCK_STOPS_CONTROLLERS },
+        [LOCK_STEP_NEW_KUBELET] = { "new-kubelet", LOCK_STOPS_MACHINE },
+        [LOCK_STEP_NEW_AGENT] = { "new-agent", LOCK_STOPS_MACHINE },
 };
 
-const char *turn_step_word(enum turn_step s) {
+const char *lock_step_word(enum lock_step s) {
         return steps[s].word;
 }
 
-enum turn_stops turn_step_stops(enum turn_step s) {
+enum lock_stops lock_step_stops(enum lock_step s) {
         return steps[s].stops;
 }
 
-const char *turn_stops_word(enum turn_stops s) {
+const char *lock_stops_word(enum lock_stops s) {
         static const char *const words[] = {
-                [TURN_STOPS_NOTHING] = "nothing",     [TURN_STOPS_CONTROLLERS] = "controllers",
-                [TURN_STOPS_APISERVER] = "apiserver", [TURN_STOPS_ETCD] = "etcd",
-                [TURN_STOPS_MACHINE] = "machine",
+                [LOCK_STOPS_NOTHING] = "nothing",     [LOCK_STOPS_CONTROLLERS] = "controllers",
+                [LOCK_STOPS_APISERVER] = "apiserver", [LOCK_STOPS_ETCD] = "etcd",
+                [LOCK_STOPS_MACHINE] = "machine",
         };
 
         return words[s];
 }
 
-const char *turn_phase_word(enum turn_phase p) {
+const char *lock_phase_word(enum lock_phase p) {
         static const char *const words[] = {
-                [TURN_IDLE] = "idle",       [TURN_ASKING] = "asking",   [TURN_READY] = "ready",
-                [TURN_BEGUN] = "begun",     [TURN_PROVING] = "proving", [TURN_TAKING_BACK] = "taking-back",
-                [TURN_HELD] = "held",       [TURN_ENDING] = "ending",   [TURN_LATER] = "later",
-                [TURN_STRANGE] = "strange",
+                [LOCK_IDLE] = "idle",         [LOCK_ASKING] = "asking",
+                [LOCK_READY] = "ready",       [LOCK_BEGUN] = "begun",
+                [LOCK_VERIFYING] = "proving", [LOCK_ROLLING_BACK] = "taking-back",
+                [LOCK_HALTED] = "held",       [LOCK_ENDING] = "ending",
+                [LOCK_LATER] = "later",       [LOCK_UNRECOGNIZED] = "strange",
         };
 
         return words[p];
 }
 
-bool turn_busy(const struct turn_journal *j) {
-        bool stops = turn_step_stops(j->due.step) != TURN_STOPS_NOTHING;
+bool lock_busy(const struct lock_journal *j) {
+        bool stops = lock_step_stops(j->due.step) != LOCK_STOPS_NOTHING;
 
-        return (stops && j->phase >= TURN_BEGUN && j->phase <= TURN_HELD) || j->phase == TURN_STRANGE ||
-               j->rescue;
+        return (stops && j->phase >= LOCK_BEGUN && j->phase <= LOCK_HALTED) ||
+               j->phase == LOCK_UNRECOGNIZED || j->rescue;
 }

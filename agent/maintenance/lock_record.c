@@ -2,15 +2,15 @@
 #include "agent/maintenance/lock_priv.h"
 #include <errno.h>
 
-const char *turn_record_refuted(const struct turn_record *r, const char *change) {
-        for (size_t i = 0; i < r->n_refuted; i++)
-                if (turn_same(r->refuted[i].change, change))
+const char *lock_record_failure(const struct lock_record *r, const char *change) {
+        for (size_t i = 0; i < r->n_failures; i++)
+                if (lock_same(r->refuted[i].change, change))
                         return r->refuted[i].node;
         return NULL;
 }
 
-int turn_record_clear(struct turn_record *r, const char *node, uint64_t seen) {
-        if (!*node || !turn_same(r->node, node))
+int lock_record_clear(struct lock_record *r, const char *node, uint64_t seen) {
+        if (!*node || !lock_same(r->node, node))
                 return -ENOENT;
         *r->node = '\0';
         r->held = false;
@@ -18,38 +18,38 @@ int turn_record_clear(struct turn_record *r, const char *node, uint64_t seen) {
         return 0;
 }
 
-bool turn_record_drop(struct turn_record *r, const char *node) {
-        size_t before = r->n_refuted;
-        bool had = *node && turn_same(r->node, node);
+bool lock_record_drop(struct lock_record *r, const char *node) {
+        size_t before = r->n_failures;
+        bool had = *node && lock_same(r->node, node);
 
         if (had) { /* the number stays: a higher one could hide that etcd was set back */
                 *r->node = '\0';
                 r->held = false;
         }
-        r->n_refuted = 0;
+        r->n_failures = 0;
         for (size_t i = 0; i < before; i++)
-                if (!turn_same(r->refuted[i].node, node))
-                        r->refuted[r->n_refuted++] = r->refuted[i];
-        return had || r->n_refuted < before;
+                if (!lock_same(r->refuted[i].node, node))
+                        r->refuted[r->n_failures++] = r->refuted[i];
+        return had || r->n_failures < before;
 }
 
-void turn_record_refute(struct turn_record *r, const char *change, const char *node) {
-        if (turn_record_refuted(r, change))
+void lock_record_refute(struct lock_record *r, const char *change, const char *node) {
+        if (lock_record_failure(r, change))
                 return;
-        if (r->n_refuted == TURN_REFUTED) {
+        if (r->n_failures == LOCK_FAILURES_MAX) {
                 memmove(&r->refuted[0], &r->refuted[1], sizeof r->refuted - sizeof r->refuted[0]);
-                r->n_refuted--;
+                r->n_failures--;
         }
-        turn_copy(r->refuted[r->n_refuted].change, TURN_CHANGE, change);
-        turn_copy(r->refuted[r->n_refuted++].node, TURN_NODE, node);
+        lock_copy(r->refuted[r->n_failures].change, LOCK_CHANGE, change);
+        lock_copy(r->refuted[r->n_failures++].node, NODE_NAME_SIZE, node);
 }
 
-void turn_record_forget(struct turn_record *r, const char *change) {
-        for (size_t i = 0; i < r->n_refuted; i++)
-                if (turn_same(r->refuted[i].change, change)) {
-                        r->n_refuted--;
+void lock_record_forget(struct lock_record *r, const char *change) {
+        for (size_t i = 0; i < r->n_failures; i++)
+                if (lock_same(r->refuted[i].change, change)) {
+                        r->n_failures--;
                         memmove(&r->refuted[i], &r->refuted[i + 1],
-                                (r->n_refuted - i) * sizeof r->refuted[0]);
+                                (r->n_failures - i) * sizeof r->refuted[0]);
                         return;
                 }
 }

@@ -9,55 +9,55 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TURN_KEY "/triarch/upkeep/turn"
+#define LOCK_KEY "/triarch/upkeep/turn"
 
 enum {
-        TURN_BOOT = 40, /* as in /proc/sys/kernel/random/boot_id */
-        TURN_WORD = 32,
-        TURN_CHANGE = 96,
-        TURN_REFUTED = 8,
-        TURN_RECORD_MAX = 8 * 1024,
+        LOCK_BOOT = 40, /* as in /proc/sys/kernel/random/boot_id */
+        LOCK_WORD = 32,
+        LOCK_CHANGE = 96,
+        LOCK_FAILURES_MAX = 8,
+        LOCK_RECORD_MAX = 8 * 1024,
 };
 
 /* What a step may stop: the worst of it. Rule 5 has a budget for each. */
-enum turn_stops {
-        TURN_STOPS_NOTHING,     /* a file that its reader takes up by itself */
-        TURN_STOPS_CONTROLLERS, /* controller-manager or scheduler */
-        TURN_STOPS_APISERVER,
-        TURN_STOPS_ETCD, /* and with it this master's API server */
-        TURN_STOPS_MACHINE,
+enum lock_stops {
+        LOCK_STOPS_NOTHING,     /* a file that its reader takes up by itself */
+        LOCK_STOPS_CONTROLLERS, /* controller-manager or scheduler */
+        LOCK_STOPS_APISERVER,
+        LOCK_STOPS_ETCD, /* and with it this master's API server */
+        LOCK_STOPS_MACHINE,
 };
-const char *turn_stops_word(enum turn_stops s); /* "apiserver" */
+const char *lock_stops_word(enum lock_stops s); /* "apiserver" */
 
-struct turn_record {
-        uint64_t number;      /* one more with each turn that is taken; 0: there is no record yet */
-        char node[TURN_NODE]; /* "": nobody has the turn */
-        uint64_t id;          /* random, of this turn; of a free one: of the last */
-        char boot[TURN_BOOT]; /* of the holder when it took the turn */
-        char step[TURN_WORD]; /* for people: a later release may know more steps */
-        enum turn_stops stops;
+struct lock_record {
+        uint64_t number;           /* one more with each turn that is taken; 0: there is no record yet */
+        char node[NODE_NAME_SIZE]; /* "": nobody has the turn */
+        uint64_t id;               /* random, of this turn; of a free one: of the last */
+        char boot[LOCK_BOOT];      /* of the holder when it took the turn */
+        char step[LOCK_WORD];      /* for people: a later release may know more steps */
+        enum lock_stops stops;
         int64_t since_s; /* by the holder's clock: for people, nothing is decided by it */
         bool held;       /* rule 7: taking back failed, and nobody takes the turn over */
-        struct turn_refuted {
-                char change[TURN_CHANGE], node[TURN_NODE];
-        } refuted[TURN_REFUTED]; /* S4: these changes begin on no other master */
-        size_t n_refuted;
+        struct lock_failure {
+                char change[LOCK_CHANGE], node[NODE_NAME_SIZE];
+        } refuted[LOCK_FAILURES_MAX]; /* S4: these changes begin on no other master */
+        size_t n_failures;
 };
 
-/* The value of TURN_KEY, a JSON object of format 1. 0; -EBADMSG: no such record; -EPROTO: of a format that
+/* The value of LOCK_KEY, a JSON object of format 1. 0; -EBADMSG: no such record; -EPROTO: of a format that
  * only a later release knows. Unknown fields are passed over; unknown `stops` count as the machine. */
-int turn_record_parse(const char *text, size_t size, struct turn_record *ret);
-/* Into out, NUL-terminated. Its length, or -ENOMEM. TURN_RECORD_MAX is enough for each record. */
-int turn_record_render(const struct turn_record *r, char *out, size_t size);
+int lock_record_parse(const char *text, size_t size, struct lock_record *ret);
+/* Into out, NUL-terminated. Its length, or -ENOMEM. LOCK_RECORD_MAX is enough for each record. */
+int lock_record_render(const struct lock_record *r, char *out, size_t size);
 
 /* Who refuted this change; NULL: nobody. */
-const char *turn_record_refuted(const struct turn_record *r, const char *change);
+const char *lock_record_failure(const struct lock_record *r, const char *change);
 /* A person has looked and takes the turn from `node`, which is dead, or stands by after a failure
  * (`maintenance end --node`). `seen` is that of this machine's journal. -ENOENT: that node does not have it.
  */
-int turn_record_clear(struct turn_record *r, const char *node, uint64_t seen);
+int lock_record_clear(struct lock_record *r, const char *node, uint64_t seen);
 /* That master was removed: its turn is free, and what it has refuted holds nobody back. False: the record
  * does not name it. */
-bool turn_record_drop(struct turn_record *r, const char *node);
+bool lock_record_drop(struct lock_record *r, const char *node);
 
 #endif

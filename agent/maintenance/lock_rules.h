@@ -102,11 +102,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* In the product TURN_RULE(NAME) is the constant true. With TURN_SWITCHES it asks the test's mask; only
+/* In the product LOCK_RULE(NAME) is the constant true. With LOCK_SWITCHES it asks the test's mask; only
  * tests are built so.
  *
  * name, rule, what happens without it */
-#define TURN_RULES(X)                                                                                        \
+#define LOCK_RULES(X)                                                                                        \
         X(STEADY, 3, "the first proof counts")                                                               \
         X(UNKNOWN, 3, "unknown condemns as refuted does")                                                    \
         X(TRIES, 3, "what came to nothing is tried for ever")                                                \
@@ -144,14 +144,14 @@
         X(SETTLE, 12, "who is first begins at the first look")                                               \
         X(IN_VAIN, 12, "live data is defragmented again and again")
 
-#define TURN_RULE_NAME(name, rule, without) TURN_RULE_##name,
-enum turn_rule { TURN_RULES(TURN_RULE_NAME) TURN_N_RULES };
+#define LOCK_RULE_NAME(name, rule, without) LOCK_RULE_##name,
+enum lock_rule { LOCK_RULES(LOCK_RULE_NAME) LOCK_N_RULES };
 
-#ifdef TURN_SWITCHES
-extern uint64_t turn_rules_off; /* bit: enum turn_rule; the test's */
-#define TURN_RULE(name) (!(turn_rules_off >> TURN_RULE_##name & 1))
+#ifdef LOCK_SWITCHES
+extern uint64_t lock_rules_off; /* bit: enum lock_rule; the test's */
+#define LOCK_RULE(name) (!(lock_rules_off >> LOCK_RULE_##name & 1))
 #else
-#define TURN_RULE(name) true
+#define LOCK_RULE(name) true
 #endif
 
 #endif

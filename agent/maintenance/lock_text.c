@@ -15,15 +15,15 @@ static unsigned find_word(const char *(*word)(unsigned), unsigned n, const char 
 }
 
 static const char *stops_word(unsigned i) {
-        return turn_stops_word((enum turn_stops)i);
+        return lock_stops_word((enum lock_stops)i);
 }
 
 static const char *step_word(unsigned i) {
-        return turn_step_word((enum turn_step)i);
+        return lock_step_word((enum lock_step)i);
 }
 
 static const char *phase_word(unsigned i) {
-        return turn_phase_word((enum turn_phase)i);
+        return lock_phase_word((enum lock_phase)i);
 }
 
 static const char *outcome_word(unsigned i) {
@@ -61,18 +61,18 @@ static int render(json_t *o, char *out, size_t size) {
 
 /* --- the record */
 
-static int refuted_from_json(const json_t *list, struct turn_record *r) {
-        for (r->n_refuted = 0; r->n_refuted < json_array_size(list); r->n_refuted++) {
-                struct turn_refuted *one = &r->refuted[r->n_refuted];
+static int refuted_from_json(const json_t *list, struct lock_record *r) {
+        for (r->n_failures = 0; r->n_failures < json_array_size(list); r->n_failures++) {
+                struct lock_failure *one = &r->refuted[r->n_failures];
                 const struct jread_field fields[] = {
                         { .name = "change",
                           .type = JREAD_STRING,
                           .target = one->change,
-                          .size = TURN_CHANGE },
-                        { .name = "node", .type = JREAD_STRING, .target = one->node, .size = TURN_NODE },
+                          .size = LOCK_CHANGE },
+                        { .name = "node", .type = JREAD_STRING, .target = one->node, .size = NODE_NAME_SIZE },
                         { 0 },
                 };
-                int q = jread_object(json_array_get(list, r->n_refuted), fields, NULL);
+                int q = jread_object(json_array_get(list, r->n_failures), fields, NULL);
 
                 if (q < 0)
                         return q;
@@ -80,12 +80,12 @@ static int refuted_from_json(const json_t *list, struct turn_record *r) {
         return 0;
 }
 
-int turn_record_parse(const char *text, size_t size, struct turn_record *ret) {
+int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t number;
         uint8_t id[8];
         json_t *refuted = NULL;
-        char stops[TURN_WORD];
+        char stops[LOCK_WORD];
         const struct jread_field fields[] = {
                 { .name = "number", .type = JREAD_INT, .target = &number, .min = 1, .max = INT64_MAX / 2 },
                 { .name = "node", .type = JREAD_STRING, .target = ret->node, .size = sizeof ret->node },
@@ -99,28 +99,28 @@ int turn_record_parse(const char *text, size_t size, struct turn_record *ret) {
                   .min = INT64_MIN,
                   .max = INT64_MAX },
                 { .name = "held", .type = JREAD_BOOL, .target = &ret->held },
-                { .name = "refuted", .type = JREAD_ARRAY, .target = &refuted, .size = TURN_REFUTED },
+                { .name = "refuted", .type = JREAD_ARRAY, .target = &refuted, .size = LOCK_FAILURES_MAX },
                 { 0 },
         };
         int r;
 
-        *ret = (struct turn_record){ 0 };
+        *ret = (struct lock_record){ 0 };
         if ((r = jread_object(o, fields, NULL)) < 0 || (r = refuted_from_json(refuted, ret)) < 0) {
-                *ret = (struct turn_record){ 0 };
+                *ret = (struct lock_record){ 0 };
                 return r;
         }
         ret->number = (uint64_t)number;
         ret->id = id_of(id);
-        ret->stops = (enum turn_stops)find_word(stops_word, TURN_STOPS_MACHINE, stops);
+        ret->stops = (enum lock_stops)find_word(stops_word, LOCK_STOPS_MACHINE, stops);
         return 0;
 }
 
-int turn_record_render(const struct turn_record *r, char *out, size_t size) {
+int lock_record_render(const struct lock_record *r, char *out, size_t size) {
         json_t *refuted = json_array();
         char id[17];
 
         hex_of(r->id, id);
-        for (size_t i = 0; i < r->n_refuted; i++)
+        for (size_t i = 0; i < r->n_failures; i++)
                 if (json_array_append_new(refuted, json_pack("{s:s, s:s}", "change", r->refuted[i].change,
                                                              "node", r->refuted[i].node)) < 0) {
                         json_decref(refuted);
@@ -128,7 +128,7 @@ int turn_record_render(const struct turn_record *r, char *out, size_t size) {
                 }
         return render(json_pack("{s:i, s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:o}", "format", 1, "number",
                                 (json_int_t)r->number, "node", r->node, "id", id, "boot", r->boot, "step",
-                                r->step, "stops", turn_stops_word(r->stops), "since", (json_int_t)r->since_s,
+                                r->step, "stops", lock_stops_word(r->stops), "since", (json_int_t)r->since_s,
                                 "held", r->held, "refuted", refuted),
                       out, size);
 }
@@ -136,36 +136,36 @@ int turn_record_render(const struct turn_record *r, char *out, size_t size) {
 /* --- the journal */
 
 /* The first word that this release does not know is what people are told. */
-static bool journal_words(struct turn_journal *j, const char *phase, const char *step, const char *outcome) {
+static bool journal_words(struct lock_journal *j, const char *phase, const char *step, const char *outcome) {
         const char *strange = NULL;
 
-        j->phase = (enum turn_phase)find_word(phase_word, TURN_STRANGE, phase);
-        j->due.step = (enum turn_step)find_word(step_word, TURN_STEPS, step);
-        j->outcome = (enum turn_outcome)find_word(outcome_word, TURN_UNKNOWN + 1, outcome);
-        if (j->phase == TURN_STRANGE)
+        j->phase = (enum lock_phase)find_word(phase_word, LOCK_UNRECOGNIZED, phase);
+        j->due.step = (enum lock_step)find_word(step_word, LOCK_STEPS, step);
+        j->outcome = (enum lock_outcome)find_word(outcome_word, LOCK_UNKNOWN + 1, outcome);
+        if (j->phase == LOCK_UNRECOGNIZED)
                 strange = phase;
-        else if (j->due.step == TURN_STEPS)
+        else if (j->due.step == LOCK_STEPS)
                 strange = step;
-        else if (j->outcome > TURN_UNKNOWN)
+        else if (j->outcome > LOCK_UNKNOWN)
                 strange = outcome;
         if (strange) {
-                *j = (struct turn_journal){ .phase = TURN_STRANGE };
+                *j = (struct lock_journal){ .phase = LOCK_UNRECOGNIZED };
                 snprintf(j->strange, sizeof j->strange, "%s", strange);
         }
         return !strange;
 }
 
-void turn_journal_parse(const char *text, size_t size, struct turn_journal *ret) {
+void lock_journal_parse(const char *text, size_t size, struct lock_journal *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
-        struct turn_due *d = &ret->due;
-        char phase[TURN_WORD], step[TURN_WORD], outcome[TURN_WORD];
+        struct lock_due *d = &ret->due;
+        char phase[LOCK_WORD], step[LOCK_WORD], outcome[LOCK_WORD];
         uint8_t id[8];
         int64_t tries, seen;
         const struct jread_field fields[] = {
                 { .name = "phase", .type = JREAD_STRING, .target = phase, .size = sizeof phase },
                 { .name = "step", .type = JREAD_STRING, .target = step, .size = sizeof step },
                 { .name = "change", .type = JREAD_STRING, .target = d->change, .size = sizeof d->change },
-                { .name = "can_take_back", .type = JREAD_BOOL, .target = &d->can_take_back },
+                { .name = "can_take_back", .type = JREAD_BOOL, .target = &d->can_roll_back },
                 { .name = "by_command", .type = JREAD_BOOL, .target = &d->by_command },
                 { .name = "again", .type = JREAD_BOOL, .target = &d->again },
                 { .name = "reboots", .type = JREAD_BOOL, .target = &d->reboots },
@@ -179,9 +179,9 @@ void turn_journal_parse(const char *text, size_t size, struct turn_journal *ret)
                 { 0 },
         };
 
-        *ret = (struct turn_journal){ 0 };
+        *ret = (struct lock_journal){ 0 };
         if (jread_object(o, fields, NULL) < 0) {
-                *ret = (struct turn_journal){ .phase = TURN_STRANGE };
+                *ret = (struct lock_journal){ .phase = LOCK_UNRECOGNIZED };
                 return;
         }
         if (!journal_words(ret, phase, step, outcome))
@@ -192,15 +192,15 @@ void turn_journal_parse(const char *text, size_t size, struct turn_journal *ret)
         ret->seen = (uint64_t)seen;
 }
 
-int turn_journal_render(const struct turn_journal *j, char *out, size_t size) {
-        const struct turn_due *d = &j->due;
+int lock_journal_render(const struct lock_journal *j, char *out, size_t size) {
+        const struct lock_due *d = &j->due;
         char id[17];
 
         hex_of(j->id, id);
         return render(
                 json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:i, s:b, s:I, s:o*}",
-                          "format", 1, "phase", turn_phase_word(j->phase), "step", turn_step_word(d->step),
-                          "change", d->change, "can_take_back", d->can_take_back, "by_command", d->by_command,
+                          "format", 1, "phase", lock_phase_word(j->phase), "step", lock_step_word(d->step),
+                          "change", d->change, "can_take_back", d->can_roll_back, "by_command", d->by_command,
                           "again", d->again, "reboots", d->reboots, "last_week", d->last_week, "id", id,
                           "boot", j->boot, "outcome", outcome_word(j->outcome), "tries", (int)j->tries,
                           "standby", j->standby, "seen", (json_int_t)j->seen, "rescue",

@@ -2,136 +2,137 @@
 #include "agent/maintenance/lock_priv.h"
 
 /* A person has put files of their own in the place of the step's, and says that it is over. They stay. */
-static bool is_mended(const struct turn_facts *f) {
+static bool is_mended(const struct lock_facts *f) {
         return f->foreign && f->ended;
 }
 
 /* Where the journal speaks of a step, its proof; else, and when a person says that it is over, all that a
  * master has. */
-static bool proof(const struct turn *t, const struct turn_facts *f) {
-        enum turn_phase p = t->journal.phase;
+static bool proof(const struct lock_state *t, const struct lock_facts *f) {
+        enum lock_phase p = t->journal.phase;
 
-        return (p == TURN_PROVING || p == TURN_TAKING_BACK) && !is_mended(f) ? f->proof == TURN_IS_PROVEN
-                                                                             : f->well;
+        return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_mended(f)
+                       ? f->proof == LOCK_CHECK_PASSED
+                       : f->well;
 }
 
-void turn_steady(struct turn *t, const struct turn_facts *f) {
+void lock_track_settle(struct lock_state *t, const struct lock_facts *f) {
         if (!proof(t, f))
                 t->steady_us = 0;
-        else if (t->steady_us == 0 || f->looked_us > t->proof_us + TURN_GAP_US)
+        else if (t->steady_us == 0 || f->looked_us > t->proof_us + LOCK_GAP_US)
                 t->steady_us = f->now_us;
         t->proof_us = f->looked_us;
 }
 
-bool turn_is_steady(const struct turn *t, const struct turn_facts *f) {
-        uint64_t long_enough_us = f->settle_us ? f->settle_us : TURN_STEADY_US;
+bool lock_is_settled(const struct lock_state *t, const struct lock_facts *f) {
+        uint64_t long_enough_us = f->settle_us ? f->settle_us : LOCK_SETTLE_US;
 
-        return t->steady_us != 0 && (f->looked_us >= t->steady_us + long_enough_us || !TURN_RULE(STEADY));
+        return t->steady_us != 0 && (f->looked_us >= t->steady_us + long_enough_us || !LOCK_RULE(STEADY));
 }
 
-bool turn_patient(const struct turn *t, const struct turn_facts *f) {
-        return f->now_us < t->phase_us + TURN_PATIENCE_US;
+bool lock_within_timeout(const struct lock_state *t, const struct lock_facts *f) {
+        return f->now_us < t->phase_us + LOCK_TIMEOUT_US;
 }
 
-void turn_proving(struct turn *t, const struct turn_facts *f, struct turn_action *a) {
-        const struct turn_due *due = &t->journal.due;
+void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_due *due = &t->journal.due;
         bool rebooted =
-                !due->reboots || f->ended || !turn_same(f->boot, t->journal.boot) || !TURN_RULE(REBOOT);
-        bool over = !turn_patient(t, f), refuted = f->proof == TURN_IS_REFUTED;
-        enum turn_outcome outcome = refuted || !TURN_RULE(UNKNOWN) ? TURN_REFUTED_HERE : TURN_UNKNOWN;
+                !due->reboots || f->ended || !lock_same(f->boot, t->journal.boot) || !LOCK_RULE(REBOOT);
+        bool over = !lock_within_timeout(t, f), refuted = f->proof == LOCK_CHECK_FAILED;
+        enum lock_outcome outcome = refuted || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
 
-        if (turn_hold(t, f, a, false) || !turn_stands_by(t, f, a))
+        if (lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
                 return;
         if (!rebooted)
-                turn_wait(f, a, TURN_WHY_REBOOT, "");
-        else if (turn_is_steady(t, f))
-                turn_keep(t, f, a, TURN_ENDING, TURN_PROVEN);
-        else if (over && turn_cleared(t, f))
-                turn_keep(t, f, a, TURN_ENDING, TURN_OPEN);
-        else if (f->foreign && TURN_RULE(FOREIGN)) /* rule 9 */
-                turn_wait(f, a, TURN_WHY_FOREIGN, "");
+                lock_wait(f, a, LOCK_WHY_REBOOT, "");
+        else if (lock_is_settled(t, f))
+                lock_write_journal(t, f, a, LOCK_ENDING, LOCK_VERIFIED);
+        else if (over && lock_cleared(t, f))
+                lock_write_journal(t, f, a, LOCK_ENDING, LOCK_OPEN);
+        else if (f->foreign && LOCK_RULE(FOREIGN)) /* rule 9 */
+                lock_wait(f, a, LOCK_WHY_DRIFT, "");
         else if (!refuted && !over)
-                turn_wait(f, a, TURN_WHY_PROOF, "");
-        else if (due->can_take_back)
-                turn_keep(t, f, a, TURN_TAKING_BACK, outcome);
+                lock_wait(f, a, LOCK_WHY_VERIFYING, "");
+        else if (due->can_roll_back)
+                lock_write_journal(t, f, a, LOCK_ROLLING_BACK, outcome);
         else if (refuted)
-                turn_keep(t, f, a, TURN_HELD, outcome);
+                lock_write_journal(t, f, a, LOCK_HALTED, outcome);
         else
-                turn_wait(f, a, TURN_WHY_UNPROVEN, "");
+                lock_wait(f, a, LOCK_WHY_UNVERIFIED, "");
 }
 
 /* What would be stopped by taking the step back is down already. */
-static bool is_down(const struct turn *t, const struct turn_facts *f) {
-        enum turn_stops stops = turn_step_stops(t->journal.due.step);
+static bool is_down(const struct lock_state *t, const struct lock_facts *f) {
+        enum lock_stops stops = lock_step_stops(t->journal.due.step);
 
         for (size_t i = 0; i < f->n_masters; i++)
                 if (f->masters[i].self)
-                        return stops < TURN_STOPS_ETCD ? !f->masters[i].answers : !f->masters[i].in_step;
+                        return stops < LOCK_STOPS_ETCD ? !f->masters[i].answers : !f->masters[i].in_sync;
         return false;
 }
 
 /* Taking back stops something once more, so it needs what the step needed; but not what is down. */
-static void put_old_back(const struct turn *t, const struct turn_facts *f, struct turn_action *a) {
-        enum turn_stops stops = turn_step_stops(t->journal.due.step);
-        enum turn_why why;
+static void put_old_back(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+        enum lock_stops stops = lock_step_stops(t->journal.due.step);
+        enum lock_why why;
         const char *whom = "";
 
-        if (f->foreign && TURN_RULE(FOREIGN))
-                turn_wait(f, a, TURN_WHY_FOREIGN, "");
-        else if (stops == TURN_STOPS_NOTHING || (is_down(t, f) && TURN_RULE(DOWN)))
-                turn_act(f, a, TURN_TAKE_BACK);
-        else if ((why = turn_free(t, f, &whom)) != TURN_WHY_NOTHING ||
-                 (why = turn_budget(f, &t->journal.due, &whom)) != TURN_WHY_NOTHING)
-                turn_wait(f, a, why, whom);
-        else if (turn_confirmed(t, f, a))
-                turn_act(f, a, TURN_TAKE_BACK);
+        if (f->foreign && LOCK_RULE(FOREIGN))
+                lock_wait(f, a, LOCK_WHY_DRIFT, "");
+        else if (stops == LOCK_STOPS_NOTHING || (is_down(t, f) && LOCK_RULE(DOWN)))
+                lock_act(f, a, LOCK_ROLL_BACK);
+        else if ((why = lock_free(t, f, &whom)) != LOCK_WHY_NOTHING ||
+                 (why = lock_budget(f, &t->journal.due, &whom)) != LOCK_WHY_NOTHING)
+                lock_wait(f, a, why, whom);
+        else if (lock_confirmed(t, f, a))
+                lock_act(f, a, LOCK_ROLL_BACK);
 }
 
-void turn_taking_back(struct turn *t, const struct turn_facts *f, struct turn_action *a) {
-        enum turn_outcome outcome = t->journal.outcome;
-        bool in_vain = t->tried_us >= t->phase_us && !turn_patient(t, f);
+void lock_rolling_back(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+        enum lock_outcome outcome = t->journal.outcome;
+        bool ineffective = t->tried_us >= t->phase_us && !lock_within_timeout(t, f);
 
-        if (turn_tell(t, f, a) || turn_hold(t, f, a, false) || !turn_stands_by(t, f, a))
+        if (lock_publish_failure(t, f, a) || lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
                 return;
-        if ((f->effect == TURN_DONE && !TURN_RULE(BACK_PROVEN)) ||
-            ((f->effect == TURN_DONE || is_mended(f)) && turn_is_steady(t, f)))
-                turn_keep(t, f, a, TURN_ENDING, outcome);
-        else if (f->effect == TURN_NOT_DONE && !in_vain)
+        if ((f->effect == LOCK_DONE && !LOCK_RULE(BACK_PROVEN)) ||
+            ((f->effect == LOCK_DONE || is_mended(f)) && lock_is_settled(t, f)))
+                lock_write_journal(t, f, a, LOCK_ENDING, outcome);
+        else if (f->effect == LOCK_NOT_DONE && !ineffective)
                 put_old_back(t, f, a);
-        else if (f->effect == TURN_FAILED || f->proof == TURN_IS_REFUTED || !turn_patient(t, f))
-                turn_keep(t, f, a, TURN_RULE(HELD) ? TURN_HELD : TURN_ENDING, outcome);
+        else if (f->effect == LOCK_FAILED || f->proof == LOCK_CHECK_FAILED || !lock_within_timeout(t, f))
+                lock_write_journal(t, f, a, LOCK_RULE(HELD) ? LOCK_HALTED : LOCK_ENDING, outcome);
         else
-                turn_wait(f, a, TURN_WHY_PROOF, "");
+                lock_wait(f, a, LOCK_WHY_VERIFYING, "");
 }
 
-void turn_holding(struct turn *t, const struct turn_facts *f, struct turn_action *a) {
-        bool old_files = t->journal.due.can_take_back && f->effect != TURN_DONE && f->effect != TURN_RUNNING;
+void lock_halted(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+        bool old_files = t->journal.due.can_roll_back && f->effect != LOCK_DONE && f->effect != LOCK_RUNNING;
 
-        if (turn_tell(t, f, a) || turn_hold(t, f, a, true) || !turn_stands_by(t, f, a))
+        if (lock_publish_failure(t, f, a) || lock_hold(t, f, a, true) || !lock_ensure_standby(t, f, a))
                 return;
-        if (turn_cleared(t, f) || (f->ended && turn_is_steady(t, f)))
-                turn_keep(t, f, a, TURN_ENDING, t->journal.outcome);
-        else if (old_files && !f->foreign && is_down(t, f) && f->now_us >= t->tried_us + TURN_SILENT_US)
-                turn_act(f, a, TURN_TAKE_BACK);
+        if (lock_cleared(t, f) || (f->ended && lock_is_settled(t, f)))
+                lock_write_journal(t, f, a, LOCK_ENDING, t->journal.outcome);
+        else if (old_files && !f->foreign && is_down(t, f) && f->now_us >= t->tried_us + LOCK_SILENT_US)
+                lock_act(f, a, LOCK_ROLL_BACK);
         else
-                turn_wait(f, a, f->ended ? TURN_WHY_UNPROVEN : TURN_WHY_LOOKED_AT, f->node);
+                lock_wait(f, a, f->ended ? LOCK_WHY_UNVERIFIED : LOCK_WHY_HALTED, f->node);
 }
 
-void turn_ending(struct turn *t, const struct turn_facts *f, struct turn_action *a) {
-        const struct turn_journal *j = &t->journal;
-        bool needs = turn_step_stops(j->due.step) != TURN_STOPS_NOTHING;
+void lock_ending(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_journal *j = &t->journal;
+        bool needs = lock_step_stops(j->due.step) != LOCK_STOPS_NOTHING;
         const char *whom = "";
 
         /* The address may come back before another master goes on standby. */
-        if (f->standby && (j->standby || !TURN_RULE(OWN_STANDBY)))
-                *a = (struct turn_action){ .what = TURN_STANDBY_OFF };
-        else if (f->read != TURN_READ && (needs || j->outcome == TURN_REFUTED_HERE))
-                turn_wait(f, a, turn_unread(f, &whom), whom);
-        else if (!turn_release(t, f, a)) {
-                bool later = j->outcome == TURN_UNKNOWN || j->outcome == TURN_REFUTED_HERE;
+        if (f->standby && (j->standby || !LOCK_RULE(OWN_STANDBY)))
+                *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };
+        else if (f->read != LOCK_RECORD_READ && (needs || j->outcome == LOCK_FAILED_HERE))
+                lock_wait(f, a, lock_unread(f, &whom), whom);
+        else if (!lock_release(t, f, a)) {
+                bool later = j->outcome == LOCK_UNKNOWN || j->outcome == LOCK_FAILED_HERE;
 
-                turn_keep(t, f, a, later ? TURN_LATER : TURN_IDLE, j->outcome);
+                lock_write_journal(t, f, a, later ? LOCK_LATER : LOCK_IDLE, j->outcome);
                 a->journal.standby = false;
-                a->journal.tries += j->outcome == TURN_UNKNOWN;
+                a->journal.tries += j->outcome == LOCK_UNKNOWN;
         }
 }

@@ -80,16 +80,16 @@ char *node_state_render(const struct node_state *s) {
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
-static const char *outcome_word(enum turn_outcome o) {
-        static const char *const words[] = { [TURN_OPEN] = "given back",
-                                             [TURN_PROVEN] = "well",
-                                             [TURN_REFUTED_HERE] = "refuted",
-                                             [TURN_UNKNOWN] = "not proven" };
+static const char *outcome_word(enum lock_outcome o) {
+        static const char *const words[] = { [LOCK_OPEN] = "given back",
+                                             [LOCK_VERIFIED] = "well",
+                                             [LOCK_FAILED_HERE] = "refuted",
+                                             [LOCK_UNKNOWN] = "not proven" };
 
         return words[o];
 }
 
-static void end(struct node_state *s, const struct turn_journal *j, int64_t now_s) {
+static void end(struct node_state *s, const struct lock_journal *j, int64_t now_s) {
         struct node_done d = { .began_s = s->began_s, .ended_s = now_s, .gap_us = s->gap_us };
 
         snprintf(d.change, sizeof d.change, "%s", j->due.change);
@@ -100,11 +100,11 @@ static void end(struct node_state *s, const struct turn_journal *j, int64_t now_
         s->done[0] = d;
 }
 
-void node_state_step(struct node_state *s, const struct turn_journal *from, const struct turn_journal *to,
+void node_state_step(struct node_state *s, const struct lock_journal *from, const struct lock_journal *to,
                      int64_t now_s) {
-        bool over = to->phase == TURN_IDLE || to->phase == TURN_LATER;
+        bool over = to->phase == LOCK_IDLE || to->phase == LOCK_LATER;
 
-        if (to->phase == TURN_BEGUN && from->phase != TURN_BEGUN)
+        if (to->phase == LOCK_BEGUN && from->phase != LOCK_BEGUN)
                 s->began_s = now_s;
         if (over && s->began_s)
                 end(s, from, now_s);
@@ -112,7 +112,7 @@ void node_state_step(struct node_state *s, const struct turn_journal *from, cons
                 s->began_s = 0;
                 s->gap_us = -1;
         }
-        snprintf(s->phase, sizeof s->phase, "%s", turn_phase_word(to->phase));
+        snprintf(s->phase, sizeof s->phase, "%s", lock_phase_word(to->phase));
         snprintf(s->change, sizeof s->change, "%s", over ? "" : to->due.change);
 }
 

@@ -11,15 +11,15 @@
 enum { NODE_STATE_DONE = 8, NODE_STATE_DUE = RESTARTS, NODE_STATE_MAX = 16 * 1024 };
 
 struct node_done {
-        char change[TURN_CHANGE];
-        char outcome[TURN_WORD]; /* "proven", "unknown", ... */
+        char change[LOCK_CHANGE];
+        char outcome[LOCK_WORD]; /* "proven", "unknown", ... */
         int64_t began_s, ended_s;
         int64_t gap_us; /* longest time without an answer through the address meanwhile; -1: not measured */
 };
 struct node_state {
         int64_t at_s;          /* of its last change */
-        char phase[TURN_WORD]; /* of the journal */
-        char change[TURN_CHANGE];
+        char phase[LOCK_WORD]; /* of the journal */
+        char change[LOCK_CHANGE];
         char why[512];   /* what it waits for, "" */
         int64_t began_s; /* of what is under way, 0: nothing is */
         int64_t gap_us;  /* until now, as above */
@@ -37,7 +37,7 @@ int node_state_parse(const char *text, size_t size, struct node_state *ret);
 /* malloc'ed; NULL: no memory. */
 char *node_state_render(const struct node_state *s);
 /* Pure: the journal has come from one phase to the next. */
-void node_state_step(struct node_state *s, const struct turn_journal *from, const struct turn_journal *to,
+void node_state_step(struct node_state *s, const struct lock_journal *from, const struct lock_journal *to,
                      int64_t now_s);
 
 /* 0 also where there is none yet: zeros. Errors as in agent/clients/etcd.h. */

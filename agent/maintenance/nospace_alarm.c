@@ -18,7 +18,7 @@ static bool is_raised(const struct config *c) {
         return etcd_status(&x.client, &status, &e) == 0 && status.full;
 }
 
-void space_alarm_wake(const struct config *c, uint64_t *next_us) {
+void nospace_alarm_wake(const struct config *c, uint64_t *next_us) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (upkeep_now_us() < *next_us)
@@ -28,18 +28,18 @@ void space_alarm_wake(const struct config *c, uint64_t *next_us) {
                 (void)unit_start(b, UNIT_UPKEEP, 0, NULL);
 }
 
-void space_alarm_note(const char *why) {
-        CLEANUP(jread_decref) json_t *before = upkeep_json_load("", WHY_FILE);
+void nospace_alarm_note(const char *why) {
+        CLEANUP(jread_decref) json_t *before = state_file_load("", WHY_FILE);
         CLEANUP(jread_decref) json_t *o = json_pack("{s:s?}", "why", why);
 
         if (!why)
-                upkeep_json_remove("", WHY_FILE);
+                state_file_remove("", WHY_FILE);
         else if (!json_equal(o, before))
-                (void)upkeep_json_store("", WHY_FILE, o);
+                (void)state_file_store("", WHY_FILE, o);
 }
 
-json_t *space_alarm_json(const struct config *c) {
-        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", WHY_FILE);
+json_t *nospace_alarm_json(const struct config *c) {
+        CLEANUP(jread_decref) json_t *o = state_file_load("", WHY_FILE);
 
         return is_raised(c) ? json_pack("{s:s}", "why", json_text(o, "why")) : json_null();
 }

@@ -8,11 +8,11 @@
 
 /* Under the alarm it starts triarch-upkeep.service, whose timer comes only each hour. May be called often: it
  * asks etcd when *next_us (0 at first) has come. */
-void space_alarm_wake(const struct config *c, uint64_t *next_us);
+void nospace_alarm_wake(const struct config *c, uint64_t *next_us);
 
 /* why NULL: there is no alarm. */
-void space_alarm_note(const char *why);
+void nospace_alarm_note(const char *why);
 /* {"why": TEXT}; null: no alarm, an external etcd, or this user cannot ask. A new reference. */
-json_t *space_alarm_json(const struct config *c);
+json_t *nospace_alarm_json(const struct config *c);
 
 #endif

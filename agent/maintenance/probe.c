@@ -21,7 +21,7 @@ struct question {
         bool good; /* it has answered, and well */
         struct etcd_status status;
         struct etcd_space space;
-        char why[LOOK_WHY];
+        char why[PROBE_REASON_SIZE];
 };
 struct look_files {
         struct etcd_files etcd;
@@ -52,7 +52,7 @@ static void ask_http(struct question *q) {
         if (!c)
                 return;
         curl_defaults(c, q->url, q->what == ASK_KUBELET ? "http,https" : "https");
-        curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)LOOK_MS);
+        curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)PROBE_TIMEOUT_MS);
         curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, drop);
         curl_easy_setopt(c, CURLOPT_ERRORBUFFER, error);
         if (q->what == ASK_API) {
@@ -85,7 +85,7 @@ static int ask_member(const struct etcd_client *client, struct question *q, stru
 }
 
 static void ask_etcd(struct question *q) {
-        struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, LOOK_MS);
+        struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, PROBE_TIMEOUT_MS);
         struct error e;
 
         q->good = ask_member(&client, q, &e) == 0;
@@ -134,7 +134,7 @@ static bool is_witness(const struct round *r, const struct vrrp_ip *address) {
 }
 
 static void add_master(struct round *r, const struct config *c, const struct etcd_member *m,
-                       const char *own_etcd, size_t i, struct look_master *ret) {
+                       const char *own_etcd, size_t i, struct master_probe *ret) {
         char server[CONFIG_HOST_PORT_SIZE];
         struct vrrp_ip ip, self;
 
@@ -176,7 +176,7 @@ static int add_components(struct round *r, struct error *e) {
 }
 
 /* By the member that knows most of the log. */
-static void judge_etcd(const struct round *r, struct look *l) {
+static void judge_etcd(const struct round *r, struct cluster_probe *l) {
         const struct etcd_status *most = NULL;
 
         for (size_t i = 0; i < r->n; i++)
@@ -185,7 +185,7 @@ static void judge_etcd(const struct round *r, struct look *l) {
                         most = &r->v[i].status;
         for (size_t i = 0; i < r->n; i++) {
                 const struct question *q = &r->v[i];
-                struct look_master *m = &l->v[q->master];
+                struct master_probe *m = &l->v[q->master];
 
                 if (q->what != ASK_ETCD)
                         continue;
@@ -194,36 +194,36 @@ static void judge_etcd(const struct round *r, struct look *l) {
                 m->space = q->space;
                 l->full |= q->status.full;
                 if (q->good)
-                        m->in_step = etcd_status_in_step(&q->status, most ? most->leader : 0,
+                        m->in_sync = etcd_status_in_sync(&q->status, most ? most->leader : 0,
                                                          most ? most->committed : 0, m->etcd_why);
                 else
                         memcpy(m->etcd_why, q->why, sizeof m->etcd_why);
         }
 }
 
-static void judge_api(const struct round *r, struct look *l) {
+static void judge_api(const struct round *r, struct cluster_probe *l) {
         for (size_t i = 0; i < r->n; i++)
                 if (r->v[i].what == ASK_API) {
                         l->v[r->v[i].master].serves = r->v[i].good;
-                        memcpy(l->v[r->v[i].master].api_why, r->v[i].why, LOOK_WHY);
+                        memcpy(l->v[r->v[i].master].api_why, r->v[i].why, PROBE_REASON_SIZE);
                 }
 }
 
-const struct look_master *look_self(const struct look *l) {
+const struct master_probe *probe_self(const struct cluster_probe *l) {
         for (size_t i = 0; i < l->n; i++)
                 if (l->v[i].self)
                         return &l->v[i];
         return NULL;
 }
 
-static void judge_self(const struct round *r, struct look *l) {
-        const struct look_master *self = look_self(l);
+static void judge_self(const struct round *r, struct cluster_probe *l) {
+        const struct master_probe *self = probe_self(l);
 
         if (!self)
                 snprintf(l->unwell, sizeof l->unwell, "this machine is not in the list of masters");
         else if (!self->serves && !self->witness)
                 snprintf(l->unwell, sizeof l->unwell, "kube-apiserver: %s", self->api_why);
-        else if (!l->external && !self->in_step)
+        else if (!l->external && !self->in_sync)
                 snprintf(l->unwell, sizeof l->unwell, "etcd: %s", self->etcd_why);
         for (size_t i = 0; i < r->n && !*l->unwell; i++)
                 if (r->v[i].what >= ASK_COMPONENT && !r->v[i].good)
@@ -242,12 +242,13 @@ static int find_files(const struct config *c, struct look_files *ret, const char
         return 0;
 }
 
-int look_at(const struct config *c, const struct etcd_members *members, struct look *ret, struct error *e) {
+int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
+                    struct error *e) {
         CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
         const char *own;
         int k;
 
-        *ret = (struct look){ .external = c->etcd_external.endpoints.n > 0, .n = members->n };
+        *ret = (struct cluster_probe){ .external = c->etcd_external.endpoints.n > 0, .n = members->n };
         if (!r)
                 return error_memory(e);
         if ((k = find_files(c, &r->files, &own, e)) < 0)
@@ -260,19 +261,19 @@ int look_at(const struct config *c, const struct etcd_members *members, struct l
         return 0;
 }
 
-int look_around(const struct config *c, struct look *ret, struct error *e) {
+int probe_masters(const struct config *c, struct cluster_probe *ret, struct error *e) {
         CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
         struct etcd_members members;
         struct etcd_client client;
         const char *own;
         int k;
 
-        *ret = (struct look){ .external = c->etcd_external.endpoints.n > 0 };
+        *ret = (struct cluster_probe){ .external = c->etcd_external.endpoints.n > 0 };
         if (!r)
                 return error_memory(e);
         if ((k = find_files(c, &r->files, &own, e)) < 0)
                 return k;
-        client = etcd_client_with(&r->files.etcd, own, LOOK_MS);
+        client = etcd_client_with(&r->files.etcd, own, PROBE_TIMEOUT_MS);
         etcd_own_pick(c, &client);
         if ((k = masters_list(c, &client, &members, e)) < 0 || (k = add_components(r, e)) < 0) {
                 snprintf(ret->unwell, sizeof ret->unwell, "%.*s", (int)sizeof ret->unwell - 1, e->message);

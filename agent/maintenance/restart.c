@@ -19,17 +19,17 @@ enum { API_DAYS = 270, API_SPREAD_DAYS = 45, API_ALL_DAYS = 365 };
 enum { TAKE_UP_S = 300 };
 
 static const struct restart_row {
-        enum turn_step step;
+        enum lock_step step;
         const char *component;
         const char *reads;     /* once, when it starts */
         const char *serves[2]; /* leaves that it should take up by itself */
 } rows[RESTARTS] = {
-        { TURN_STEP_CONTROLLER_MANAGER, "kube-controller-manager",
+        { LOCK_STEP_CONTROLLER_MANAGER, "kube-controller-manager",
           .reads = KUBE_DIR "/controller-manager.conf" },
-        { TURN_STEP_SCHEDULER, "kube-scheduler", .reads = KUBE_DIR "/scheduler.conf" },
-        { TURN_STEP_APISERVER, "kube-apiserver", .serves = { "apiserver" } },
+        { LOCK_STEP_SCHEDULER, "kube-scheduler", .reads = KUBE_DIR "/scheduler.conf" },
+        { LOCK_STEP_APISERVER, "kube-apiserver", .serves = { "apiserver" } },
         /* Last: with one or two masters it waits for a person, and would keep the others waiting. */
-        { TURN_STEP_ETCD, "etcd", .serves = { "etcd-server", "etcd-peer" } },
+        { LOCK_STEP_ETCD, "etcd", .serves = { "etcd-server", "etcd-peer" } },
 };
 
 int64_t restart_api_due(const char *node, int64_t started_s) {
@@ -54,17 +54,17 @@ static void look_at_port(const struct config *c, const char *name, struct restar
         struct served_port port;
         struct pki_leaf leaf;
         struct served served;
-        struct trial trial;
+        struct verification verification;
         int64_t due_s;
 
         if (pki_leaf_named(&p, name, &leaf) <= 0 || !served_port_of(c, name, &port) ||
             (due_s = written_since(leaf.path, x->started_s)) == INT64_MAX)
                 return;
         served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
-        trial = trial_load("", name);
-        if (!trial_wants_restart(&trial, &leaf, &served, p.now))
+        verification = verify_load("", name);
+        if (!verify_wants_restart(&verification, &leaf, &served, p.now))
                 return;
-        if (trial_state(&trial, &leaf) != TRIAL_OPEN)
+        if (verify_state(&verification, &leaf) != VERIFY_OPEN)
                 due_s += TAKE_UP_S;
         if (due_s < x->due_s)
                 x->due_s = due_s;
@@ -75,7 +75,7 @@ static void look_at_port(const struct config *c, const char *name, struct restar
 static void find_due(const struct config *c, const struct restart_row *row, struct restart *x) {
         if (row->reads)
                 x->due_s = written_since(row->reads, x->started_s);
-        if (row->step == TURN_STEP_APISERVER) {
+        if (row->step == LOCK_STEP_APISERVER) {
                 x->due_s = restart_api_due(c->node_name, x->started_s);
                 x->ends_s = x->started_s + API_ALL_DAYS * DAY_S;
         }
@@ -108,18 +108,18 @@ int restart_list(const struct config *c, struct restart ret[RESTARTS], struct er
 }
 
 /* Its name tells this occasion from the next one: what came to nothing today says nothing of next year. */
-static void name_change(const struct restart *x, char out[TURN_CHANGE]) {
-        time_t since = x->step == TURN_STEP_APISERVER ? x->started_s : x->due_s;
+static void name_change(const struct restart *x, char out[LOCK_CHANGE]) {
+        time_t since = x->step == LOCK_STEP_APISERVER ? x->started_s : x->due_s;
         char day[16] = "";
         struct tm tm;
 
         if (gmtime_r(&since, &tm))
                 strftime(day, sizeof day, "%Y-%m-%d", &tm);
-        snprintf(out, TURN_CHANGE, "%s of %s", x->component, day);
+        snprintf(out, LOCK_CHANGE, "%s of %s", x->component, day);
 }
 
-void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct turn_due *ret) {
-        *ret = (struct turn_due){ 0 };
+void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct lock_due *ret) {
+        *ret = (struct lock_due){ 0 };
         for (size_t i = 0; i < RESTARTS; i++) {
                 const struct restart *x = &list[i];
 
@@ -133,29 +133,29 @@ void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct tur
 }
 
 /* 1: *ret runs; 0: none does; negative errno. */
-static int find_step(const struct config *c, struct cri *cri, enum turn_step step, struct restart *ret,
+static int find_step(const struct config *c, struct cri *cri, enum lock_step step, struct restart *ret,
                      struct cri_container *container, struct error *e) {
         for (size_t i = 0; i < RESTARTS; i++)
                 if (rows[i].step == step)
                         return find(c, cri, &rows[i], ret, container, e);
-        return error_set(e, EXIT_FAILED, "\"%s\" is no restart", turn_step_word(step));
+        return error_set(e, EXIT_FAILED, "\"%s\" is no restart", lock_step_word(step));
 }
 
-enum turn_effect restart_effect(const struct config *c, enum turn_step step) {
+enum lock_effect restart_effect(const struct config *c, enum lock_step step) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_container container;
         struct restart now = { 0 };
         struct error e;
         int r;
 
-        if (step == TURN_STEP_NONE)
-                return TURN_DONE;
+        if (step == LOCK_STEP_NONE)
+                return LOCK_DONE;
         r = cri_new(c->cri_socket, &cri, &e);
         if (r < 0 || (r = find_step(c, cri, step, &now, &container, &e)) < 0)
-                return TURN_RUNNING; /* nobody can tell: something may be stopped, so the turn stays */
+                return LOCK_RUNNING; /* nobody can tell: something may be stopped, so the turn stays */
         if (r == 0)
-                return TURN_DONE;
-        return now.due_s <= time(NULL) ? TURN_NOT_DONE : TURN_DONE;
+                return LOCK_DONE;
+        return now.due_s <= time(NULL) ? LOCK_NOT_DONE : LOCK_DONE;
 }
 
 /* A server that does not start with its new certificate gets the old one back now, not tomorrow. */
@@ -166,7 +166,7 @@ static void end_trials(void) {
                 (void)unit_start(b, UNIT_CERTS, 0, NULL);
 }
 
-enum turn_result restart_act(const struct config *c, enum turn_step step, uint64_t until_us,
+enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us,
                              struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_container container;
@@ -174,15 +174,15 @@ enum turn_result restart_act(const struct config *c, enum turn_step step, uint64
         int r = cri_new(c->cri_socket, &cri, e);
 
         if (r < 0 || (r = find_step(c, cri, step, &now, &container, e)) < 0)
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (r == 0 || now.due_s > time(NULL))
-                return TURN_WENT;
+                return LOCK_OK;
         if (upkeep_now_us() >= until_us) {
                 error_set(e, EXIT_FAILED, "it took too long to ask");
-                return TURN_FAILS;
+                return LOCK_ERROR;
         }
         r = cri_container_stop(cri, container.id, GRACE_S, e);
-        if (turn_step_stops(step) >= TURN_STOPS_APISERVER)
+        if (lock_step_stops(step) >= LOCK_STOPS_APISERVER)
                 end_trials();
-        return r < 0 ? TURN_UNSURE : TURN_WENT;
+        return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }

@@ -15,7 +15,7 @@
 #include "agent/maintenance/lock.h"
 
 struct restart {
-        enum turn_step step;
+        enum lock_step step;
         const char *component; /* "kube-scheduler" */
         int64_t started_s;     /* of its container; 0: none runs */
         int64_t due_s;         /* from when on it has to be; INT64_MAX: nothing is known that wants it */
@@ -26,14 +26,14 @@ enum { RESTARTS = 4 };
 /* All of them, in the order in which they come. -ENOENT and others with *e: the container runtime does not
  * tell. */
 int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e);
-/* The one that is due now; step TURN_STEP_NONE: none is. */
-void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct turn_due *ret);
+/* The one that is due now; step LOCK_STEP_NONE: none is. */
+void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct lock_due *ret);
 
 /* Of a restart that a journal names. */
-enum turn_effect restart_effect(const struct config *c, enum turn_step step);
+enum lock_effect restart_effect(const struct config *c, enum lock_step step);
 /* Stops the container, if it is still the one that has to go; the kubelet starts the next one. Begins before
  * until_us (CLOCK_BOOTTIME), or not at all. */
-enum turn_result restart_act(const struct config *c, enum turn_step step, uint64_t until_us, struct error *e);
+enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us, struct error *e);
 
 /* Pure: since when an API server that was started then has to be restarted. The masters are some weeks apart,
  * so that what was started together is not due together. */

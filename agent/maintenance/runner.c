@@ -24,23 +24,23 @@ int runner_init(struct runner *r, struct error *e) {
 }
 
 void runner_done(struct runner *r) {
-        if (r->guest)
-                r->guest->free(r->guest);
-        gauge_free(r->gauge);
+        if (r->ops)
+                r->ops->free(r->ops);
+        gap_meter_free(r->gap_meter);
         runner_unlock(r);
         curl_global_cleanup();
 }
 
-static bool same_journal(const struct turn_journal *a, const struct turn_journal *b) {
-        char one[TURN_JOURNAL_MAX], other[TURN_JOURNAL_MAX];
+static bool same_journal(const struct lock_journal *a, const struct lock_journal *b) {
+        char one[LOCK_JOURNAL_MAX], other[LOCK_JOURNAL_MAX];
 
-        return turn_journal_render(a, one, sizeof one) > 0 &&
-               turn_journal_render(b, other, sizeof other) > 0 && !strcmp(one, other);
+        return lock_journal_render(a, one, sizeof one) > 0 &&
+               lock_journal_render(b, other, sizeof other) > 0 && !strcmp(one, other);
 }
 
 /* What this process has seen lately counts on, where nobody else has gone by the journal meanwhile. */
 int runner_lock(struct runner *r, struct error *e) {
-        struct turn_journal now;
+        struct lock_journal now;
         int k;
 
         if (r->lock >= 0)
@@ -51,8 +51,8 @@ int runner_lock(struct runner *r, struct error *e) {
                 runner_unlock(r);
                 return k;
         }
-        if (!r->looked || !same_journal(&now, &r->turn.journal)) {
-                turn_init(&r->turn, &now);
+        if (!r->looked || !same_journal(&now, &r->lock_state.journal)) {
+                lock_init(&r->lock_state, &now);
                 r->looked = node_state_load(&r->etcd.client, r->config->node_name, &r->state, e) == 0;
         }
         return 0;
@@ -68,130 +68,131 @@ void runner_unlock(struct runner *r) {
 
 static void gauge_begin(struct runner *r) {
         const struct config *c = r->config;
-        const struct gauge_question q = {
+        const struct gap_meter_question q = {
                 .url = r->url, .ca_file = r->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
         };
         char host[CONFIG_HOST_PORT_SIZE];
         struct error e;
 
-        enum turn_step step = r->turn.journal.due.step;
+        enum lock_step step = r->lock_state.journal.due.step;
 
         /* A command may reboot the machine, and nobody here would see the end of the gap. */
-        if (r->gauge || r->facts.full || step == TURN_STEP_COMMAND || step == TURN_STEP_MAINTENANCE ||
-            step == TURN_STEP_NEW_AGENT /* which may take this very address away */ || !c->vips.n ||
+        if (r->gap_meter || r->facts.full || step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE ||
+            step == LOCK_STEP_NEW_AGENT /* which may take this very address away */ || !c->vips.n ||
             snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
                 return;
         snprintf(r->url, sizeof r->url, "https://%s/livez",
                  config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
-        if (gauge_new(&q, &r->gauge, &e) < 0)
-                r->gauge = NULL;
-        r->gauge_us = upkeep_now_us();
+        if (gap_meter_new(&q, &r->gap_meter, &e) < 0)
+                r->gap_meter = NULL;
+        r->gap_meter_us = upkeep_now_us();
 }
 
 /* Once this machine is well, the address has answered as long as it does. */
 static void gauge_look(struct runner *r) {
-        enum turn_phase p = r->turn.journal.phase;
-        struct gauge_measure m;
+        enum lock_phase p = r->lock_state.journal.phase;
+        struct gap_meter_measure m;
 
-        if (!r->gauge)
+        if (!r->gap_meter)
                 return;
-        gauge_take(r->gauge, &m);
+        gap_meter_take(r->gap_meter, &m);
         if (m.gap_us > r->state.gap_us)
                 r->state.gap_us = m.gap_us;
-        if (upkeep_now_us() > r->gauge_us + GAUGE_US || p == TURN_IDLE || p == TURN_LATER ||
-            p == TURN_ENDING || (p == TURN_PROVING && r->look.well))
-                gauge_free(TAKE_PTR(r->gauge));
+        if (upkeep_now_us() > r->gap_meter_us + GAUGE_US || p == LOCK_IDLE || p == LOCK_LATER ||
+            p == LOCK_ENDING || (p == LOCK_VERIFYING && r->cluster_probe.well))
+                gap_meter_free(TAKE_PTR(r->gap_meter));
 }
 
 /* ---- one action ---- */
 
 /* Only what was refused before the new file got its name was certainly not done. */
-static enum turn_result keep(const struct turn_journal *j, struct error *e) {
+static enum lock_result keep(const struct lock_journal *j, struct error *e) {
         int k = upkeep_journal_store(j, e);
 
-        return k == 0 ? TURN_WENT : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? TURN_FAILS : TURN_UNSURE;
+        return k == 0 ? LOCK_OK : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
 
-static enum turn_result put(const struct runner *r, const struct turn_action *a, struct error *e) {
-        char text[TURN_RECORD_MAX];
-        int n = turn_record_render(&a->record, text, sizeof text), k;
+static enum lock_result put(const struct runner *r, const struct lock_action *a, struct error *e) {
+        char text[LOCK_RECORD_MAX];
+        int n = lock_record_render(&a->record, text, sizeof text), k;
 
         if (n < 0) {
                 error_memory(e);
-                return TURN_FAILS;
+                return LOCK_ERROR;
         }
-        k = etcd_put_if(&r->etcd.client, TURN_KEY, a->revision, text, (size_t)n, e);
+        k = etcd_put_if(&r->etcd.client, LOCK_KEY, a->revision, text, (size_t)n, e);
         if (k == 0)
                 error_set(e, EXIT_FAILED, "another master was faster");
-        return k > 0 ? TURN_WENT : k == 0 ? TURN_FAILS : TURN_UNSURE;
+        return k > 0 ? LOCK_OK : k == 0 ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
 
-static enum turn_result standby(const struct runner *r, bool on, struct error *e) {
-        int k = on ? aside_step(r->config, r->facts.full, e) : aside_return(r->config, e);
+static enum lock_result standby(const struct runner *r, bool on, struct error *e) {
+        int k = on ? standby_enter(r->config, r->facts.full, e) : standby_leave(r->config, e);
 
         if (on && k == 0 && r->facts.full)
                 error_set(e, EXIT_FAILED,
                           "no other master takes the virtual address; room is made all the same");
-        return k < 0 || (on && k == 0) ? TURN_FAILS : TURN_WENT;
+        return k < 0 || (on && k == 0) ? LOCK_ERROR : LOCK_OK;
 }
 
-static enum turn_result by_guest(const struct runner *r, bool take_back, uint64_t until_us, struct error *e) {
-        if (r->guest && turn_step_is_new(r->turn.journal.due.step))
-                return r->guest->act(r->guest, &r->turn.journal, take_back, until_us, e);
-        error_set(e, EXIT_FAILED, "this step cannot be %s here", take_back ? "taken back" : "done");
-        return TURN_FAILS;
+static enum lock_result by_guest(const struct runner *r, bool roll_back, uint64_t until_us, struct error *e) {
+        if (r->ops && lock_step_is_new(r->lock_state.journal.due.step))
+                return r->ops->act(r->ops, &r->lock_state.journal, roll_back, until_us, e);
+        error_set(e, EXIT_FAILED, "this step cannot be %s here", roll_back ? "taken back" : "done");
+        return LOCK_ERROR;
 }
 
-static enum turn_result act(const struct runner *r, uint64_t until_us, struct error *e) {
-        enum turn_step step = r->turn.journal.due.step;
+static enum lock_result act(const struct runner *r, uint64_t until_us, struct error *e) {
+        enum lock_step step = r->lock_state.journal.due.step;
 
-        if (turn_step_is_new(step))
+        if (lock_step_is_new(step))
                 return by_guest(r, false, until_us, e);
-        if (step == TURN_STEP_DEFRAGMENT)
-                return space_defragment(r->config, &r->etcd, &r->look, r->turn.journal.id, until_us, e);
-        if (step != TURN_STEP_COMMAND && step != TURN_STEP_MAINTENANCE)
+        if (step == LOCK_STEP_DEFRAGMENT)
+                return defrag_run(r->config, &r->etcd, &r->cluster_probe, r->lock_state.journal.id, until_us,
+                                  e);
+        if (step != LOCK_STEP_COMMAND && step != LOCK_STEP_MAINTENANCE)
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
-                return r->begin(r->userdata, &r->turn.journal, until_us, e);
+                return r->begin(r->userdata, &r->lock_state.journal, until_us, e);
         error_set(e, EXIT_FAILED, "whoever asked for it is gone");
-        return TURN_FAILS;
+        return LOCK_ERROR;
 }
 
-static enum turn_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
-        enum turn_result result = space_defragment(r->config, &r->etcd, &r->look, 0, until_us, e);
+static enum lock_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
+        enum lock_result result = defrag_run(r->config, &r->etcd, &r->cluster_probe, 0, until_us, e);
 
-        r->tried |= result != TURN_FAILS;
+        r->tried |= result != LOCK_ERROR;
         return result;
 }
 
-static enum turn_result end_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
+static enum lock_result end_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
         if (upkeep_now_us() < until_us)
-                return etcd_end_nospace(&r->etcd.client, e) < 0 ? TURN_UNSURE : TURN_WENT;
+                return etcd_end_nospace(&r->etcd.client, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         error_set(e, EXIT_FAILED, "it took too long to ask");
-        return TURN_FAILS;
+        return LOCK_ERROR;
 }
 
-static enum turn_result perform(struct runner *r, const struct turn_action *a, struct error *e) {
+static enum lock_result perform(struct runner *r, const struct lock_action *a, struct error *e) {
         switch (a->what) {
-        case TURN_WAIT:
-        case TURN_LOOK:
-                return TURN_WENT;
-        case TURN_KEEP:
+        case LOCK_WAIT:
+        case LOCK_PROBE:
+                return LOCK_OK;
+        case LOCK_WRITE_JOURNAL:
                 return keep(&a->journal, e);
-        case TURN_PUT:
+        case LOCK_PUT:
                 return put(r, a, e);
-        case TURN_STANDBY_ON:
+        case LOCK_STANDBY_ON:
                 gauge_begin(r);
                 __attribute__((fallthrough));
-        case TURN_STANDBY_OFF:
-                return standby(r, a->what == TURN_STANDBY_ON, e);
-        case TURN_ACT:
+        case LOCK_STANDBY_OFF:
+                return standby(r, a->what == LOCK_STANDBY_ON, e);
+        case LOCK_ACT:
                 return act(r, a->until_us, e);
-        case TURN_MAKE_ROOM:
+        case LOCK_FREE_SPACE:
                 return make_room(r, a->until_us, e);
-        case TURN_END_ALARM:
+        case LOCK_DISARM_ALARM:
                 return end_alarm(r, a->until_us, e);
-        case TURN_TAKE_BACK:
+        case LOCK_ROLL_BACK:
                 break;
         }
         return by_guest(r, true, a->until_us, e);
@@ -209,20 +210,20 @@ static void note_due(struct node_state *s, const struct restart list[RESTARTS]) 
 }
 
 /* A person's wish goes first, then a new generation: it may well restart what is due. */
-static void plan(struct runner *r, struct turn_facts *f) {
-        const struct turn_journal *j = &r->turn.journal;
+static void plan(struct runner *r, struct lock_facts *f) {
+        const struct lock_journal *j = &r->lock_state.journal;
         struct restart list[RESTARTS];
-        struct turn_due *ret = &f->due;
+        struct lock_due *ret = &f->due;
         struct error e;
 
-        *ret = r->wish;
+        *ret = r->request;
         *r->blind = '\0';
-        if (r->guest) {
-                r->guest->look(r->guest, &r->etcd, j, ret->step == TURN_STEP_NONE, f);
+        if (r->ops) {
+                r->ops->cluster_probe(r->ops, &r->etcd, j, ret->step == LOCK_STEP_NONE, f);
                 f->now_us = upkeep_now_us();
         }
-        if (ret->step != TURN_STEP_NONE ||
-            (turn_step_is_new(j->due.step) && j->phase != TURN_IDLE && j->phase != TURN_LATER))
+        if (ret->step != LOCK_STEP_NONE ||
+            (lock_step_is_new(j->due.step) && j->phase != LOCK_IDLE && j->phase != LOCK_LATER))
                 return;
         if (restart_list(r->config, list, &e) < 0) {
                 snprintf(r->blind, sizeof r->blind, "no restart is planned: %.200s", e.message);
@@ -233,50 +234,51 @@ static void plan(struct runner *r, struct turn_facts *f) {
 }
 
 /* After the restarts. A person who asks gets one try, whatever the last one has come to. */
-static void plan_space(const struct runner *r, struct turn_facts *f) {
-        const struct look_master *self = look_self(&r->look);
-        struct space_try last = space_last();
+static void plan_space(const struct runner *r, struct lock_facts *f) {
+        const struct master_probe *self = probe_self(&r->cluster_probe);
+        struct defrag_attempt last = defrag_last();
 
         f->force = r->force;
-        f->in_vain = r->wish.step == TURN_STEP_DEFRAGMENT ? r->tried
-                                                          : space_in_vain(&last, r->etcd.at, time(NULL));
-        if (f->due.step == TURN_STEP_NONE && self && self->votes &&
-            space_is_due(&self->space, &last, time(NULL)))
-                f->due = space_step(f->wall_s);
-        if (f->full || f->due.step == TURN_STEP_DEFRAGMENT) {
-                f->sending = space_snapshot_runs(&r->etcd);
+        f->ineffective = r->request.step == LOCK_STEP_DEFRAGMENT
+                                 ? r->tried
+                                 : defrag_was_ineffective(&last, r->etcd.at, time(NULL));
+        if (f->due.step == LOCK_STEP_NONE && self && self->votes &&
+            defrag_is_due(&self->space, &last, time(NULL)))
+                f->due = defrag_step(f->wall_s);
+        if (f->full || f->due.step == LOCK_STEP_DEFRAGMENT) {
+                f->sending = defrag_snapshot_runs(&r->etcd);
                 f->now_us = upkeep_now_us();
         }
 }
 
-enum turn_result runner_round(struct runner *r, struct turn_action *ret, struct error *e) {
-        enum turn_result result;
+enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e) {
+        enum lock_result result;
 
         *e = (struct error){ .status = EXIT_FAILED };
-        facts_gather(r->config, &r->etcd, &r->turn.journal, &r->look, &r->facts);
+        facts_gather(r->config, &r->etcd, &r->lock_state.journal, &r->cluster_probe, &r->facts);
         plan(r, &r->facts);
         plan_space(r, &r->facts);
-        turn_next(&r->turn, &r->facts, ret);
-        if (ret->what == TURN_WAIT && r->guest && r->guest->active &&
-            ret->until_us > r->facts.now_us + GUEST_US)
+        lock_next(&r->lock_state, &r->facts, ret);
+        if (ret->what == LOCK_WAIT && r->ops && r->ops->active && ret->until_us > r->facts.now_us + GUEST_US)
                 ret->until_us = r->facts.now_us + GUEST_US;
         result = perform(r, ret, e);
-        if (ret->what == TURN_KEEP && result == TURN_WENT && ret->journal.phase != r->turn.journal.phase) {
+        if (ret->what == LOCK_WRITE_JOURNAL && result == LOCK_OK &&
+            ret->journal.phase != r->lock_state.journal.phase) {
                 gauge_look(r);
-                node_state_step(&r->state, &r->turn.journal, &ret->journal, r->facts.wall_s);
+                node_state_step(&r->state, &r->lock_state.journal, &ret->journal, r->facts.wall_s);
                 r->told = false;
         }
-        turn_answer(&r->turn, ret, result, upkeep_now_us());
+        lock_answer(&r->lock_state, ret, result, upkeep_now_us());
         return result;
 }
 
 /* ---- between two rounds ---- */
 
-void runner_tell(struct runner *r, const char *why) {
+void runner_publish_state(struct runner *r, const char *why) {
         struct error e;
 
         gauge_look(r);
-        space_alarm_note(r->facts.full ? why : NULL);
+        nospace_alarm_note(r->facts.full ? why : NULL);
         if (r->facts.full) /* a put could only raise the alarm anew */
                 return;
         why = *why ? why : r->blind;
@@ -287,14 +289,14 @@ void runner_tell(struct runner *r, const char *why) {
         r->told = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
 }
 
-void runner_rest(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {
+void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {
         uint64_t now_us;
 
         while (!*stop && (now_us = upkeep_now_us()) < until_us) {
                 uint64_t left_ms = (until_us - now_us) / 1000 + 1;
                 unsigned ms = left_ms < REST_MS ? (unsigned)left_ms : REST_MS;
                 struct error e;
-                int k = r->etcd.at ? etcd_watch(&r->etcd.client, TURN_KEY, r->etcd.at, ms, &e) : -EAGAIN;
+                int k = r->etcd.at ? etcd_watch(&r->etcd.client, LOCK_KEY, r->etcd.at, ms, &e) : -EAGAIN;
 
                 if (k > 0)
                         return;

@@ -21,7 +21,7 @@ static int post(const struct config *c, bool on, bool force, struct error *e) {
                           NULL, e);
 }
 
-void aside_done(struct aside *a) {
+void standby_done(struct standby_state *a) {
         json_decref(a->report);
 }
 
@@ -46,12 +46,12 @@ static bool all_followed(const json_t *before, const json_t *report) {
         return true;
 }
 
-void aside_read(const struct config *c, struct aside *ret) {
+void standby_read(const struct config *c, struct standby_state *ret) {
         const json_t *vip;
         struct error e;
         size_t i;
 
-        *ret = (struct aside){ .standby = true };
+        *ret = (struct standby_state){ .standby = true };
         if (agent_status(c->socket_path, &ret->report, &e) < 0)
                 ret->report = NULL;
         json_array_foreach(json_object_get(ret->report, "vips"), i, vip) {
@@ -60,7 +60,7 @@ void aside_read(const struct config *c, struct aside *ret) {
         }
 }
 
-const json_t *aside_member(const struct aside *a, const char *name) {
+const json_t *standby_member(const struct standby_state *a, const char *name) {
         const json_t *m;
         size_t i;
 
@@ -72,15 +72,15 @@ const json_t *aside_member(const struct aside *a, const char *name) {
         return NULL;
 }
 
-void aside_tell(const struct config *c, const struct aside *now, bool busy) {
-        const json_t *self = aside_member(now, NULL);
+void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy) {
+        const json_t *self = standby_member(now, NULL);
 
         if (self && json_is_true(json_object_get(self, "upkeep")) != busy)
                 agent_post(c->socket_path, "/v1/upkeep", busy ? "{\"on\": true}" : "{\"on\": false}", NULL,
                            NULL);
 }
 
-static bool other_is_degraded(const struct aside *a) {
+static bool other_is_degraded(const struct standby_state *a) {
         const json_t *m;
         size_t i;
 
@@ -94,22 +94,22 @@ static bool other_is_degraded(const struct aside *a) {
         return false;
 }
 
-int aside_step(const struct config *c, bool shared, struct error *e) {
+int standby_enter(const struct config *c, bool shared, struct error *e) {
         struct waiting w = wait_begin(FOLLOW_MS * UINT64_C(1000), PAUSE_MS);
-        CLEANUP(aside_done) struct aside before;
+        CLEANUP(standby_done) struct standby_state before;
         bool followed;
         int r;
 
-        aside_read(c, &before);
+        standby_read(c, &before);
         r = c->vips.n ? post(c, true, shared && other_is_degraded(&before), e) : -ENOENT;
         if (r == -ENOENT)
                 return 1;
         if (r < 0)
                 return r == -EBUSY ? 0 : r;
         do {
-                CLEANUP(aside_done) struct aside now;
+                CLEANUP(standby_done) struct standby_state now;
 
-                aside_read(c, &now);
+                standby_read(c, &now);
                 followed = all_followed(before.report, now.report);
         } while (!followed && wait_more(&w));
         if (followed) {
@@ -121,19 +121,19 @@ int aside_step(const struct config *c, bool shared, struct error *e) {
         return 0;
 }
 
-int aside_return(const struct config *c, struct error *e) {
+int standby_leave(const struct config *c, struct error *e) {
         int r = c->vips.n ? post(c, false, false, e) : 0;
 
         return r == -ENOENT ? 0 : r;
 }
 
-void aside_relieve(const struct config *c, const char *name) {
-        CLEANUP(aside_done) struct aside now;
+void standby_move_vips_from(const struct config *c, const char *name) {
+        CLEANUP(standby_done) struct standby_state now;
         const json_t *vip;
         char body[48];
         size_t i;
 
-        aside_read(c, &now);
+        standby_read(c, &now);
         json_array_foreach(json_object_get(now.report, "vips"), i, vip) {
                 snprintf(body, sizeof body, "{\"group\": %d}",
                          (int)json_integer_value(json_object_get(vip, "virtualRouterID")));

@@ -24,16 +24,16 @@ int upkeep_lock(int *ret_fd, struct error *e) {
 }
 
 static int store(const char *file, const char *text, struct error *e) {
-        int r = pki_mkdir_p(UPKEEP_DIR, 0700);
+        int r = file_mkdir_p(UPKEEP_DIR, 0700);
 
         if (r == 0)
-                r = pki_file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+                r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, file, "cannot be written") : 0;
 }
 
 /* 0 with *ret NULL: there is no such file. */
 static int load(const char *file, size_t max, char **ret, size_t *ret_size, struct error *e) {
-        int r = pki_file_read(file, max, ret, ret_size);
+        int r = file_read(file, max, ret, ret_size);
 
         if (r == -ENOENT) {
                 *ret = NULL;
@@ -43,22 +43,22 @@ static int load(const char *file, size_t max, char **ret, size_t *ret_size, stru
         return r < 0 ? error_errno(e, r, file, "cannot be read") : 0;
 }
 
-int upkeep_journal_load(struct turn_journal *ret, struct error *e) {
+int upkeep_journal_load(struct lock_journal *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = load(TURN_JOURNAL, TURN_JOURNAL_MAX, &text, &size, e);
+        int r = load(LOCK_JOURNAL, LOCK_JOURNAL_MAX, &text, &size, e);
 
-        *ret = (struct turn_journal){ 0 };
+        *ret = (struct lock_journal){ 0 };
         if (r == 0 && text)
-                turn_journal_parse(text, size, ret);
+                lock_journal_parse(text, size, ret);
         return r;
 }
 
-int upkeep_journal_store(const struct turn_journal *j, struct error *e) {
-        char text[TURN_JOURNAL_MAX];
-        int n = turn_journal_render(j, text, sizeof text);
+int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
+        char text[LOCK_JOURNAL_MAX];
+        int n = lock_journal_render(j, text, sizeof text);
 
-        return n < 0 ? error_errno(e, n, TURN_JOURNAL, "cannot be written") : store(TURN_JOURNAL, text, e);
+        return n < 0 ? error_errno(e, n, LOCK_JOURNAL, "cannot be written") : store(LOCK_JOURNAL, text, e);
 }
 
 /* ---- the note ---- */

@@ -14,14 +14,14 @@
 /* An flock, held until the descriptor is closed. -EBUSY: another process goes by the journal now. */
 int upkeep_lock(int *ret_fd, struct error *e);
 
-/* What is not understood is in *ret (TURN_STRANGE). Negative errno with *e: the disk does not tell. */
-int upkeep_journal_load(struct turn_journal *ret, struct error *e);
-int upkeep_journal_store(const struct turn_journal *j, struct error *e);
+/* What is not understood is in *ret (LOCK_UNRECOGNIZED). Negative errno with *e: the disk does not tell. */
+int upkeep_journal_load(struct lock_journal *ret, struct error *e);
+int upkeep_journal_store(const struct lock_journal *j, struct error *e);
 
 /* Of a command, or of a maintenance that has a begin and an end. */
 struct upkeep_note {
         uint64_t id;          /* of the turn it belongs to; 0: there is none */
-        char boot[TURN_BOOT]; /* when it was started */
+        char boot[LOCK_BOOT]; /* when it was started */
         pid_t pid;            /* of a command, 0 otherwise */
         uint64_t started;     /* its start, as /proc tells it: with that the number is never another's */
         bool ended;           /* `maintenance end` was said */

@@ -3,13 +3,13 @@
 #include "agent/clients/etcd_maintenance.h"
 #include "agent/maintenance/facts.h"
 
-const struct look_master *witness_successor(const struct look *l) {
-        const struct look_master *best = NULL;
+const struct master_probe *witness_successor(const struct cluster_probe *l) {
+        const struct master_probe *best = NULL;
         size_t voters = 0, fit = 0;
 
-        for (const struct look_master *m = l->v; m < l->v + l->n; m++) {
+        for (const struct master_probe *m = l->v; m < l->v + l->n; m++) {
                 voters += m->votes;
-                if (!m->votes || m->witness || !m->in_step)
+                if (!m->votes || m->witness || !m->in_sync)
                         continue;
                 fit++;
                 if (!best || m->serves)
@@ -26,21 +26,22 @@ static bool leads(const struct upkeep_etcd *x) {
 }
 
 static bool turn_is_free(struct upkeep_etcd *x) {
-        struct turn_record record;
+        struct lock_record record;
         uint64_t revision;
 
-        return facts_record(x, &record, &revision) == TURN_READ && !*record.node;
+        return facts_record(x, &record, &revision) == LOCK_RECORD_READ && !*record.node;
 }
 
 void witness_yield(const struct config *c) {
-        const struct look_master *to;
+        const struct master_probe *to;
         struct upkeep_etcd x;
-        struct look look;
+        struct cluster_probe cluster_probe;
         struct error e;
 
         if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
                 return;
-        if (look_around(c, &look, &e) < 0 || !(to = witness_successor(&look)) || !turn_is_free(&x))
+        if (probe_masters(c, &cluster_probe, &e) < 0 || !(to = witness_successor(&cluster_probe)) ||
+            !turn_is_free(&x))
                 return;
         if (etcd_move_leader(&x.client, to->id, &e) < 0)
                 clean_line(stderr, "triarch: warning: this witness leads etcd, and %s does not take over: %s",

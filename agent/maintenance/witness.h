@@ -4,12 +4,12 @@
 #define AGENT_MAINTENANCE_WITNESS_H
 
 struct config;
-struct look;
-struct look_master;
+struct cluster_probe;
+struct master_probe;
 
 /* Pure. NULL while the masters in step are no majority by themselves: writes wait for a witness anyway then.
  */
-const struct look_master *witness_successor(const struct look *l);
+const struct master_probe *witness_successor(const struct cluster_probe *l);
 
 /* Where this machine is a witness and leads; says so on stdout, or why not on stderr. Not while somebody has
  * the turn: that master may be about to stop. Blocking. */

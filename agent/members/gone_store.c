@@ -20,7 +20,7 @@ int gone_load(const char *root, struct gone *ret, struct error *e) {
 
         *ret = (struct gone){ 0 };
         if ((r = root_path(path, root, TRIARCH_GONE_FILE)) == 0 &&
-            (r = pki_file_read(path, ETCD_VALUE_MAX, &text, &size)) == 0)
+            (r = file_read(path, ETCD_VALUE_MAX, &text, &size)) == 0)
                 r = gone_parse(text, size, ret);
         if (r < 0 && r != -ENOENT)
                 return error_errno(e, r, TRIARCH_GONE_FILE, "the list of lost machines cannot be read");
@@ -32,7 +32,7 @@ int gone_store(const char *root, const struct gone *g, struct error *e) {
         char path[PATH_MAX];
         int r = text ? root_path(path, root, TRIARCH_GONE_FILE) : -ENOMEM;
 
-        if (r < 0 || (r = pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (r < 0 || (r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
                 return error_errno(e, r, TRIARCH_GONE_FILE, "the list of lost machines cannot be written");
         return 0;
 }

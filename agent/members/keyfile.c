@@ -20,12 +20,12 @@ static int check_rights(const char *path, const struct stat *st, struct error *e
 }
 
 int keyfile_load(const char *path, struct vrrp_keys *ret, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         const char *problem = "";
         unsigned line = 0;
         struct stat st;
         size_t size;
-        int r = pki_file_read_stat(path, KEYFILE_MAX, &text, &size, &st);
+        int r = file_read_stat(path, KEYFILE_MAX, &text, &size, &st);
 
         if (r < 0)
                 return error_at(e, path, 0, 0, "the key cannot be read: %s",

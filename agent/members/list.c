@@ -125,7 +125,7 @@ int members_parse(const char *text, size_t size, const char *path, struct vrrp_l
 int members_load(const char *path, struct vrrp_list *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = pki_file_read(path, MEMBERS_FILE_MAX, &text, &size);
+        int r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
 
         if (r == -ENOENT)
                 return r;
@@ -140,14 +140,14 @@ int members_store(const char *path, const struct vrrp_list *list, struct error *
         int r = -ENOMEM;
 
         if (text)
-                r = pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+                r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, path, "the list of members cannot be written") : 0;
 }
 
 int members_id_load(const char *path, uint64_t *ret) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = pki_file_read(path, MEMBERS_FILE_MAX, &text, &size);
+        int r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
 
         if (r < 0)
                 return r;
@@ -160,6 +160,6 @@ int members_id_store(const char *path, uint64_t id, struct error *e) {
         int r;
 
         snprintf(text, sizeof text, "%016llx\n", (unsigned long long)id);
-        r = pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, path, "the member's id cannot be written") : 0;
 }

@@ -8,21 +8,21 @@
 
 enum { HEX = 2 * PKI_X25519_SIZE };
 
-void reconcile_box_done(struct reconcile_box *b) {
-        pki_wipe_free(b->text);
+void reconcile_envelope_done(struct reconcile_envelope *b) {
+        secret_free(b->text);
         b->text = NULL;
 }
 
-static int own_pair(const struct reconcile *x, struct vip_box_pair *ret, struct error *e) {
+static int own_pair(const struct reconcile *x, struct vip_envelope_pair *ret, struct error *e) {
         char path[PATH_MAX];
 
         if (root_path(path, x->root, TRIARCH_VIP_BOX_KEY) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
-        return vip_box_pair(path, ret, e);
+        return vip_envelope_pair(path, ret, e);
 }
 
 /* 1: *ret is the member's public half; 0: it has none, as with a version that does not seal. */
-static int read_public(struct reconcile *x, uint64_t id, const struct vip_box_pair *own,
+static int read_public(struct reconcile *x, uint64_t id, const struct vip_envelope_pair *own,
                        uint8_t ret[PKI_X25519_SIZE], struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         char key[64], text[HEX + 1];
@@ -42,12 +42,12 @@ static int read_public(struct reconcile *x, uint64_t id, const struct vip_box_pa
 }
 
 /* *ret_all: every listed member can open what is sealed. */
-static int read_listed(struct reconcile *x, const struct vip_box_pair *own, struct vip_box_to *ret,
+static int read_listed(struct reconcile *x, const struct vip_envelope_pair *own, struct vip_envelope_to *ret,
                        bool *ret_all, bool *ret_self, struct error *e) {
         struct reconcile_current now;
         int r = reconcile_read(x, &now, e);
 
-        *ret = (struct vip_box_to){ 0 };
+        *ret = (struct vip_envelope_to){ 0 };
         *ret_self = false;
         for (size_t i = 0; r >= 0 && i < now.record.list.n; i++) {
                 const struct vrrp_list_member *m = &now.record.list.v[i];
@@ -61,7 +61,7 @@ static int read_listed(struct reconcile *x, const struct vip_box_pair *own, stru
         return r < 0 ? r : 0;
 }
 
-static int take_plain(struct reconcile_box *b, struct etcd_value *v, bool all) {
+static int take_plain(struct reconcile_envelope *b, struct etcd_value *v, bool all) {
         b->text = TAKE_PTR(v->data);
         b->size = v->size;
         b->due = all;
@@ -70,53 +70,53 @@ static int take_plain(struct reconcile_box *b, struct etcd_value *v, bool all) {
         return 0;
 }
 
-static int open_sealed(struct reconcile_box *b, const struct etcd_value *v, const struct vip_box_to *to,
-                       const struct vip_box_pair *own, bool listed) {
-        int r = vip_box_open(v->data, v->size, own, &b->text, &b->size);
+static int open_sealed(struct reconcile_envelope *b, const struct etcd_value *v,
+                       const struct vip_envelope_to *to, const struct vip_envelope_pair *own, bool listed) {
+        int r = vip_envelope_open(v->data, v->size, own, &b->text, &b->size);
 
-        b->due = !vip_box_same(to, &b->to);
+        b->due = !vip_envelope_same(to, &b->to);
         b->lost = listed;
         for (size_t i = 0; i < to->n; i++)
-                b->lost &= !vip_box_has(&b->to, to->v[i]);
+                b->lost &= !vip_envelope_has(&b->to, to->v[i]);
         return r == -EACCES ? 0 : r;
 }
 
-int reconcile_box_read(struct reconcile *x, struct reconcile_box *ret, struct error *e) {
+int reconcile_envelope_read(struct reconcile *x, struct reconcile_envelope *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        struct vip_box_pair own = { 0 };
-        struct vip_box_to to;
+        struct vip_envelope_pair own = { 0 };
+        struct vip_envelope_to to;
         bool all, listed;
         int r;
 
-        *ret = (struct reconcile_box){ 0 };
+        *ret = (struct reconcile_envelope){ 0 };
         if ((r = own_pair(x, &own, e)) < 0 || (r = read_listed(x, &own, &ret->to, &all, &listed, e)) < 0 ||
             (r = etcd_get(&x->client, VIP_ETCD_KEYS, &v, e)) < 0) {
-                pki_wipe(&own, sizeof own);
+                secret_wipe(&own, sizeof own);
                 return r;
         }
         ret->revision = v.revision;
         if (v.revision == 0)
                 ret->to.n = all ? ret->to.n : 0;
-        else if ((r = vip_box_read_to(v.data, v.size, &to)) == -EPROTO)
+        else if ((r = vip_envelope_read_to(v.data, v.size, &to)) == -EPROTO)
                 error_set(e, EXIT_FAILED, "etcd's %s is of a newer triarch than this machine's",
                           VIP_ETCD_KEYS);
         else if (r < 0)
                 r = take_plain(ret, &v, all);
         else if ((r = open_sealed(ret, &v, &to, &own, listed)) < 0)
                 error_set(e, EXIT_FAILED, "etcd's %s cannot be opened: %s", VIP_ETCD_KEYS, strerror(-r));
-        pki_wipe(&own, sizeof own);
+        secret_wipe(&own, sizeof own);
         return r < 0 ? r : 0;
 }
 
-int reconcile_box_write(struct reconcile *x, const struct reconcile_box *b, const char *text, size_t size,
-                        struct error *e) {
+int reconcile_envelope_write(struct reconcile *x, const struct reconcile_envelope *b, const char *text,
+                             size_t size, struct error *e) {
         CLEANUP(freep) char *sealed = NULL;
         size_t n;
         int r;
 
         if (b->to.n == 0) /* a listed member of an older version reads plain text only */
                 return etcd_put_if(&x->client, VIP_ETCD_KEYS, b->revision, text, size, e);
-        if ((r = vip_box_seal(&b->to, text, size, &sealed, &n)) < 0) {
+        if ((r = vip_envelope_seal(&b->to, text, size, &sealed, &n)) < 0) {
                 return error_errno(e, r, NULL, "the keys of the virtual address cannot be sealed");
         }
         return etcd_put_if(&x->client, VIP_ETCD_KEYS, b->revision, sealed, n, e);

@@ -12,7 +12,7 @@
 
 enum { WAIT_S = 60, PAUSE_MS = 300, LOOKS = 4 };
 
-static int put_file(const struct reconcile *x, const char *path, const struct reconcile_box *b,
+static int put_file(const struct reconcile *x, const char *path, const struct reconcile_envelope *b,
                     struct error *e) {
         struct phase_ctx ctx = { .root = x->root, .config = x->config };
         gid_t gid;
@@ -20,11 +20,11 @@ static int put_file(const struct reconcile *x, const char *path, const struct re
 
         if (r < 0)
                 return r;
-        r = pki_file_write(path, VIP_KEY_MODE, gid, b->text, b->size, 0);
+        r = file_write(path, VIP_KEY_MODE, gid, b->text, b->size, 0);
         return r < 0 ? error_errno(e, r, path, "the key of the virtual address cannot be written") : 0;
 }
 
-static int parse(const struct reconcile_box *b, struct vrrp_keys *ret, struct error *e) {
+static int parse(const struct reconcile_envelope *b, struct vrrp_keys *ret, struct error *e) {
         const char *problem;
         unsigned line;
 
@@ -34,7 +34,7 @@ static int parse(const struct reconcile_box *b, struct vrrp_keys *ret, struct er
         return -EBADMSG;
 }
 
-static int adopt(struct reconcile *x, const char *path, const struct reconcile_box *b, struct error *e) {
+static int adopt(struct reconcile *x, const char *path, const struct reconcile_envelope *b, struct error *e) {
         struct vrrp_keys keys;
         int r = parse(b, &keys, e);
 
@@ -48,14 +48,14 @@ static int adopt(struct reconcile *x, const char *path, const struct reconcile_b
 /* 1: etcd's were written just now, by this machine or a faster one; 0: nothing is left to do. */
 static int look(struct reconcile *x, const char *path, const char *own, size_t size, uint64_t *ret_revision,
                 struct error *e) {
-        CLEANUP(reconcile_box_done) struct reconcile_box b;
+        CLEANUP(reconcile_envelope_done) struct reconcile_envelope b;
         bool same;
-        int r = reconcile_box_read(x, &b, e);
+        int r = reconcile_envelope_read(x, &b, e);
 
         if (r < 0)
                 return r;
         if (b.revision == 0 || b.lost) { /* this machine's */
-                r = own ? reconcile_box_write(x, &b, own, size, e) : 0;
+                r = own ? reconcile_envelope_write(x, &b, own, size, e) : 0;
                 return r < 0 ? r : own != NULL;
         }
         if (!b.text) /* who has them will see that this machine is listed */
@@ -67,7 +67,7 @@ static int look(struct reconcile *x, const char *path, const char *own, size_t s
         *ret_revision = b.revision;
         if (!b.due)
                 return 0;
-        r = reconcile_box_write(x, &b, b.text, b.size, e);
+        r = reconcile_envelope_write(x, &b, b.text, b.size, e);
         return r < 0 ? r : 1;
 }
 
@@ -82,11 +82,11 @@ int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e)
                 char *own = NULL;
                 size_t size = 0;
 
-                r = pki_file_read(path, (size_t)VRRP_KEYS_TEXT * 4, &own, &size);
+                r = file_read(path, (size_t)VRRP_KEYS_TEXT * 4, &own, &size);
                 r = r < 0 && r != -ENOENT
                             ? error_errno(e, r, path, "the key of the virtual address cannot be read")
                             : look(x, path, own, size, ret_revision, e);
-                pki_wipe_free(own);
+                secret_free(own);
         }
         return r < 0 ? r : 0;
 }
@@ -177,7 +177,7 @@ static int next_step(struct vrrp_keys *keys, const char **ret_what, struct error
 }
 
 /* One step: 1 done, 2 done and the last, 0 another command was faster. */
-static int write_step(struct reconcile *x, const struct reconcile_box *b, struct error *e) {
+static int write_step(struct reconcile *x, const struct reconcile_envelope *b, struct error *e) {
         char text[VRRP_KEYS_TEXT];
         struct vrrp_keys keys;
         const char *what;
@@ -185,7 +185,7 @@ static int write_step(struct reconcile *x, const struct reconcile_box *b, struct
 
         if ((r = parse(b, &keys, e)) == 0 && (r = step = next_step(&keys, &what, e)) > 0 &&
             (r = vrrp_keys_render(&keys, text, sizeof text)) >= 0 &&
-            (r = reconcile_box_write(x, b, text, strlen(text), e)) > 0) {
+            (r = reconcile_envelope_write(x, b, text, strlen(text), e)) > 0) {
                 reconcile_say(x, "%s", what);
                 r = step;
         }
@@ -195,12 +195,12 @@ static int write_step(struct reconcile *x, const struct reconcile_box *b, struct
 }
 
 static int rotate_step(struct reconcile *x, struct error *e) {
-        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        CLEANUP(reconcile_envelope_done) struct reconcile_envelope b = { 0 };
         uint64_t revision;
         int r;
 
         if ((r = keys_revision(x, &revision, e)) < 0 || (r = wait_for_all(x, revision, e)) < 0 ||
-            (r = reconcile_box_read(x, &b, e)) < 0)
+            (r = reconcile_envelope_read(x, &b, e)) < 0)
                 return r;
         if (b.revision != revision || !b.text) /* they were sealed anew while it waited */
                 return 0;
@@ -208,9 +208,10 @@ static int rotate_step(struct reconcile *x, struct error *e) {
 }
 
 /* How many there are; none where this machine cannot read them. */
-static int read_ids(struct reconcile *x, struct reconcile_box *b, uint16_t ret[VRRP_KEYS], struct error *e) {
+static int read_ids(struct reconcile *x, struct reconcile_envelope *b, uint16_t ret[VRRP_KEYS],
+                    struct error *e) {
         struct vrrp_keys keys;
-        int r = reconcile_box_read(x, b, e);
+        int r = reconcile_envelope_read(x, b, e);
 
         if (r < 0 || !b->text)
                 return r;
@@ -222,7 +223,7 @@ static int read_ids(struct reconcile *x, struct reconcile_box *b, uint16_t ret[V
 }
 
 int reconcile_keys_newest(struct reconcile *x, struct error *e) {
-        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        CLEANUP(reconcile_envelope_done) struct reconcile_envelope b = { 0 };
         uint16_t ids[VRRP_KEYS] = { 0 };
         int n = read_ids(x, &b, ids, e);
 
@@ -230,7 +231,7 @@ int reconcile_keys_newest(struct reconcile *x, struct error *e) {
 }
 
 int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e) {
-        CLEANUP(reconcile_box_done) struct reconcile_box b = { 0 };
+        CLEANUP(reconcile_envelope_done) struct reconcile_envelope b = { 0 };
         uint16_t ids[VRRP_KEYS] = { 0 };
         char missing[VRRP_LIST_NAME];
         bool there = false;

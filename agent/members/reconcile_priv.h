@@ -50,19 +50,20 @@ int reconcile_keys_newest(struct reconcile *x, struct error *e);
 int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e);
 
 /* reconcile_envelope.c: the keys as they lie in etcd. */
-struct reconcile_box {
+struct reconcile_envelope {
         uint64_t revision; /* 0: etcd has none */
         char *text;        /* NULL: sealed, and not to this machine */
         size_t size;
-        struct vip_box_to to; /* who they are to be sealed to; none while somebody listed cannot open them */
-        bool due, lost;       /* they are sealed to others than that; to nobody who is listed */
+        struct vip_envelope_to
+                to;     /* who they are to be sealed to; none while somebody listed cannot open them */
+        bool due, lost; /* they are sealed to others than that; to nobody who is listed */
 };
-void reconcile_box_done(struct reconcile_box *b);
+void reconcile_envelope_done(struct reconcile_envelope *b);
 /* This machine's public half is in etcd afterwards, if it is listed. */
-int reconcile_box_read(struct reconcile *x, struct reconcile_box *ret, struct error *e);
+int reconcile_envelope_read(struct reconcile *x, struct reconcile_envelope *ret, struct error *e);
 /* In the place of what was read. 1 written, 0 somebody was faster. */
-int reconcile_box_write(struct reconcile *x, const struct reconcile_box *b, const char *text, size_t size,
-                        struct error *e);
+int reconcile_envelope_write(struct reconcile *x, const struct reconcile_envelope *b, const char *text,
+                             size_t size, struct error *e);
 
 /* reconcile_agent.c: this machine's agent. Where none runs there is nothing to do, and it will begin with the
  * files. */

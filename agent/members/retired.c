@@ -30,7 +30,7 @@ int retired_load(const char *root, struct retired *ret, struct error *e) {
 
         *ret = (struct retired){ 0 };
         if ((r = root_path(path, root, TRIARCH_RETIRED_FILE)) < 0 ||
-            (r = pki_file_read(path, FILE_MAX, &text, &size)) < 0 || (r = retired_parse(text, size, ret)) < 0)
+            (r = file_read(path, FILE_MAX, &text, &size)) < 0 || (r = retired_parse(text, size, ret)) < 0)
                 return error_errno(e, r, TRIARCH_RETIRED_FILE, "it cannot be read");
         return 0;
 }
@@ -43,7 +43,7 @@ int retired_store(const char *root, const struct retired *r, struct error *e) {
         char path[PATH_MAX];
         int k = text ? root_path(path, root, TRIARCH_RETIRED_FILE) : -ENOMEM;
 
-        if (k < 0 || (k = pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (k < 0 || (k = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
                 return error_errno(e, k, TRIARCH_RETIRED_FILE,
                                    "this machine must retire, but cannot note it");
         return 0;

@@ -5,7 +5,7 @@
 
 enum { HEX = 2 * PKI_X25519_SIZE, PLAIN_MAX = 4096 };
 
-static int make_pair(const char *path, struct vip_box_pair *ret) {
+static int make_pair(const char *path, struct vip_envelope_pair *ret) {
         char text[HEX + 2];
         int r = pki_x25519_generate(ret->private, ret->public);
 
@@ -13,27 +13,27 @@ static int make_pair(const char *path, struct vip_box_pair *ret) {
                 return r;
         hex_encode(ret->private, sizeof ret->private, text);
         text[HEX] = '\n';
-        r = pki_file_write(path, 0600, (gid_t)-1, text, HEX + 1, PKI_FILE_EXCL);
-        pki_wipe(text, sizeof text);
+        r = file_write(path, 0600, (gid_t)-1, text, HEX + 1, FILE_EXCL);
+        secret_wipe(text, sizeof text);
         return r;
 }
 
-int vip_box_pair(const char *path, struct vip_box_pair *ret, struct error *e) {
+int vip_envelope_pair(const char *path, struct vip_envelope_pair *ret, struct error *e) {
         char *text = NULL;
         size_t size;
-        int r = pki_file_read(path, HEX + 1, &text, &size);
+        int r = file_read(path, HEX + 1, &text, &size);
 
         if (r == -ENOENT && (r = make_pair(path, ret)) != -EEXIST)
                 return r < 0 ? error_errno(e, r, path,
                                            "the key that opens the virtual address's cannot be made")
                              : 0;
         if (r == -EEXIST) /* somebody was faster */
-                r = pki_file_read(path, HEX + 1, &text, &size);
+                r = file_read(path, HEX + 1, &text, &size);
         if (r == 0 && size == HEX + 1 && text[HEX] == '\n')
                 text[HEX] = '\0';
         if (r == 0)
                 r = hex_decode(text, ret->private, sizeof ret->private);
-        pki_wipe_free(text);
+        secret_free(text);
         if (r == 0)
                 r = pki_x25519_public(ret->private, ret->public);
         return r < 0 ? error_errno(e, r, path,
@@ -43,16 +43,16 @@ int vip_box_pair(const char *path, struct vip_box_pair *ret, struct error *e) {
                      : 0;
 }
 
-bool vip_box_has(const struct vip_box_to *to, const uint8_t public[PKI_X25519_SIZE]) {
+bool vip_envelope_has(const struct vip_envelope_to *to, const uint8_t public[PKI_X25519_SIZE]) {
         for (size_t i = 0; i < to->n; i++)
                 if (!memcmp(to->v[i], public, PKI_X25519_SIZE))
                         return true;
         return false;
 }
 
-bool vip_box_same(const struct vip_box_to *a, const struct vip_box_to *b) {
+bool vip_envelope_same(const struct vip_envelope_to *a, const struct vip_envelope_to *b) {
         for (size_t i = 0; i < a->n; i++)
-                if (!vip_box_has(b, a->v[i]))
+                if (!vip_envelope_has(b, a->v[i]))
                         return false;
         return a->n == b->n;
 }
@@ -91,7 +91,8 @@ static int seal_one(const uint8_t public[PKI_X25519_SIZE], const char *plain, si
         return json_array_append_new(list, json_pack("{s:s, s:s}", "to", to, "box", text)) ? -ENOMEM : 0;
 }
 
-int vip_box_seal(const struct vip_box_to *to, const char *plain, size_t size, char **ret, size_t *ret_size) {
+int vip_envelope_seal(const struct vip_envelope_to *to, const char *plain, size_t size, char **ret,
+                      size_t *ret_size) {
         CLEANUP(jread_decref) json_t *list = json_array(), *o = NULL;
         int r = to->n == 0 || size > PLAIN_MAX ? -EINVAL : 0;
 
@@ -127,7 +128,7 @@ static int read_one(const json_t *o, uint8_t public[PKI_X25519_SIZE], const char
         return jread_object(o, fields, NULL);
 }
 
-int vip_box_read_to(const char *text, size_t size, struct vip_box_to *ret) {
+int vip_envelope_read_to(const char *text, size_t size, struct vip_envelope_to *ret) {
         CLEANUP(jread_decref) json_t *o = NULL;
         const char *box;
         json_t *list;
@@ -138,7 +139,7 @@ int vip_box_read_to(const char *text, size_t size, struct vip_box_to *ret) {
         return r;
 }
 
-static int open_one(const char *box, const struct vip_box_pair *own, char **ret, size_t *ret_size) {
+static int open_one(const char *box, const struct vip_envelope_pair *own, char **ret, size_t *ret_size) {
         struct pki_transcript t = transcript_of(own->public);
         size_t n = strlen(box) / 2;
         CLEANUP(freep) uint8_t *bytes = malloc(n + 1);
@@ -155,8 +156,8 @@ static int open_one(const char *box, const struct vip_box_pair *own, char **ret,
         return 0;
 }
 
-int vip_box_open(const char *text, size_t size, const struct vip_box_pair *own, char **ret,
-                 size_t *ret_size) {
+int vip_envelope_open(const char *text, size_t size, const struct vip_envelope_pair *own, char **ret,
+                      size_t *ret_size) {
         CLEANUP(jread_decref) json_t *o = NULL;
         uint8_t to[PKI_X25519_SIZE];
         const char *box;

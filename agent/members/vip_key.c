@@ -41,13 +41,13 @@ static int put(const char *path, gid_t gid, const struct vrrp_keys *k, unsigned 
         int r = vrrp_keys_render(k, text, sizeof text);
 
         if (r == 0)
-                r = pki_file_write(path, VIP_KEY_MODE, gid, text, strlen(text), flags);
+                r = file_write(path, VIP_KEY_MODE, gid, text, strlen(text), flags);
         OPENSSL_cleanse(text, sizeof text);
         return r;
 }
 
 int vip_key_create(const char *path, gid_t gid, const struct vrrp_keys *k, struct error *e) {
-        int r = put(path, gid, k, PKI_FILE_EXCL);
+        int r = put(path, gid, k, FILE_EXCL);
 
         return r < 0 ? error_errno(e, r, path, "the key cannot be written") : 0;
 }

@@ -119,7 +119,7 @@ void preflight_swap(struct preflight *p, const struct preflight_check *c) {
         const char *nl;
         size_t size;
 
-        if (!host_will_do(p->ctx, "swap") && pki_file_read("/proc/swaps", 65536, &text, &size) == 0 &&
+        if (!host_will_do(p->ctx, "swap") && file_read("/proc/swaps", 65536, &text, &size) == 0 &&
             (nl = strchr(text, '\n')) && nl[1])
                 preflight_add(p, c->level, c->name,
                               "swap is on; the kubelet does not start with it unless failSwapOn is false");
@@ -171,7 +171,7 @@ void preflight_is_one(struct preflight *p, const struct preflight_check *c) {
         if (host_will_do(p->ctx, "sysctls"))
                 return;
         preflight_path_name(name, c->name, c->arg);
-        if (pki_file_read(c->arg, 64, &text, &size) < 0)
+        if (file_read(c->arg, 64, &text, &size) < 0)
                 preflight_add(p, c->level, name, "%s cannot be read", c->arg);
         else if (strcmp(text, "1\n") != 0)
                 preflight_add(p, c->level, name, "%s is %.*s, but pods need 1", c->arg,

@@ -40,9 +40,9 @@ void preflight_runtime_version(struct preflight *p, const struct preflight_check
 }
 
 void preflight_cni(struct preflight *p, const struct preflight_check *c) {
-        char text[RUNTIME_LACKS_SIZE];
+        char text[RUNTIME_MISSING_SIZE];
 
-        if (runtime_cni_lacks(p->ctx, text))
+        if (runtime_cni_missing(p->ctx, text))
                 preflight_add(p, c->level, c->name, "%s", text);
 }
 

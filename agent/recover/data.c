@@ -33,7 +33,7 @@ static int write_fresh(struct recover *x, const char *dir) {
                                     .key = UPKEEP_PAUSED,
                                     .value = paused };
         uint64_t ids[2];
-        int r = paused ? pki_mkdir_p(x->data_dir, 0700) : -ENOMEM;
+        int r = paused ? file_mkdir_p(x->data_dir, 0700) : -ENOMEM;
 
         if (r < 0)
                 return r;
@@ -67,7 +67,7 @@ bool recover_data_in_use(const struct recover *x) {
         CLEANUP(closep) int fd = -1;
         char path[PATH_MAX];
 
-        return root_path(path, x->data_dir, "/member/snap/db") == 0 && (fd = pki_file_open(path)) >= 0 &&
+        return root_path(path, x->data_dir, "/member/snap/db") == 0 && (fd = file_open(path)) >= 0 &&
                flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 }
 
@@ -100,8 +100,8 @@ static int swap_log(const struct recover *x) {
         int r;
 
         if ((r = root_path(path, x->data_dir, "/" FRESH "/wal/" MEMBER_DIR_WAL)) < 0 ||
-            (r = pki_file_read_stat(path, WAL_MAX, &log, &size, &owner)) < 0 ||
-            (r = pki_mkdir_p(x->wal_dir, 0700)) < 0)
+            (r = file_read_stat(path, WAL_MAX, &log, &size, &owner)) < 0 ||
+            (r = file_mkdir_p(x->wal_dir, 0700)) < 0)
                 return r;
         if (!(dir = opendir(x->wal_dir)))
                 return -errno;
@@ -109,7 +109,7 @@ static int swap_log(const struct recover *x) {
                 if (!strcmp(strchrnul(d->d_name, '.'), ".wal"))
                         r = set_aside(dirfd(dir), x->wal_dir, d->d_name);
         if (r < 0 || (r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0 ||
-            (r = pki_file_write(path, 0600, (gid_t)-1, log, size, PKI_FILE_EXCL)) < 0)
+            (r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
                 return r;
         return lchown(path, owner.st_uid, owner.st_gid) < 0 ? -errno : 0;
 }

@@ -44,7 +44,7 @@ static const struct ynode *find(const struct ydocs *config, const struct used *u
 
 static void wipe(struct ynode *n) {
         if (n->value)
-                pki_wipe(n->value, strlen(n->value));
+                secret_wipe(n->value, strlen(n->value));
         for (size_t i = 0; i < n->n; i++)
                 wipe(n->items[i]);
 }

@@ -27,7 +27,7 @@ int recover_journal_load(const char *root, struct recover_journal *ret, struct e
         int r = root_path(path, root, RECOVER_JOURNAL);
 
         *ret = (struct recover_journal){ 0 };
-        if (r == 0 && (r = pki_file_read(path, MEMBERS_FILE_MAX, &text, &size)) == 0)
+        if (r == 0 && (r = file_read(path, MEMBERS_FILE_MAX, &text, &size)) == 0)
                 r = recover_journal_parse(text, size, ret);
         if (r == 0 || r == -ENOENT)
                 return 0;
@@ -44,7 +44,7 @@ int recover_journal_store(const char *root, const struct recover_journal *j, str
         char path[PATH_MAX];
         int r = text ? root_path(path, root, RECOVER_JOURNAL) : -ENOMEM;
 
-        if (r < 0 || (r = pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (r < 0 || (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
                 return error_errno(e, r, RECOVER_JOURNAL, "cannot be written");
         return 0;
 }

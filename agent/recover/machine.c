@@ -15,7 +15,7 @@ static char *on_disk(const char *root, const char *below, const char *path) {
         size_t size;
 
         if (root_path_below(real, root, below, path + 1) < 0 ||
-            pki_file_read(real, SNAPSHOT_FILE_MAX, &text, &size) < 0)
+            file_read(real, SNAPSHOT_FILE_MAX, &text, &size) < 0)
                 return NULL;
         return text;
 }
@@ -40,7 +40,7 @@ int recover_check_readable(const struct recover *x, const char *path, struct err
 }
 
 int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX];
         int r;
 
@@ -66,7 +66,7 @@ static bool has_address(const char *address) {
 }
 
 static bool has_name(const struct recover *x) {
-        CLEANUP(pki_wipe_freep) char *flags = recover_file(x, PKI_KUBELET_HOME "/kubeadm-flags.env");
+        CLEANUP(secret_freep) char *flags = recover_file(x, PKI_KUBELET_HOME "/kubeadm-flags.env");
         char name[HOST_NAME_MAX + 1] = "";
 
         (void)gethostname(name, sizeof name - 1);
@@ -108,7 +108,7 @@ static int no_master(const struct recover *x, struct error *e) {
 }
 
 static int read_config(struct recover *x, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char ca[PATH_MAX];
         int r = recover_check_readable(x, TRIARCH_CONFIG_FILE, e);
 
@@ -181,9 +181,8 @@ static int fill_in(const struct recover *x, const struct source_file *f, gid_t a
         char path[PATH_MAX], dir[PATH_MAX];
         int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
 
-        if (r == 0 && (r = pki_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), 0755)) == 0)
-                r = pki_file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size,
-                                   PKI_FILE_EXCL);
+        if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), 0755)) == 0)
+                r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
         return r < 0 && r != -EEXIST ? error_errno(e, r, path, "cannot be written") : 0;
 }
 
@@ -198,7 +197,7 @@ int recover_machine_fill(struct recover *x, struct error *e) {
                 return 0;
         recover_say("taking keys and configuration of %s from the snapshot", x->config->node_name);
         if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
-            (r = pki_file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
+            (r = file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
                 return error_errno(e, r, RECOVER_BARE, "cannot be written");
         r = phase_agent_gid(&ctx, &agent, e);
         for (const struct source_file *f = x->source->files; f && r >= 0; f = f->next)

@@ -178,7 +178,7 @@ static int make(const char *path, const struct part *p, const struct database *d
         int r;
 
         if (!p->write)
-                return pki_mkdir_p(path, 0700);
+                return file_mkdir_p(path, 0700);
         if (!(file = fopen(path, "wxe")) || fchmod(fileno(file), 0600) < 0)
                 return -errno;
         if ((r = p->write(file, d, f)) < 0)

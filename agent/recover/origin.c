@@ -91,7 +91,7 @@ int recover_check_origin(const struct recover *x, struct error *e) {
         int r;
 
         if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
-            (r = pki_file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0)
+            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0)
                 return error_errno(e, r, path, "cannot be read");
         v.own_ca = ca;
         if ((r = database_each(&x->source->db, on_key, &v)) < 0)

@@ -159,7 +159,7 @@ static int check_version(const struct recover *x, const struct static_pod *api, 
         if (!dot || static_pod_image(api, &image) < 0 || *image.tag != 'v')
                 return 0;
         snprintf(minor, sizeof minor, "%.*s.0", (int)(strchrnul(dot + 1, '.') - theirs), theirs);
-        if (in_force_compare(image.tag, minor) >= 0)
+        if (live_config_compare(image.tag, minor) >= 0)
                 return 0;
         return error_at(
                 e, x->from, 0, 0,
@@ -175,7 +175,7 @@ static const char *keys_in(const struct source *s) {
 
 static int check_keys(const struct recover *x, const struct static_pod *api, struct error *e) {
         const char *flag = static_pod_flag(api, "encryption-provider-config"), *had = keys_in(x->source);
-        CLEANUP(pki_wipe_freep) char *have = NULL;
+        CLEANUP(secret_freep) char *have = NULL;
         char path[PATH_MAX] = "its --encryption-provider-config", missing[ENCRYPTION_TEXT];
         int r;
 

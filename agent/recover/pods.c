@@ -34,7 +34,7 @@ bool recover_pod_is_stopped(const char *file) {
 
 /* By a copy: /etc and /var may be two file systems. One that the operator has put back meanwhile stays. */
 static int move(const struct recover *x, const struct pod *p, bool back, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char from[PATH_MAX], dir[PATH_MAX], to[PATH_MAX];
         struct stat st;
         size_t size;
@@ -44,12 +44,12 @@ static int move(const struct recover *x, const struct pod *p, bool back, struct 
             root_path(dir, x->root, back ? KUBE_MANIFESTS_DIR : PARKED) < 0 ||
             root_path_below(to, "", dir, p->file) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        if ((r = pki_file_read_stat(from, YAML_MAX_SIZE, &text, &size, &st)) == -ENOENT)
+        if ((r = file_read_stat(from, YAML_MAX_SIZE, &text, &size, &st)) == -ENOENT)
                 return 0;
-        if (r == 0 && (r = pki_mkdir_p(dir, 0700)) == 0)
-                r = pki_file_write(to, st.st_mode & 0777, st.st_gid, text, size, back ? PKI_FILE_EXCL : 0);
+        if (r == 0 && (r = file_mkdir_p(dir, 0700)) == 0)
+                r = file_write(to, st.st_mode & 0777, st.st_gid, text, size, back ? FILE_EXCL : 0);
         if (r == 0 || (back && r == -EEXIST))
-                r = pki_file_remove(from);
+                r = file_remove(from);
         return r < 0 ? error_errno(e, r, from, "cannot be moved to %s", dir) : 0;
 }
 

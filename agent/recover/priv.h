@@ -13,7 +13,7 @@ void recover_say(const char *fmt, ...) PRINTF_LIKE(1, 2);
 /* machine.c */
 /* Fills in config, bare, client, the directories and self. */
 int recover_machine_read(struct recover *x, struct error *e);
-/* A file as it will be: this machine's, or on a bare one the snapshot's. NULL: none. pki_wipe_free(). */
+/* A file as it will be: this machine's, or on a bare one the snapshot's. NULL: none. secret_free(). */
 char *recover_file(const struct recover *x, const char *path);
 /* Fails if the file exists but cannot be read. A permission error must not look like a lost file. */
 int recover_check_readable(const struct recover *x, const char *path, struct error *e);

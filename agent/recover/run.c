@@ -24,7 +24,7 @@ void recover_say(const char *fmt, ...) {
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at) {
         (void)st;
         (void)at;
-        return type == FTW_DP ? (rmdir(path) < 0 ? errno : 0) : -pki_file_remove(path);
+        return type == FTW_DP ? (rmdir(path) < 0 ? errno : 0) : -file_remove(path);
 }
 
 static int remove_all(const struct recover *x, const char *path, struct error *e) {
@@ -75,20 +75,20 @@ static int give_up(struct recover *x, struct error *e) {
  * would take that for an unnoticed restore and wait ten minutes for masters that no longer exist. */
 static int forget_lock_number(const struct recover *x, struct error *e) {
         CLEANUP(freep) char *before = NULL;
-        char path[PATH_MAX], after[TURN_JOURNAL_MAX];
-        struct turn_journal j;
+        char path[PATH_MAX], after[LOCK_JOURNAL_MAX];
+        struct lock_journal j;
         size_t size;
         int r;
 
-        if ((r = root_path(path, x->root, TURN_JOURNAL)) < 0 ||
-            (r = pki_file_read(path, TURN_JOURNAL_MAX, &before, &size)) < 0)
+        if ((r = root_path(path, x->root, LOCK_JOURNAL)) < 0 ||
+            (r = file_read(path, LOCK_JOURNAL_MAX, &before, &size)) < 0)
                 return r == -ENOENT ? 0 : error_errno(e, r, path, "cannot be read");
-        turn_journal_parse(before, size, &j);
-        if (j.phase == TURN_STRANGE)
+        lock_journal_parse(before, size, &j);
+        if (j.phase == LOCK_UNRECOGNIZED)
                 return 0;
         j.seen = 0;
-        if ((r = turn_journal_render(&j, after, sizeof after)) < 0 ||
-            (r = pki_file_write(path, 0600, (gid_t)-1, after, strlen(after), 0)) < 0)
+        if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
+            (r = file_write(path, 0600, (gid_t)-1, after, strlen(after), 0)) < 0)
                 return error_errno(e, r, path, "cannot be written");
         return 0;
 }
@@ -153,8 +153,8 @@ static int begin(struct recover *x, struct error *e) {
 
         if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0 || (r = recover_data_make(x, e)) < 0)
                 return r;
-        if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0 ||
-            (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0)
+        if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
+            (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, dir, "cannot be made");
         if ((r = recover_machine_fill(x, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
                 return r;

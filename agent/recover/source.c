@@ -11,7 +11,7 @@ void source_free(struct source *s) {
                 return;
         for (struct source_file *f; (f = s->files); free(f)) {
                 s->files = f->next;
-                pki_wipe(f->text, f->size);
+                secret_wipe(f->text, f->size);
                 free(f->text);
         }
         database_done(&s->db);

@@ -28,7 +28,7 @@ static void backup_done(struct backup *b) {
         archive_lib_unload(&b->lib);
         EVP_MD_CTX_free(b->sha256);
         closep(&b->fd);
-        pki_wipe(b->block, sizeof b->block);
+        secret_wipe(b->block, sizeof b->block);
 }
 
 static int read_block(struct backup *b, struct error *e) {

@@ -45,7 +45,7 @@ static uint64_t read_member_id(const char *database) {
 }
 
 static int copy_file(const struct source *s, const char *path, struct error *e) {
-        CLEANUP(closep) int fd = pki_file_open(path);
+        CLEANUP(closep) int fd = file_open(path);
         char block[1 << 16];
         struct stat before;
         ssize_t n;

@@ -66,7 +66,7 @@ static void fail_over(struct service *s, struct dns_target *t) {
         t->armed = r < 0;
 }
 
-static int lock_holder(const struct config *c, struct turn_record *ret, struct error *e) {
+static int lock_holder(const struct config *c, struct lock_record *ret, struct error *e) {
         struct upkeep_etcd etcd;
         int r = upkeep_etcd_init(&etcd, c, e);
 
@@ -79,7 +79,7 @@ static int lock_holder(const struct config *c, struct turn_record *ret, struct e
 static int spread(struct service *s, struct error *e) {
         const struct kube_ref all_nodes = { .api_version = "v1", .kind = "Node" };
         CLEANUP(jread_decref) json_t *nodes = NULL;
-        struct turn_record lock;
+        struct lock_record lock;
         struct dns_plan plan;
         int r;
 

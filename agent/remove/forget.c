@@ -6,20 +6,20 @@
 
 enum { TRIES = 5 };
 
-int upkeep_turn_read(const struct etcd_client *c, struct turn_record *ret, uint64_t *ret_revision,
+int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
                      struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        int r = etcd_get(c, TURN_KEY, &v, e);
+        int r = etcd_get(c, LOCK_KEY, &v, e);
 
-        *ret = (struct turn_record){ 0 };
+        *ret = (struct lock_record){ 0 };
         *ret_revision = v.revision;
-        if (r < 0 || v.revision == 0 || turn_record_parse(v.data, v.size, ret) == 0)
+        if (r < 0 || v.revision == 0 || lock_record_parse(v.data, v.size, ret) == 0)
                 return r;
-        error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version: update triarch", TURN_KEY);
+        error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version: update triarch", LOCK_KEY);
         return -EPROTO;
 }
 
-int upkeep_holder(const struct etcd_client *c, struct turn_record *ret, struct error *e) {
+int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e) {
         uint64_t revision;
         int r = upkeep_turn_read(c, ret, &revision, e);
 
@@ -28,17 +28,17 @@ int upkeep_holder(const struct etcd_client *c, struct turn_record *ret, struct e
 
 static int forget_turn(const struct etcd_client *c, const char *node, struct error *e) {
         for (unsigned i = 0; i < TRIES; i++) {
-                char text[TURN_RECORD_MAX];
-                struct turn_record record;
+                char text[LOCK_RECORD_MAX];
+                struct lock_record record;
                 uint64_t revision;
                 int r = upkeep_turn_read(c, &record, &revision, e);
                 bool had = !strcmp(record.node, node);
 
-                if (r < 0 || !turn_record_drop(&record, node))
+                if (r < 0 || !lock_record_drop(&record, node))
                         return r;
-                if ((r = turn_record_render(&record, text, sizeof text)) < 0)
+                if ((r = lock_record_render(&record, text, sizeof text)) < 0)
                         return error_memory(e);
-                if ((r = etcd_put_if(c, TURN_KEY, revision, text, (size_t)r, e)) != 0)
+                if ((r = etcd_put_if(c, LOCK_KEY, revision, text, (size_t)r, e)) != 0)
                         return r < 0 ? r : had;
         }
         error_set(e, EXIT_FAILED, "the turn changes all the time; try again");
@@ -46,7 +46,7 @@ static int forget_turn(const struct etcd_client *c, const char *node, struct err
 }
 
 int upkeep_forget(const struct etcd_client *c, const char *node, struct error *e) {
-        static const char *const prefixes[] = { UPKEEP_NODES, NEWS_KEYS };
+        static const char *const prefixes[] = { UPKEEP_NODES, PEER_STATUS_KEYS };
         char key[512];
         int r = 0;
 

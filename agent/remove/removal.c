@@ -35,7 +35,7 @@ static int note_open(void *userdata, const struct etcd_value *v) {
 }
 
 /* The turn comes before the look: if it is still the same when it is taken, nothing has begun in between. */
-int removal_look(struct removal *r, const struct config *c, const char *endpoint, struct error *e) {
+int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e) {
         struct etcd_client hasty;
         int k, turn;
 
@@ -45,12 +45,12 @@ int removal_look(struct removal *r, const struct config *c, const char *endpoint
         r->x.agent = true;
         etcd_own_pick(c, &r->x.client);
         hasty = r->x.client;
-        hasty.timeout_ms = LOOK_MS;
-        turn = upkeep_turn_read(&hasty, &r->turn, &r->turn_revision, e);
+        hasty.timeout_ms = PROBE_TIMEOUT_MS;
+        turn = upkeep_turn_read(&hasty, &r->turn, &r->lock_revision, e);
         if ((k = roster_read(c, &r->x.client, &r->roster, e)) < 0 || !r->roster.agreed)
                 return k;
         if (turn < 0 && /* an election was under way */
-            ((k = upkeep_turn_read(&r->x.client, &r->turn, &r->turn_revision, e)) < 0 ||
+            ((k = upkeep_turn_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
              (k = roster_read(c, &r->x.client, &r->roster, e)) < 0))
                 return k;
         return etcd_each(&r->x.client, REMOVAL_PREFIX, note_open, r, e);
@@ -87,23 +87,23 @@ int removal_check_turn(const struct removal *r, const struct leaver *old, struct
 }
 
 static int take_turn(struct removal *r, const struct leaver *old, struct error *e) {
-        struct turn_record t = r->turn;
-        char text[TURN_RECORD_MAX];
+        struct lock_record t = r->turn;
+        char text[LOCK_RECORD_MAX];
         int k = removal_check_turn(r, old, e);
 
         if (k < 0)
                 return k;
         t.number++;
         t.id = old->id;
-        t.stops = TURN_STOPS_MACHINE;
+        t.stops = LOCK_STOPS_MACHINE;
         t.since_s = time(NULL);
         t.held = false;
         *t.boot = '\0';
         memcpy(t.node, old->name, sizeof t.node);
         memcpy(t.step, STEP, sizeof STEP);
-        if ((k = turn_record_render(&t, text, sizeof text)) < 0)
+        if ((k = lock_record_render(&t, text, sizeof text)) < 0)
                 return error_memory(e);
-        if ((k = etcd_put_if(&r->x.client, TURN_KEY, r->turn_revision, text, (size_t)k, e)) == 0)
+        if ((k = etcd_put_if(&r->x.client, LOCK_KEY, r->lock_revision, text, (size_t)k, e)) == 0)
                 return error_file(e, -EBUSY, NULL, "another master has taken the turn just now; try again");
         return k;
 }
@@ -120,11 +120,11 @@ static int mark(struct removal *r, const struct leaver *old, struct error *e) {
 
 /* Where this fails, clients feel an election in the place of a planned move. */
 static void relieve(const struct removal *r, const struct roster_master *old) {
-        struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, LOOK_MS);
+        struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, PROBE_TIMEOUT_MS);
         struct error unused;
 
         if (old->owner)
-                aside_relieve(r->x.config, old->who.name);
+                standby_move_vips_from(r->x.config, old->who.name);
         for (const struct roster_master *m = r->roster.v; old->leads && m < r->roster.v + r->roster.n; m++)
                 if (m != old && m->up && m->serves && etcd_move_leader(&its, m->who.id, &unused) == 0)
                         return;
@@ -224,7 +224,7 @@ static int change_key(struct removal *r, const struct leaver *old, struct error 
 
 /* A successor of its name may have a turn of its own by now. */
 static int free_turn(struct removal *r, const struct leaver *old, struct error *e) {
-        struct turn_record t;
+        struct lock_record t;
         int k = upkeep_holder(&r->x.client, &t, e);
 
         if (k < 0 || (!strcmp(t.node, old->name) && t.id != old->id && is_taken_over(r, old, old->name)))

@@ -16,14 +16,14 @@
 struct removal {
         struct reconcile x;
         struct roster roster;
-        struct turn_record turn; /* as it was before the look */
-        uint64_t turn_revision;
+        struct lock_record turn; /* as it was before the look */
+        uint64_t lock_revision;
         struct leaver open[ETCD_MAX_MEMBERS]; /* whose removal was begun and not finished */
         size_t n_open;
 };
 
 /* Changes nothing. endpoint: as of reconcile_init(). Without a quorum only the roster is filled. */
-int removal_look(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
+int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
 /* The quorum as it is, and without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to);
 /* -EBUSY with *e: another master has the turn. */

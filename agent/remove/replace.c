@@ -51,7 +51,7 @@ static int try_once(struct join *j, const struct leaver *old, bool joined, unsig
         const char *endpoint =
                 joined || !j->state.n_endpoints ? NULL : j->state.endpoints[turn % j->state.n_endpoints];
         struct removal r;
-        int k = removal_look(&r, j->config, endpoint, e);
+        int k = removal_probe(&r, j->config, endpoint, e);
 
         return k < 0 ? k : joined ? conclude(&r, old, e) : make_room(j, &r, old, e);
 }

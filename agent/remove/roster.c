@@ -10,7 +10,7 @@ static int read_members(const struct config *c, struct etcd_client client, struc
                         struct roster *ret, struct error *e) {
         int r;
 
-        client.timeout_ms = LOOK_MS;
+        client.timeout_ms = PROBE_TIMEOUT_MS;
         if ((r = masters_list(c, &client, m, e)) == -EAGAIN)
                 r = masters_list(c, &client, m, e);
         ret->agreed = r == 0;
@@ -32,7 +32,7 @@ static int find_witnesses(const struct etcd_client *client, struct roster *ret, 
         return 0;
 }
 
-static void fill(const struct etcd_member *m, const struct look_master *seen, const json_t *said,
+static void fill(const struct etcd_member *m, const struct master_probe *seen, const json_t *said,
                  bool external, struct roster_master *ret) {
         bool heard =
                 json_is_true(json_object_get(said, "self")) || json_is_true(json_object_get(said, "session"));
@@ -42,7 +42,7 @@ static void fill(const struct etcd_member *m, const struct look_master *seen, co
                                        .self = seen->self,
                                        .learner = m->learner,
                                        .leads = seen->leads,
-                                       .up = external ? seen->serves || heard : seen->in_step,
+                                       .up = external ? seen->serves || heard : seen->in_sync,
                                        .answers = seen->runs || seen->serves,
                                        .serves = seen->serves,
                                        .unheard = said && !heard,
@@ -63,18 +63,19 @@ static int by_name(const void *a, const void *b) {
 
 int roster_read(const struct config *c, const struct etcd_client *client, struct roster *ret,
                 struct error *e) {
-        CLEANUP(aside_done) struct aside aside = { 0 };
+        CLEANUP(standby_done) struct standby_state standby_state = { 0 };
         struct etcd_members m;
-        struct look look;
+        struct cluster_probe cluster_probe;
         int r;
 
         *ret = (struct roster){ .external = c->etcd_external.endpoints.n > 0 };
-        if ((r = read_members(c, *client, &m, ret, e)) < 0 || (r = look_at(c, &m, &look, e)) < 0)
+        if ((r = read_members(c, *client, &m, ret, e)) < 0 ||
+            (r = probe_master_at(c, &m, &cluster_probe, e)) < 0)
                 return r;
-        aside_read(c, &aside);
+        standby_read(c, &standby_state);
         for (ret->n = 0; ret->n < m.n; ret->n++) {
-                fill(&m.v[ret->n], &look.v[ret->n], aside_member(&aside, m.v[ret->n].name), ret->external,
-                     &ret->v[ret->n]);
+                fill(&m.v[ret->n], &cluster_probe.v[ret->n], standby_member(&standby_state, m.v[ret->n].name),
+                     ret->external, &ret->v[ret->n]);
                 ret->v[ret->n].unheard &= config_by_majority(c);
         }
         qsort(ret->v, ret->n, sizeof ret->v[0], by_name);

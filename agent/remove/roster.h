@@ -13,9 +13,9 @@ struct roster_master {
         bool up;      /* it counts for the quorum now; beside an external etcd: it serves or is heard */
         bool answers; /* its etcd or its API server does, however they are */
         bool serves;
-        bool unheard;       /* it has a vote for the address, and the agent here does not hear it */
-        bool owner;         /* of a virtual address */
-        char why[LOOK_WHY]; /* it is not up, or does not serve; "" */
+        bool unheard;                /* it has a vote for the address, and the agent here does not hear it */
+        bool owner;                  /* of a virtual address */
+        char why[PROBE_REASON_SIZE]; /* it is not up, or does not serve; "" */
 };
 struct roster {
         struct roster_master v[ETCD_MAX_MEMBERS]; /* by name */

@@ -74,7 +74,7 @@ int anonymous_check_text(const struct static_pod *pod, const char *file, const c
 int anonymous_check(const char *root, const struct file_set *shared, const struct static_pod *pod,
                     struct error *e) {
         const char *path = static_pod_flag(pod, "authentication-config");
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char file[PATH_MAX], real[PATH_MAX];
         const char *given = path && shared ? file_set_text_at(shared, path) : NULL;
         size_t size;
@@ -82,7 +82,7 @@ int anonymous_check(const char *root, const struct file_set *shared, const struc
         if (given)
                 return anonymous_check_text(pod, path, given, strlen(given), e);
         if (!path || static_pod_host_path(pod, path, file) < POD_MOUNT_FILE ||
-            root_path(real, root, file) < 0 || pki_file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
+            root_path(real, root, file) < 0 || file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
                 return 0;
         return anonymous_check_text(pod, file, text, size, e);
 }

@@ -10,7 +10,7 @@ static void show(const struct phase_ctx *ctx, const char *path, const char *data
         char real[PATH_MAX];
         size_t size;
 
-        if (phase_path(ctx, path, real) && pki_file_read(real, SHOWN_MAX, &old, &size) < 0)
+        if (phase_path(ctx, path, real) && file_read(real, SHOWN_MAX, &old, &size) < 0)
                 old = NULL;
         diff_print(stdout, "    ", old ? old : "", data);
         fflush(stdout);

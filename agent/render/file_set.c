@@ -10,7 +10,7 @@
 void file_set_done(struct file_set *s) {
         for (size_t i = 0; i < s->n; i++) {
                 free(s->v[i].name);
-                pki_wipe_free(s->v[i].text);
+                secret_free(s->v[i].text);
         }
         *s = (struct file_set){ 0 };
 }
@@ -65,7 +65,7 @@ static int by_name(const void *a, const void *b) {
 
 /* The name of the directory is a stored format: every release must compute the same one. */
 static int name_directory(const json_t *o, struct file_set *s) {
-        CLEANUP(pki_wipe_freep) char *text = json_dumps(o, JSON_COMPACT | JSON_SORT_KEYS);
+        CLEANUP(secret_freep) char *text = json_dumps(o, JSON_COMPACT | JSON_SORT_KEYS);
         char digest[FILE_DIGEST_SIZE];
 
         if (!text)
@@ -101,7 +101,7 @@ int file_set_from_json(const json_t *o, struct file_set *ret) {
 /* ---- directories ---- */
 
 static int read_file(const char *dir, const char *name, json_t *into, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX];
         struct stat st;
         size_t size;
@@ -111,7 +111,7 @@ static int read_file(const char *dir, const char *name, json_t *into, struct err
                 return error_at(e, path, 0, 0,
                                 "is not a regular file. Put all shared files directly into files.directory");
         if (r == 0)
-                r = pki_file_read(path, FILE_SET_BYTES, &text, &size);
+                r = file_read(path, FILE_SET_BYTES, &text, &size);
         if (r == -EFBIG)
                 return error_at(e, path, 0, 0, "exceeds the limit of %d KiB for files.directory. " MOVE_IT,
                                 FILE_SET_BYTES / 1024);
@@ -176,16 +176,16 @@ int file_set_import(const char *root, struct config *c, struct file_set *ret, st
 }
 
 static int store_file(const char *dir, const struct shared_file *f, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *old = NULL;
+        CLEANUP(secret_freep) char *old = NULL;
         char path[PATH_MAX];
         size_t size;
         int r = root_path_below(path, "", dir, f->name);
 
-        if (r == 0 && pki_file_read(path, FILE_SET_BYTES, &old, &size) == 0 && size == strlen(f->text) &&
+        if (r == 0 && file_read(path, FILE_SET_BYTES, &old, &size) == 0 && size == strlen(f->text) &&
             !strcmp(old, f->text))
                 return 0;
         if (r == 0)
-                r = pki_file_write(path, 0600, (gid_t)-1, f->text, strlen(f->text), 0);
+                r = file_write(path, 0600, (gid_t)-1, f->text, strlen(f->text), 0);
         return r < 0 ? error_errno(e, r, path, "failed to write this shared file") : 1;
 }
 
@@ -210,7 +210,7 @@ int file_set_store(const char *root, const struct file_set *s, struct error *e) 
 
         if (s->n == 0)
                 return 0;
-        if ((r = root_path(dir, root, s->dir)) < 0 || (r = pki_mkdir_p(dir, 0700)) < 0)
+        if ((r = root_path(dir, root, s->dir)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, s->dir, "failed to create the directory");
         for (size_t i = 0; i < s->n; i++) {
                 if ((r = store_file(dir, &s->v[i], e)) < 0)

@@ -21,7 +21,7 @@ static void texts_done(struct texts *t) {
         free(t->kubelet);
 }
 
-int in_force_compare(const char *a, const char *b) {
+int live_config_compare(const char *a, const char *b) {
         for (;;) {
                 unsigned long x, y;
                 char *end;
@@ -79,7 +79,7 @@ static bool same(const struct ynode *a, const struct ynode *b) {
         return a->n == b->n;
 }
 
-bool in_force_same(const char *a, size_t n_a, const char *b, size_t n_b) {
+bool live_config_same(const char *a, size_t n_a, const char *b, size_t n_b) {
         CLEANUP(ydocs_done) struct ydocs x = { 0 }, y = { 0 };
         struct error unused;
 
@@ -125,7 +125,7 @@ static int kubelet_text(const struct config *c, const char *root, char **ret, si
 }
 
 static void drop_if_same(char **text, const char *own, size_t size) {
-        if (own && *text && in_force_same(*text, strlen(*text), own, size)) {
+        if (own && *text && live_config_same(*text, strlen(*text), own, size)) {
                 free(*text);
                 *text = NULL;
         }
@@ -245,7 +245,7 @@ static bool is_newer(const char *root, const char *pod_name, const char *than, s
         struct error unused;
 
         return static_pod_load(root, pod_name, &pod, &unused) == 0 && static_pod_image(&pod, ret) == 0 &&
-               in_force_compare(ret->tag, than) > 0;
+               live_config_compare(ret->tag, than) > 0;
 }
 
 /* The version of the control plane here. One manifest may be away, to be made anew: the others know, too. */
@@ -282,8 +282,8 @@ static int take_etcd(const struct static_pod_image *image, struct config *c) {
         return replace(&c->etcd_image_repository, image->repository);
 }
 
-int in_force_by(const struct config *c, const char *root, struct kube *k, struct config **ret,
-                struct error *e) {
+int live_config_by(const struct config *c, const char *root, struct kube *k, struct config **ret,
+                   struct error *e) {
         static const struct texts none = { 0 };
         CLEANUP(config_freep) struct config *now = NULL;
         struct phase_ctx ctx = { .root = root };
@@ -304,7 +304,8 @@ int in_force_by(const struct config *c, const char *root, struct kube *k, struct
         return *ret != NULL;
 }
 
-int in_force(const struct config *c, const char *root, bool ask_api, struct config **ret, struct error *e) {
+int live_config(const struct config *c, const char *root, bool ask_api, struct config **ret,
+                struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char conf[PATH_MAX], server[CONFIG_URL_SIZE];
         struct error unused;
@@ -312,7 +313,7 @@ int in_force(const struct config *c, const char *root, bool ask_api, struct conf
         if (ask_api && c->advertise_address && root_path(conf, root, KUBE_ADMIN_CONF) == 0 &&
             kube_open(conf, config_api_url(c, server), &k, &unused) == 0)
                 kube_limits(k, API_TIMEOUT_MS, 0);
-        return in_force_by(c, root, k, ret, e);
+        return live_config_by(c, root, k, ret, e);
 }
 
 /* What a configuration is for one run, and no file has. */
@@ -325,7 +326,7 @@ static void move_own(struct config *from, struct config *to) {
         to->token_ttl_s = from->token_ttl_s;
 }
 
-int in_force_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e) {
+int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
         const char *was = (*c)->kubernetes_version;
         bool witness = (*c)->witness; /* it has no pod that tells the version */
@@ -334,9 +335,9 @@ int in_force_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e)
 
         if (!was || (!witness && !is_upgraded(ctx->root, was, &pod)))
                 return 0;
-        if ((r = in_force(*c, ctx->root, !*ctx->root, &now, e)) <= 0)
+        if ((r = live_config(*c, ctx->root, !*ctx->root, &now, e)) <= 0)
                 return r;
-        if (witness && in_force_compare(now->kubernetes_version, was) <= 0)
+        if (witness && live_config_compare(now->kubernetes_version, was) <= 0)
                 return 0;
         clean_line(stdout,
                    "[%s] %s runs Kubernetes %s by now, not %s: what is there stays, what is "

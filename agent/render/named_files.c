@@ -130,12 +130,12 @@ static char *look_up(const struct search *s, struct named_file *f) {
         f->state = is_generated(l->config, host) ? NAMED_UNKNOWN : state_on_host(l->root, host, false);
         if (f->state != NAMED_PRESENT || root_path(real, l->root, host) < 0)
                 return NULL;
-        return pki_file_read(real, YAML_MAX_SIZE, &text, &size) == 0 ? text : NULL;
+        return file_read(real, YAML_MAX_SIZE, &text, &size) == 0 ? text : NULL;
 }
 
 static void add(void *userdata, const struct reference *r) {
         const struct search *s = userdata;
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX], host[PATH_MAX];
         struct search inner = *s;
         struct named_file *f;

@@ -58,7 +58,7 @@ int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, 
 
         if (!phase_path(ctx, f->path, real))
                 return error_errno(e, -ENAMETOOLONG, f->path, "read");
-        if ((r = pki_file_read(real, RENDERED_MAX, &old, &n)) == -ENOENT)
+        if ((r = file_read(real, RENDERED_MAX, &old, &n)) == -ENOENT)
                 return 0;
         if (r < 0)
                 return error_errno(e, r, f->path, "read");
@@ -87,7 +87,7 @@ static int make_parent(const struct phase_ctx *ctx, const char *path) {
         for (size_t i = 0; i < ARRAY_SIZE(dir_modes); i++)
                 if (!strcmp(dir_modes[i].path, dir))
                         mode = dir_modes[i].mode;
-        return phase_path(ctx, dir, real) ? pki_mkdir_p(real, mode) : -ENAMETOOLONG;
+        return phase_path(ctx, dir, real) ? file_mkdir_p(real, mode) : -ENAMETOOLONG;
 }
 
 int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_file *f, struct error *e) {
@@ -102,8 +102,8 @@ int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_
                 if ((r = make_parent(ctx, f->path)) < 0)
                         return error_errno(e, r, f->path, "make the directory");
                 phase_path(ctx, f->path, real);
-                if ((r = pki_file_write(real, f->mode, f->gid ? f->gid : (gid_t)-1, f->text, f->size,
-                                        PKI_FILE_EXCL)) < 0)
+                if ((r = file_write(real, f->mode, f->gid ? f->gid : (gid_t)-1, f->text, f->size,
+                                    FILE_EXCL)) < 0)
                         return error_errno(e, r, f->path, "write");
                 phase_report(ctx, phase, true, f->path);
         } else

@@ -177,7 +177,7 @@ static void walk(const struct walk *w, const char *key, struct ynode *n, bool op
 
         if (n->kind == YNODE_SCALAR) {
                 report_field(w, key, n, optional);
-                pki_wipe(n->value, strlen(n->value));
+                secret_wipe(n->value, strlen(n->value));
         } else if (n->kind == YNODE_LIST) /* a kubeconfig's current context uses only one entry */
                 optional |= n->n > 1 && (!strcmp(key, "users") || !strcmp(key, "clusters"));
         else if (!strcmp(key, "plugins") && ynode_get(n, "name")) {

@@ -47,7 +47,7 @@ int static_pod_load(const char *root, const char *name, struct static_pod *ret, 
         *ret = (struct static_pod){ 0 };
         snprintf(file, sizeof file, KUBE_MANIFESTS_DIR "/%s.yaml", name);
         if ((r = root_path(path, root, file)) == 0)
-                r = pki_file_read(path, YAML_MAX_SIZE, &text, &size);
+                r = file_read(path, YAML_MAX_SIZE, &text, &size);
         if (r == -ENOENT)
                 return r;
         if (r < 0)

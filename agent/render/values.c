@@ -120,7 +120,7 @@ static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) 
         char path[PATH_MAX];
         size_t n;
 
-        if (phase_path(ctx, "/etc/hostname", path) && pki_file_read(path, 4096, &text, &n) == 0)
+        if (phase_path(ctx, "/etc/hostname", path) && file_read(path, 4096, &text, &n) == 0)
                 snprintf(out, size, "%.*s", (int)strcspn(text, "\n"), text);
 }
 

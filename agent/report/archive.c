@@ -65,15 +65,15 @@ int archive_file_add(struct archive_file *a, const char *name, const void *data,
 }
 
 int archive_file_write(struct archive_file *a, const char *path, size_t *ret_size, struct error *e) {
-        char why[PKI_FILE_WHY_SIZE];
+        char why[FILE_WHY_SIZE];
         int r;
 
         if (a->lib.archive_write_close(a->archive) != ARCHIVE_OK || fclose(TAKE_PTR(a->stream)) != 0)
                 return failed(a, e);
-        r = pki_file_write(path, 0600, (gid_t)-1, a->data, a->size, PKI_FILE_EXCL);
+        r = file_write(path, 0600, (gid_t)-1, a->data, a->size, FILE_EXCL);
         if (r < 0) {
                 error_at(e, path, 0, 0, "%s",
-                         r == -EEXIST ? "is there already; give another name" : pki_file_why(r, path, why));
+                         r == -EEXIST ? "is there already; give another name" : file_why(r, path, why));
                 return r;
         }
         *ret_size = a->size;

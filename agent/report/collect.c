@@ -16,7 +16,7 @@
 
 enum { FILE_MAX = 1 << 20, TREE_DEPTH = 8, DIRS_OPEN = 16, ETCD_MS = 3000 };
 
-int support_add(struct support *s, const char *name, const char *text, size_t size, struct error *e) {
+int report_add(struct report_writer *s, const char *name, const char *text, size_t size, struct error *e) {
         CLEANUP(freep) char *clean = NULL;
         size_t n;
 
@@ -26,7 +26,7 @@ int support_add(struct support *s, const char *name, const char *text, size_t si
         return archive_file_add(s->archive, name, clean, n, time(NULL), e);
 }
 
-void support_missing(struct support *s, const char *name, const char *fmt, ...) {
+void report_missing(struct report_writer *s, const char *name, const char *fmt, ...) {
         va_list ap;
 
         s->n_missing++;
@@ -74,7 +74,7 @@ static const char *const files[] = {
 };
 
 static int read_any(const char *path, char **ret, size_t *ret_size) {
-        CLEANUP(closep) int fd = pki_file_open(path); /* the agent's files are not root's */
+        CLEANUP(closep) int fd = file_open(path); /* the agent's files are not root's */
         CLEANUP(fclosep) FILE *f = fd < 0 ? NULL : fdopen(fd, "re");
         CLEANUP(freep) char *text = malloc(FILE_MAX);
 
@@ -90,7 +90,7 @@ static int read_any(const char *path, char **ret, size_t *ret_size) {
         return 0;
 }
 
-static int add_file(struct support *s, const char *path, struct error *e) {
+static int add_file(struct report_writer *s, const char *path, struct error *e) {
         CLEANUP(freep) char *text = NULL, *mounts = NULL;
         char real[PATH_MAX], name[PATH_MAX + 8];
         size_t size = 0;
@@ -99,15 +99,15 @@ static int add_file(struct support *s, const char *path, struct error *e) {
         if (root_path(real, s->root, path) < 0 || (*s->root && !strncmp(path, "/proc/", 6)))
                 return 0;
         if ((r = read_any(real, &text, &size)) < 0) {
-                support_missing(s, path, "%s", strerror(-r));
+                report_missing(s, path, "%s", strerror(-r));
                 return 0;
         }
         snprintf(name, sizeof name, "files%s", path);
         if (strcmp(path, "/etc/fstab") != 0 && strcmp(path, "/proc/mounts") != 0)
-                return support_add(s, name, text, size, e);
+                return report_add(s, name, text, size, e);
         if (scrub_mounts(text, size, &mounts, &size) < 0)
                 return error_memory(e);
-        return support_add(s, name, mounts, size, e);
+        return report_add(s, name, mounts, size, e);
 }
 
 /* ---- what is there ---- */
@@ -135,7 +135,7 @@ static int on_entry(const char *path, const struct stat *st, int type, struct FT
         return 0;
 }
 
-static int add_listing(struct support *s, struct error *e) {
+static int add_listing(struct report_writer *s, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char real[PATH_MAX];
         size_t size;
@@ -147,22 +147,21 @@ static int add_listing(struct support *s, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
                 if (root_path(real, s->root, trees[i]) == 0 &&
                     nftw(real, on_entry, DIRS_OPEN, FTW_PHYS | FTW_MOUNT) < 0 && errno != ENOENT)
-                        support_missing(s, trees[i], "%s", strerror(errno));
+                        report_missing(s, trees[i], "%s", strerror(errno));
         r = fclose(TAKE_PTR(walk_out)) == 0 ? 0 : error_set(e, EXIT_FAILED, "out of memory");
-        return r < 0 ? r : support_add(s, "listing.txt", text, size, e);
+        return r < 0 ? r : report_add(s, "listing.txt", text, size, e);
 }
 
 /* ---- what triarch itself says ---- */
 
-static int add_json(struct support *s, const char *name, json_t *o, struct error *e) {
+static int add_json(struct report_writer *s, const char *name, json_t *o, struct error *e) {
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
 
         json_decref(o);
-        return text ? support_add(s, name, text, strlen(text), e)
-                    : error_set(e, EXIT_FAILED, "out of memory");
+        return text ? report_add(s, name, text, strlen(text), e) : error_set(e, EXIT_FAILED, "out of memory");
 }
 
-static int add_status(struct support *s, struct error *e) {
+static int add_status(struct report_writer *s, struct error *e) {
         json_t *report = NULL;
         struct error why;
 
@@ -170,7 +169,7 @@ static int add_status(struct support *s, struct error *e) {
                 return 0;
         if (agent_status(s->socket_path, &report, &why) == 0)
                 return add_json(s, "status.json", report, e);
-        support_missing(s, "status.json", "%s", why.message);
+        report_missing(s, "status.json", "%s", why.message);
         return 0;
 }
 
@@ -182,7 +181,7 @@ static void print_members(FILE *f, const struct etcd_members *m) {
 }
 
 /* Asked as the configuration says: an etcd may be the administrator's. */
-static int add_etcd(struct support *s, struct error *e) {
+static int add_etcd(struct report_writer *s, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL;
         struct etcd_members members;
@@ -194,18 +193,17 @@ static int add_etcd(struct support *s, struct error *e) {
                 return 0;
         if (config_load(s->config_file, NULL, &c, &why) < 0 ||
             etcd_own_members(c, ETCD_MS, &members, &why) < 0) {
-                support_missing(s, "etcd-members.txt", "%s%s%s", why.file, *why.file ? ": " : "",
-                                why.message);
+                report_missing(s, "etcd-members.txt", "%s%s%s", why.file, *why.file ? ": " : "", why.message);
                 return 0;
         }
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);
         print_members(f, &members);
-        return fclose(f) == 0 ? support_add(s, "etcd-members.txt", text, size, e)
+        return fclose(f) == 0 ? report_add(s, "etcd-members.txt", text, size, e)
                               : error_set(e, EXIT_FAILED, "out of memory");
 }
 
-static int add_about(struct support *s, struct error *e) {
+static int add_about(struct report_writer *s, struct error *e) {
         struct utsname u = { 0 };
         struct timespec now;
         char when[TIME_TEXT_SIZE];
@@ -219,10 +217,10 @@ static int add_about(struct support *s, struct error *e) {
                         e);
 }
 
-int support_collect(struct support *s, struct error *e) {
-        static int (*const pieces[])(struct support *, struct error *) = { add_about,       add_status,
-                                                                           add_etcd,        add_listing,
-                                                                           support_network, support_journal };
+int report_collect(struct report_writer *s, struct error *e) {
+        static int (*const pieces[])(struct report_writer *,
+                                     struct error *) = { add_about,   add_status,     add_etcd,
+                                                         add_listing, report_network, report_journal };
         int r = 0;
 
         if (!(s->missing_stream = open_memstream(&s->missing, &s->missing_size)))
@@ -233,7 +231,7 @@ int support_collect(struct support *s, struct error *e) {
                 r = add_file(s, files[i], e);
         fflush(s->missing_stream);
         if (r == 0 && s->n_missing)
-                r = support_add(s, "errors.txt", s->missing, s->missing_size, e);
+                r = report_add(s, "errors.txt", s->missing, s->missing_size, e);
         fclose(TAKE_PTR(s->missing_stream));
         return r;
 }

@@ -7,7 +7,7 @@
 
 #include "agent/report/archive.h"
 
-struct support {
+struct report_writer {
         struct archive_file *archive;
         const char *root;                      /* "" or DIR: then only what is on its disk */
         const char *socket_path, *config_file; /* the latter says where etcd is */
@@ -20,12 +20,12 @@ struct support {
 
 /* Collects everything into the archive; what cannot be had is a line in errors.txt. Fails only when the
  * archive itself does. */
-int support_collect(struct support *s, struct error *e);
+int report_collect(struct report_writer *s, struct error *e);
 
 /* One piece, scrubbed; for the collectors. */
-int support_add(struct support *s, const char *name, const char *text, size_t size, struct error *e);
-void support_missing(struct support *s, const char *name, const char *fmt, ...) PRINTF_LIKE(3, 4);
-int support_journal(struct support *s, struct error *e);
-int support_network(struct support *s, struct error *e);
+int report_add(struct report_writer *s, const char *name, const char *text, size_t size, struct error *e);
+void report_missing(struct report_writer *s, const char *name, const char *fmt, ...) PRINTF_LIKE(3, 4);
+int report_journal(struct report_writer *s, struct error *e);
+int report_network(struct report_writer *s, struct error *e);
 
 #endif

@@ -72,7 +72,8 @@ static unsigned print_unit(FILE *f, sd_journal *j, const char *unit, unsigned li
         return n;
 }
 
-static int add_unit(struct support *s, sd_journal *j, const struct journal_unit *unit, struct error *e) {
+static int add_unit(struct report_writer *s, sd_journal *j, const struct journal_unit *unit,
+                    struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[160];
         size_t size;
@@ -86,18 +87,18 @@ static int add_unit(struct support *s, sd_journal *j, const struct journal_unit 
                 return error_memory(e);
         snprintf(name, sizeof name, "journal/%s.txt", unit->name);
         if (n == 0 && !unit->optional)
-                support_missing(s, name,
-                                "no entries, or they may not be read (root and group systemd-journal may)");
-        return n == 0 ? 0 : support_add(s, name, text, size, e);
+                report_missing(s, name,
+                               "no entries, or they may not be read (root and group systemd-journal may)");
+        return n == 0 ? 0 : report_add(s, name, text, size, e);
 }
 
-int support_journal(struct support *s, struct error *e) {
+int report_journal(struct report_writer *s, struct error *e) {
         sd_journal *j = NULL;
         int r = *s->root ? sd_journal_open_directory(&j, s->root, SD_JOURNAL_OS_ROOT)
                          : sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY);
 
         if (r < 0) {
-                support_missing(s, "journal", "%s", strerror(-r));
+                report_missing(s, "journal", "%s", strerror(-r));
                 return 0;
         }
         for (size_t i = 0; i < ARRAY_SIZE(units) && (r = add_unit(s, j, &units[i], e)) == 0; i++)

@@ -60,7 +60,7 @@ static void print_table(FILE *f, const char *path) {
                 fputs(line, f);
 }
 
-int support_network(struct support *s, struct error *e) {
+int report_network(struct report_writer *s, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         struct ifaddrs *list = NULL;
         size_t size;
@@ -71,13 +71,13 @@ int support_network(struct support *s, struct error *e) {
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);
         if (getifaddrs(&list) < 0)
-                support_missing(s, "network.txt", "the interfaces cannot be listed: %m");
+                report_missing(s, "network.txt", "the interfaces cannot be listed: %m");
         for (const struct ifaddrs *i = list; i; i = i->ifa_next)
                 print_address(f, i);
         if (list)
                 freeifaddrs(list);
         for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
                 print_table(f, tables[i]);
-        return fclose(f) == 0 ? support_add(s, "network.txt", text, size, e)
+        return fclose(f) == 0 ? report_add(s, "network.txt", text, size, e)
                               : error_set(e, EXIT_FAILED, "out of memory");
 }

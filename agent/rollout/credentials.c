@@ -62,7 +62,7 @@ static int rename_to(const struct certificate *x, const struct config *c, const 
         return r;
 }
 
-static int plan_certificates(const struct leg *l, const struct side *before, const struct side *after,
+static int plan_certificates(const struct hop *l, const struct rendered *before, const struct rendered *after,
                              json_t *plan, struct error *e) {
         const struct config *c = after->config;
 
@@ -102,7 +102,7 @@ static int put_certificates(const json_t *part, const struct config *c, const st
 
 static bool leads_to(const char *path, const char *url) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         struct error unused;
         char why[200];
 
@@ -118,7 +118,7 @@ bool credentials_kubelet_is_local(const struct config *c) {
 
 /* Every other byte stays: people add contexts and comments. */
 static int put_server(const char *path, const char *old, const char *new, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t n = strlen(old);
         int r = plan_read_file(path, &text, e);
 
@@ -133,7 +133,7 @@ static int put_server(const char *path, const char *old, const char *new, struct
                         continue;
                 if (asprintf(&next, "%.*s%s%s", (int)at, text, new, text + from) < 0)
                         return error_memory(e);
-                pki_wipe_free(text);
+                secret_free(text);
                 text = next;
                 from = at + strlen(new);
         }
@@ -142,11 +142,11 @@ static int put_server(const char *path, const char *old, const char *new, struct
 
 /* ---- both ---- */
 
-int credentials_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan,
-                     struct error *e) {
+int credentials_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+                     json_t *plan, struct error *e) {
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
 
-        if (strcmp(side_endpoint(before->config, old), side_endpoint(after->config, new)) != 0) {
+        if (strcmp(rendered_endpoint(before->config, old), rendered_endpoint(after->config, new)) != 0) {
                 json_object_set_new(plan, "endpoint", json_pack("{s:s, s:s}", "old", old, "new", new));
                 for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs); i++)
                         if (leads_to(kubeconfigs[i], old))
@@ -158,8 +158,8 @@ int credentials_plan(const struct leg *l, const struct side *before, const struc
         return plan_certificates(l, before, after, plan, e);
 }
 
-static const char *endpoint_of(const json_t *plan, enum plan_way w) {
-        return json_text(json_object_get(plan, "endpoint"), plan_way_word(w));
+static const char *endpoint_of(const json_t *plan, enum plan_direction w) {
+        return json_text(json_object_get(plan, "endpoint"), plan_direction_word(w));
 }
 
 void credentials_print(const json_t *plan, FILE *f) {
@@ -176,17 +176,18 @@ void credentials_print(const json_t *plan, FILE *f) {
                                 endpoint_of(plan, PLAN_OLD), endpoint_of(plan, PLAN_NEW));
 }
 
-int credentials_put(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
-        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+int credentials_put(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e) {
+        CLEANUP(rendered_done) struct rendered goal = { 0 }, other = { 0 };
         const json_t *part = plan_part(plan, p);
         int r;
 
-        if ((r = plan_side(plan, w, &goal, e)) < 0 || (r = plan_side(plan, plan_other_way(w), &other, e)) < 0)
+        if ((r = plan_side(plan, w, &goal, e)) < 0 ||
+            (r = plan_side(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         r = put_certificates(part, goal.config, other.config, e);
         for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs) && r == 0; i++)
                 if (is_listed(part, "kubeconfigs", kubeconfigs[i]))
-                        r = put_server(kubeconfigs[i], endpoint_of(plan, plan_other_way(w)),
+                        r = put_server(kubeconfigs[i], endpoint_of(plan, plan_other_direction(w)),
                                        endpoint_of(plan, w), e);
         return r;
 }
@@ -212,9 +213,9 @@ static bool endpoint_answers(struct error *e) {
         return kube_get(k, &(struct kube_ref){ "v1", "Namespace", NULL, "kube-system" }, NULL, e) == 0;
 }
 
-bool credentials_proven(const json_t *plan, enum plan_way w, struct error *e) {
+bool credentials_verified(const json_t *plan, enum plan_direction w, struct error *e) {
         const json_t *part = plan_part(plan, PLAN_CREDENTIALS);
-        CLEANUP(side_done) struct side s = { 0 };
+        CLEANUP(rendered_done) struct rendered s = { 0 };
 
         if (plan_side(plan, w, &s, e) < 0)
                 return false;

@@ -5,13 +5,13 @@
 
 #include "agent/rollout/plan.h"
 
-int credentials_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan,
-                     struct error *e);
+int credentials_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+                     json_t *plan, struct error *e);
 void credentials_print(const json_t *plan, FILE *f);
 /* Of PLAN_CREDENTIALS, and of PLAN_KUBELET, whose kubeconfig counts from its restart on. */
-int credentials_put(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e);
+int credentials_put(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e);
 /* The ports serve the certificates, and the endpoint answers. If not, *e says so. */
-bool credentials_proven(const json_t *plan, enum plan_way w, struct error *e);
+bool credentials_verified(const json_t *plan, enum plan_direction w, struct error *e);
 
 /* Does this master's kubelet ask its own API server? */
 bool credentials_kubelet_is_local(const struct config *c);

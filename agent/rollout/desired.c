@@ -23,16 +23,16 @@ static void reading_done(struct reading *x) {
         config_free(x->proven);
         free(x->proven_text);
         ydocs_done(&x->given);
-        pki_wipe_free(x->text); /* it may hold tokens */
+        secret_free(x->text); /* it may hold tokens */
 }
 
-void wish_done(struct wish *w) {
+void desired_done(struct desired *w) {
         config_free(w->config);
         json_decref(w->patches);
         file_set_done(&w->files);
 }
 
-int wish_set(char **text, const char *value) {
+int desired_set(char **text, const char *value) {
         char *copy = value ? strdup(value) : NULL;
 
         if (value && !copy)
@@ -55,8 +55,8 @@ static int check_generation(const char *text, const char *name, const json_t *pr
         for (const char *s = text; s; s = (s = strchr(s, '\n')) ? s + 1 : NULL, line++) {
                 long long number;
 
-                if (strncmp(s, WISH_GENERATION, strlen(WISH_GENERATION)) != 0 ||
-                    (number = strtoll(s + strlen(WISH_GENERATION), NULL, 10)) == generation_number(proven))
+                if (strncmp(s, DESIRED_GENERATION, strlen(DESIRED_GENERATION)) != 0 ||
+                    (number = strtoll(s + strlen(DESIRED_GENERATION), NULL, 10)) == generation_number(proven))
                         continue;
                 return error_at(
                         e, name, line, 0,
@@ -224,7 +224,7 @@ static bool have_one_in_common(const struct str_list *a, const struct str_list *
 static int check_whole(const struct reading *x, const struct config *c) {
         const struct str_list *endpoints = &c->etcd_external.endpoints;
         const struct ynode *dry = given(x, "InitConfiguration", "dryRun");
-        char old[SIDE_TAG], new[SIDE_TAG];
+        char old[RENDERED_TAG], new[RENDERED_TAG];
 
         if (c->dry_run)
                 return error_at(
@@ -238,7 +238,7 @@ static int check_whole(const struct reading *x, const struct config *c) {
                         x, given(x, "ClusterConfiguration", "etcd.external.endpoints"),
                         "the whole of etcd.external.endpoints",
                         "that might be another etcd; add the new ones first, then take the old ones out");
-        if (side_minor(side_etcd_tag(x->proven, old)) != side_minor(side_etcd_tag(c, new)))
+        if (rendered_minor(rendered_etcd_tag(x->proven, old)) != rendered_minor(rendered_etcd_tag(c, new)))
                 return refuse(x, given(x, "ClusterConfiguration", "etcd.local.imageTag"),
                               "the minor version of etcd.local.imageTag",
                               "`triarch upgrade apply` does that, over its bridges");
@@ -323,13 +323,13 @@ static int read_config(struct reading *x, struct config **ret) {
 }
 
 /* Shared files stay if the text omits them, or names the current ones and this master has lost its copy. */
-static int read_files(const struct reading *x, struct wish *w, struct error *e) {
+static int read_files(const struct reading *x, struct desired *w, struct error *e) {
         const struct ynode *at = given(x, "AgentConfiguration", "files.directory");
         const char *dir = w->config->files_dir, *current = x->proven->files_dir;
         int r;
 
         if (!at || (dir && current && !strcmp(dir, current) && access(dir, F_OK) < 0))
-                return wish_set(&w->config->files_dir, current) < 0 ? error_memory(e) : 0;
+                return desired_set(&w->config->files_dir, current) < 0 ? error_memory(e) : 0;
         if ((r = file_set_import("", w->config, &w->files, e)) < 0 && !*e->file) {
                 snprintf(e->file, sizeof e->file, "%s", x->name);
                 e->line = at->line;
@@ -338,13 +338,13 @@ static int read_files(const struct reading *x, struct wish *w, struct error *e) 
         return r;
 }
 
-int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
-               struct wish *ret, json_t *findings, struct error *e) {
+int desired_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
+                  struct desired *ret, json_t *findings, struct error *e) {
         CLEANUP(reading_done) struct reading x = { .name = name, .own = own, .e = e };
         size_t size;
         int r;
 
-        *ret = (struct wish){ 0 };
+        *ret = (struct desired){ 0 };
         if ((r = ydocs_parse(text, strlen(text), name, &x.given, e)) < 0 ||
             (r = check_generation(text, name, proven, e)) < 0 ||
             (r = generation_config(proven, own, &x.proven, e)) < 0)

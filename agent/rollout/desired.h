@@ -5,27 +5,28 @@
 #include "agent/generation/record.h"
 #include "agent/render/file_set.h"
 
-#define WISH_GENERATION "# generation: " /* the line by which a file tells what it was made from */
+#define DESIRED_GENERATION "# generation: " /* the line by which a file tells what it was made from */
 
-struct wish {
+struct desired {
         struct config *config;
         json_t *patches;       /* as a generation has them; may be NULL */
         struct file_set files; /* empty unless the text gives files.directory */
 };
-void wish_done(struct wish *w);
+void desired_done(struct desired *w);
 
 /* Pure, but that the directories of patches and files are read. What the text lacks stays as `proven` has it:
  * whole documents, the address, the pod network, the patches, the shared files, and each field that is fixed.
  * A fixed field that it has otherwise is refused with its line (EXIT_INPUT), as is a text that was made from
  * another generation. What is one master's own is passed over, and told in `findings`, which may be NULL. */
-int wish_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
-               struct wish *ret, json_t *findings, struct error *e);
+int desired_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
+                  struct desired *ret, json_t *findings, struct error *e);
 
 /* What runs: the cluster's ConfigMaps, this master's versions and its own file, and the arguments and volumes
  * of its manifests. */
-int wish_of_what_runs(const struct declared *d, const struct config *own, struct wish *ret, struct error *e);
+int desired_from_live(const struct declared *d, const struct config *own, struct desired *ret,
+                      struct error *e);
 
 /* *text becomes a copy of value, which may be NULL. -ENOMEM. */
-int wish_set(char **text, const char *value);
+int desired_set(char **text, const char *value);
 
 #endif

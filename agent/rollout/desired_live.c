@@ -118,7 +118,7 @@ static int take_manifest(struct config *c, enum plan_part p, bool only_new, stru
         CLEANUP(static_pod_done) struct static_pod runs = { 0 }, made = { 0 };
         struct component *x = component_of(c, p);
         CLEANUP(freep) char *text = NULL;
-        int r = side_render(c, c, plan_part_name(p), &text, e);
+        int r = rendered_file(c, c, plan_part_name(p), &text, e);
 
         if (r < 0 || !text)
                 return r;
@@ -143,7 +143,8 @@ static int gather(const json_t *proven, const struct config *own, struct config 
         int r;
 
         if ((r = generation_config(proven, own, &c, e)) < 0 ||
-            (r = wish_set(&c->patches_dir, own->patches_dir)) < 0 || (r = in_force(c, "", true, &now, e)) < 0)
+            (r = desired_set(&c->patches_dir, own->patches_dir)) < 0 ||
+            (r = live_config(c, "", true, &now, e)) < 0)
                 return r;
         if (config_render(c, true, &base, &size) < 0 || config_render(own, true, &mine, &size) < 0 ||
             config_render(now ? now : c, true, &cluster, &size) < 0 ||
@@ -153,7 +154,8 @@ static int gather(const json_t *proven, const struct config *own, struct config 
         return config_parse(both, strlen(both), "what runs", &flags, ret, e);
 }
 
-int wish_of_what_runs(const struct declared *d, const struct config *own, struct wish *ret, struct error *e) {
+int desired_from_live(const struct declared *d, const struct config *own, struct desired *ret,
+                      struct error *e) {
         static const char *const fields[][3] = {
                 { "etcd.local.extraArgs" },
                 { "apiServer.extraArgs", "apiServer.extraVolumes" },
@@ -166,7 +168,7 @@ int wish_of_what_runs(const struct declared *d, const struct config *own, struct
         size_t size;
         int r;
 
-        *ret = (struct wish){ .patches = json_incref(generation_patches(proven)) };
+        *ret = (struct desired){ .patches = json_incref(generation_patches(proven)) };
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
                                  "a witness has no control plane to take in; run this on a master");

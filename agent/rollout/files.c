@@ -39,7 +39,7 @@ static bool is_hidden(const char *root, const char *host) {
                (!strncmp(host, "/tmp/", 5) || !strncmp(host, "/var/tmp/", 9) || !strncmp(host, "/dev/", 5));
 }
 
-static void report(const struct leg *l, const json_t *plan, const struct named_files *now,
+static void report(const struct hop *l, const json_t *plan, const struct named_files *now,
                    const struct named_file *f) {
         const struct named_file *before = find_same(now, f);
         char text[NAMED_TEXT_SIZE];
@@ -55,7 +55,7 @@ static void report(const struct leg *l, const json_t *plan, const struct named_f
 }
 
 /* An edit in the stored directory is drift, unless this change is the one that adopts it. */
-static void check_stored(const char *root, const struct leg *l, const struct file_set *wanted) {
+static void check_stored(const char *root, const struct hop *l, const struct file_set *wanted) {
         CLEANUP(file_set_done) struct file_set found = { 0 };
         const char *dir = l->own->files_dir;
         struct error e;
@@ -76,11 +76,11 @@ static void check_stored(const char *root, const struct leg *l, const struct fil
                             dir);
 }
 
-json_t *change_files_inspect(const char *root, const struct leg *l, const json_t *plan) {
+json_t *change_files_inspect(const char *root, const struct hop *l, const json_t *plan) {
         CLEANUP(named_files_done) struct named_files now = { .root = root, .config = l->own };
         CLEANUP(named_files_done) struct named_files next = { .root = root };
         CLEANUP(file_set_done) struct file_set set = { 0 };
-        CLEANUP(side_done) struct side after = { 0 };
+        CLEANUP(rendered_done) struct rendered after = { 0 };
         json_t *digests = json_object();
         struct error e;
 
@@ -185,7 +185,7 @@ static void print_file(FILE *f, const char *name, const char *old, const char *n
                 diff_print(f, "    ", old ? old : "", new);
 }
 
-void change_files_print(const char *root, const struct leg *l, FILE *f) {
+void change_files_print(const char *root, const struct hop *l, FILE *f) {
         CLEANUP(file_set_done) struct file_set old = { 0 }, new = { 0 };
         struct error unused;
 
@@ -199,7 +199,7 @@ void change_files_print(const char *root, const struct leg *l, FILE *f) {
                         print_file(f, old.v[i].name, old.v[i].text, NULL);
 }
 
-int change_files_prepare(const char *root, const struct leg *l, struct error *e) {
+int change_files_prepare(const char *root, const struct hop *l, struct error *e) {
         CLEANUP(file_set_done) struct file_set old = { 0 }, new = { 0 };
         int r;
 

@@ -35,7 +35,8 @@ static bool name_moves(const struct config *a, const struct config *b) {
                !vrrp_ip_equal(&x->addresses[0].ip, &y->addresses[0].ip);
 }
 
-void host_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan) {
+void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+               json_t *plan) {
         static const char *const time[] = { "timeSync.servers", NULL };
         static const char *const registries[] = { "registryMirrors", "registries", NULL };
         const struct config *c = after->config;
@@ -56,13 +57,14 @@ void host_plan(const struct leg *l, const struct side *before, const struct side
                             c->cri_socket);
 }
 
-static int run(const json_t *plan, enum plan_way w, bool dry, struct error *e) {
-        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+static int run(const json_t *plan, enum plan_direction w, bool dry, struct error *e) {
+        CLEANUP(rendered_done) struct rendered goal = { 0 }, other = { 0 };
         const json_t *part = plan_part(plan, PLAN_HOST);
         struct phase_ctx ctx = { .root = "" };
         int r;
 
-        if ((r = plan_side(plan, w, &goal, e)) < 0 || (r = plan_side(plan, plan_other_way(w), &other, e)) < 0)
+        if ((r = plan_side(plan, w, &goal, e)) < 0 ||
+            (r = plan_side(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         goal.config->dry_run = dry;
         ctx.config = goal.config;
@@ -96,7 +98,7 @@ void host_print(const json_t *plan, FILE *f) {
                 fwrite(block, 1, (size_t)n, f);
 }
 
-int host_put(const json_t *plan, enum plan_way w, struct error *e) {
+int host_put(const json_t *plan, enum plan_direction w, struct error *e) {
         CLEANUP(closep) int lock = -1;
         int r = phase_lock_try("", &lock, e);
 
@@ -105,8 +107,8 @@ int host_put(const json_t *plan, enum plan_way w, struct error *e) {
 
 /* containerd has answered already, or its files were put back. A clock that was wrong before is not the old
  * generation's fault. */
-bool host_proven(const json_t *plan, enum plan_way w, struct error *e) {
-        CLEANUP(side_done) struct side s = { 0 };
+bool host_verified(const json_t *plan, enum plan_direction w, struct error *e) {
+        CLEANUP(rendered_done) struct rendered s = { 0 };
         struct clock_state clock;
 
         if (w == PLAN_OLD || !plan_flag(plan_part(plan, PLAN_HOST), "time"))

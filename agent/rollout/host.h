@@ -5,11 +5,12 @@
 
 #include "agent/rollout/plan.h"
 
-void host_plan(const struct leg *l, const struct side *before, const struct side *after, json_t *plan);
+void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+               json_t *plan);
 void host_print(const json_t *plan, FILE *f);
 /* -EBUSY: another triarch is at work on these files. */
-int host_put(const json_t *plan, enum plan_way w, struct error *e);
+int host_put(const json_t *plan, enum plan_direction w, struct error *e);
 /* If not, *e says why. */
-bool host_proven(const json_t *plan, enum plan_way w, struct error *e);
+bool host_verified(const json_t *plan, enum plan_direction w, struct error *e);
 
 #endif

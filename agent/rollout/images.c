@@ -25,7 +25,7 @@ static int keep_missing(struct cri *cri, const struct str_list *known, struct st
         return 0;
 }
 
-static void name_missing(const struct leg *l, const struct config *c, const struct str_list *missing,
+static void name_missing(const struct hop *l, const struct config *c, const struct str_list *missing,
                          const char *archive) {
         char places[IMAGES_PLACES];
 
@@ -42,7 +42,7 @@ static void name_missing(const struct leg *l, const struct config *c, const stru
         }
 }
 
-static int pull(const struct leg *l, const struct config *c, const struct str_list *missing,
+static int pull(const struct hop *l, const struct config *c, const struct str_list *missing,
                 struct error *e) {
         const struct images_pull q = { .config = c,
                                        .policy = c->image_pull_policy,
@@ -58,7 +58,7 @@ static int pull(const struct leg *l, const struct config *c, const struct str_li
 
 /* The whole archive: it may well lack the one that is missing. The current configuration is passed, so
  * that its images stay pinned for a rollback. */
-static int load(const struct leg *l, const char *archive) {
+static int load(const struct hop *l, const char *archive) {
         struct error why;
         int r = images_load(l->own, &(struct str_list){ 0 }, archive, &why);
 
@@ -67,15 +67,15 @@ static int load(const struct leg *l, const char *archive) {
         return r;
 }
 
-static int of_generation(const struct leg *l, struct cri *cri, const struct str_list *known,
+static int of_generation(const struct hop *l, struct cri *cri, const struct str_list *known,
                          const char *archive, bool fetch, struct error *e) {
         CLEANUP(images_list_done) struct str_list missing = { 0 };
-        CLEANUP(side_done) struct side s = { 0 };
-        struct leg quiet = *l;
+        CLEANUP(rendered_done) struct rendered s = { 0 };
+        struct hop quiet = *l;
         int r;
 
         quiet.findings = NULL;
-        if ((r = side_after(&quiet, &s, e)) < 0 || (r = images_list(s.config, &missing, e)) < 0 ||
+        if ((r = rendered_after(&quiet, &s, e)) < 0 || (r = images_list(s.config, &missing, e)) < 0 ||
             (r = keep_missing(cri, known, &missing, e)) < 0 || missing.n == 0)
                 return r;
         if (*archive && access(archive, R_OK) < 0) {
@@ -95,11 +95,11 @@ static int of_generation(const struct leg *l, struct cri *cri, const struct str_
         return r < 0 || missing.n == 0 ? r : pull(l, s.config, &missing, e);
 }
 
-int change_images(const struct leg *l, const json_t *route, const char *archive, bool fetch,
+int change_images(const struct hop *l, const json_t *route, const char *archive, bool fetch,
                   struct error *e) {
         CLEANUP(images_list_done) struct str_list known = { 0 };
         CLEANUP(cri_freep) struct cri *cri = NULL;
-        struct leg each = *l;
+        struct hop each = *l;
         int r;
 
         if (l->kind == DECLARED_ADOPT && !l->own->witness) /* they run */

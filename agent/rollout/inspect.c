@@ -88,7 +88,7 @@ void inspect_flags(const char *file, const char *text, const char *version, json
 
 static void check_pod(const struct config *next, const char *name, const char *text, json_t *findings) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-        char flag[64], tag[SIDE_TAG], why[WHY];
+        char flag[64], tag[RENDERED_TAG], why[WHY];
         struct error unused;
         const char *value;
 
@@ -99,7 +99,7 @@ static void check_pod(const struct config *next, const char *name, const char *t
                         snprintf(flag, sizeof flag, "%s", value + 2);
                 if (strcmp(name, "etcd") != 0)
                         check_argument(name, name, next->kubernetes_version, flag, value, BY_APPLY, findings);
-                else if (tmpl_removed_etcd_arg(side_etcd_tag(next, tag), flag, why, sizeof why))
+                else if (tmpl_removed_etcd_arg(rendered_etcd_tag(next, tag), flag, why, sizeof why))
                         finding_add(findings, FINDING_ERROR, "etcd: %s" BY_APPLY, why);
         }
 }
@@ -130,10 +130,10 @@ static void check_removed(const struct config *now, const struct config *next, j
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
                 CLEANUP(freep) char *text = NULL;
 
-                if (side_render(next, now, plan_part_name(p), &text, &unused) == 0 && text)
+                if (rendered_file(next, now, plan_part_name(p), &text, &unused) == 0 && text)
                         check_pod(next, plan_part_name(p), text, findings);
         }
-        (void)side_render(next, now, "kubelet-config", &kubelet, &unused);
+        (void)rendered_file(next, now, "kubelet-config", &kubelet, &unused);
         inspect_gates("KubeletConfiguration.", kubelet, version, BY_APPLY, findings);
         inspect_gates("KubeProxyConfiguration.", next->kube_proxy_config_text, version, BY_APPLY, findings);
         for (size_t i = 0; i < next->kubelet_extra_args.n; i++)
@@ -163,7 +163,7 @@ static void check_machine(const struct config *now, const struct config *next, j
                             "systemd.unified_cgroup_hierarchy=1, or apply a KubeletConfiguration with "
                             "failCgroupV1: false",
                             version);
-        if (side_minor(version) >= CONTAINERD_2_FROM && ask_runtime(now, &runtime, &unused) == 0 &&
+        if (rendered_minor(version) >= CONTAINERD_2_FROM && ask_runtime(now, &runtime, &unused) == 0 &&
             !strcmp(runtime.name, "containerd") &&
             !strncmp(runtime.version + (*runtime.version == 'v'), "1.", 2))
                 finding_add(
@@ -171,7 +171,7 @@ static void check_machine(const struct config *now, const struct config *next, j
                         "containerd %s is too old: Kubernetes 1.35 is the last that supports 1.x. Install "
                         "containerd 2, by `triarch maintenance run`",
                         runtime.version);
-        if (side_minor(kubelet_installed(installed)) > side_minor(now->kubernetes_version))
+        if (rendered_minor(kubelet_installed(installed)) > rendered_minor(now->kubernetes_version))
                 finding_add(findings, FINDING_WARNING,
                             "the kubelet %s is installed already: it may not start before the API server has "
                             "its version, so do not reboot until then",
@@ -183,15 +183,15 @@ static void check_machine(const struct config *now, const struct config *next, j
 }
 
 /* The new side may not even be a configuration: so it is the old one, with the new versions. */
-void inspect_upgrade(const struct leg *l) {
+void inspect_upgrade(const struct hop *l) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
-        CLEANUP(side_done) struct side now = { 0 };
+        CLEANUP(rendered_done) struct rendered now = { 0 };
         const char *text = generation_text(l->to);
         const struct ynode *cluster, *version, *tag;
         struct config next;
         struct error e;
 
-        if (side_before(l, &now, &e) < 0 || ydocs_parse(text, strlen(text), "", &docs, &e) < 0) {
+        if (rendered_before(l, &now, &e) < 0 || ydocs_parse(text, strlen(text), "", &docs, &e) < 0) {
                 finding_add_error(l->findings, &e);
                 return;
         }
@@ -244,8 +244,8 @@ static void name_clients(const char *table, const struct vrrp_ip *address, json_
                                     vrrp_ip_text(&from).v, vrrp_ip_text(address).v);
 }
 
-static void check_addresses(const struct leg *l, const json_t *plan) {
-        CLEANUP(side_done) struct side after = { 0 };
+static void check_addresses(const struct hop *l, const json_t *plan) {
+        CLEANUP(rendered_done) struct rendered after = { 0 };
         const struct vip_list *now = &l->own->vips;
         struct error unused;
 
@@ -262,7 +262,7 @@ static void check_addresses(const struct leg *l, const json_t *plan) {
                 }
 }
 
-void inspect_plan(const struct leg *l, const json_t *plan) {
+void inspect_plan(const struct hop *l, const json_t *plan) {
         struct cri_version unused;
         bool pods = false;
         struct error e;

@@ -9,9 +9,9 @@
 json_t *inspect_versions(const struct config *own);
 /* Arguments and gates that the new version has no more, wherever they are given; cgroups, runtime, package.
  */
-void inspect_upgrade(const struct leg *l);
+void inspect_upgrade(const struct hop *l);
 /* A runtime that could not prove a pod; clients of an address that goes. */
-void inspect_plan(const struct leg *l, const json_t *plan);
+void inspect_plan(const struct hop *l, const json_t *plan);
 
 /* Pure. Of a kubelet's flags as a shell has them ("A=--x=1 --y 2"), those that `version` refuses. */
 void inspect_flags(const char *file, const char *text, const char *version, json_t *findings);

@@ -25,11 +25,11 @@ bool kubelet_will_do(const char *installed, const char *other, const char *goal)
 
         if (!*installed)
                 return false;
-        if (in_force_compare(goal, other) < 0)
-                return side_minor(installed) <= side_minor(goal);
-        return side_minor(installed) == side_minor(goal) &&
-               (side_minor(goal) != side_minor(other) ||
-                in_force_compare(installed, tmpl_version_upstream(goal, upstream)) >= 0);
+        if (live_config_compare(goal, other) < 0)
+                return rendered_minor(installed) <= rendered_minor(goal);
+        return rendered_minor(installed) == rendered_minor(goal) &&
+               (rendered_minor(goal) != rendered_minor(other) ||
+                live_config_compare(installed, tmpl_version_upstream(goal, upstream)) >= 0);
 }
 
 /* A line that begins so and has the word; `after`: directly behind that line. */
@@ -77,10 +77,10 @@ const char *kubelet_command(const char *root, const char *version, bool down, ch
         return out;
 }
 
-bool kubelet_is_there(const json_t *plan, enum plan_way w, struct error *e) {
+bool kubelet_is_there(const json_t *plan, enum plan_direction w, struct error *e) {
         const json_t *versions = json_object_get(plan, "kubelet");
-        const char *goal = json_text(versions, plan_way_word(w));
-        const char *other = json_text(versions, plan_way_word(plan_other_way(w)));
+        const char *goal = json_text(versions, plan_direction_word(w));
+        const char *other = json_text(versions, plan_direction_word(plan_other_direction(w)));
         char installed[KUBELET_VERSION], command[KUBELET_TEXT];
 
         if (!versions || kubelet_will_do(kubelet_installed(installed), other, goal))
@@ -88,7 +88,7 @@ bool kubelet_is_there(const json_t *plan, enum plan_way w, struct error *e) {
         error_set(e, EXIT_FAILED,
                   "waits for the package kubelet %s, and has %s. With the package source of 1.%u, run there: "
                   "%s",
-                  goal, *installed ? installed : "none", side_minor(goal),
-                  kubelet_command("", goal, in_force_compare(goal, other) < 0, command));
+                  goal, *installed ? installed : "none", rendered_minor(goal),
+                  kubelet_command("", goal, live_config_compare(goal, other) < 0, command));
         return false;
 }

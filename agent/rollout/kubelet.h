@@ -17,6 +17,6 @@ bool kubelet_is_held(const char *root);
 /* The command that installs that version there, held or not. A hold stays. */
 const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]);
 /* Is a package installed that will do for that side of the plan? If not, *e has the command. */
-bool kubelet_is_there(const json_t *plan, enum plan_way w, struct error *e);
+bool kubelet_is_there(const json_t *plan, enum plan_direction w, struct error *e);
 
 #endif

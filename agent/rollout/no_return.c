@@ -36,7 +36,7 @@ static bool all_run(const struct etcd_client *etcd, unsigned minor) {
         if (etcd_member_list_local(etcd, &m, &unused) < 0)
                 return false;
         for (size_t i = 0; i < m.n; i++)
-                if (ask(etcd, m.v[i].client_url, &v, &unused) < 0 || side_minor(v.server) < minor)
+                if (ask(etcd, m.v[i].client_url, &v, &unused) < 0 || rendered_minor(v.server) < minor)
                         return false;
         return true;
 }
@@ -51,9 +51,9 @@ int no_return_is_passed(const json_t *plan, const struct etcd_client *etcd, stru
         if (!plan_flag(plan, "etcdMinor") || minor == 0)
                 return 0;
         if ((r = etcd_version(etcd, &v, e)) == 0)
-                return side_minor(v.cluster) >= minor ||
-                       (side_minor(v.server) >= minor && all_run(etcd, minor));
+                return rendered_minor(v.cluster) >= minor ||
+                       (rendered_minor(v.server) >= minor && all_run(etcd, minor));
         for (size_t i = 0; r < 0 && (url = json_string_value(json_array_get(members, i))); i++)
                 r = ask(etcd, url, &v, e);
-        return r < 0 ? r : side_minor(v.cluster) >= minor;
+        return r < 0 ? r : rendered_minor(v.cluster) >= minor;
 }

@@ -23,7 +23,7 @@ json_t *plan_part(const json_t *plan, enum plan_part p) {
 json_t *plan_part_add(json_t *plan, enum plan_part p) {
         if (!plan_part(plan, p))
                 json_object_set_new(json_object_get(plan, "parts"), plan_part_name(p),
-                                    json_pack("{s:s}", "at", plan_way_word(PLAN_OLD)));
+                                    json_pack("{s:s}", "at", plan_direction_word(PLAN_OLD)));
         return plan_part(plan, p);
 }
 
@@ -35,9 +35,10 @@ void plan_append(json_t *plan, enum plan_part p, const char *list, json_t *item)
         json_array_append_new(json_object_get(part, list), item);
 }
 
-int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct error *e) {
-        return side_open(json_text(plan, plan_way_word(w)),
-                         json_object_get(json_object_get(plan, "patches"), plan_way_word(w)), ret, e);
+int plan_side(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e) {
+        return rendered_open(json_text(plan, plan_direction_word(w)),
+                             json_object_get(json_object_get(plan, "patches"), plan_direction_word(w)), ret,
+                             e);
 }
 
 void plan_keep_begun(json_t *plan, const json_t *before) {
@@ -50,10 +51,10 @@ void plan_keep_begun(json_t *plan, const json_t *before) {
 
 json_t *plan_load(void) {
         CLEANUP(jread_decref) json_t *plan = NULL;
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t size;
 
-        if (pki_file_read(PLAN_FILE, PLAN_MAX, &text, &size) < 0)
+        if (file_read(PLAN_FILE, PLAN_MAX, &text, &size) < 0)
                 return NULL;
         plan = jread_parse(text, size);
         return jread_object(plan, (struct jread_field[]){ { 0 } }, NULL) == 0 ? TAKE_PTR(plan) : NULL;
@@ -66,11 +67,11 @@ bool plan_is_of(const json_t *plan, const struct declared *d) {
 }
 
 int plan_store(const json_t *plan, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = json_dumps(plan, JSON_INDENT(1));
-        int r = text ? pki_mkdir_p(UPKEEP_DIR, 0700) : -ENOMEM;
+        CLEANUP(secret_freep) char *text = json_dumps(plan, JSON_INDENT(1));
+        int r = text ? file_mkdir_p(UPKEEP_DIR, 0700) : -ENOMEM;
 
         if (r == 0)
-                r = pki_file_write(PLAN_FILE, 0600, (gid_t)-1, text, strlen(text), 0);
+                r = file_write(PLAN_FILE, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, PLAN_FILE, "cannot be written") : 0;
 }
 
@@ -83,7 +84,7 @@ int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e) {
 
 int plan_read_file(const char *path, char **ret, struct error *e) {
         size_t size;
-        int r = pki_file_read(path, YAML_MAX_SIZE, ret, &size);
+        int r = file_read(path, YAML_MAX_SIZE, ret, &size);
 
         if (r < 0)
                 *ret = NULL;
@@ -94,11 +95,11 @@ static const json_t *files_of(const json_t *plan, enum plan_part p) {
         return json_object_get(plan_part(plan, p), "files");
 }
 
-static const char *text_of(const json_t *file, enum plan_way w) {
-        return json_string_value(json_object_get(file, plan_way_word(w)));
+static const char *text_of(const json_t *file, enum plan_direction w) {
+        return json_string_value(json_object_get(file, plan_direction_word(w)));
 }
 
-static bool file_is_at(const json_t *file, enum plan_way w) {
+static bool file_is_at(const json_t *file, enum plan_direction w) {
         CLEANUP(freep) char *now = NULL;
         const char *text = text_of(file, w);
         struct error unused;
@@ -112,12 +113,12 @@ static bool is_foreign(const json_t *file) {
         return !file_is_at(file, PLAN_OLD) && !file_is_at(file, PLAN_NEW);
 }
 
-bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_way w) {
+bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_direction w) {
         if (!plan_part(plan, p))
                 return true;
         if (plan_part_is_pod(p))
                 return file_is_at(json_array_get(files_of(plan, p), 0), w);
-        return !strcmp(json_text(plan_part(plan, p), "at"), plan_way_word(w));
+        return !strcmp(json_text(plan_part(plan, p), "at"), plan_direction_word(w));
 }
 
 const char *plan_foreign(const json_t *plan, enum plan_part p) {
@@ -132,19 +133,19 @@ const char *plan_foreign(const json_t *plan, enum plan_part p) {
 }
 
 int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e) {
-        CLEANUP(pki_file_part_done) struct pki_file_part part = PKI_FILE_PART;
+        CLEANUP(file_part_done) struct file_part part = FILE_PART;
         CLEANUP(freep) char *real = realpath(path, NULL); /* a link stays one */
         struct stat st = { .st_mode = mode };
         int r;
 
         if (real && stat(real, &st) < 0)
                 return error_errno(e, -errno, path, "cannot be read");
-        if ((r = pki_file_begin(&part, real ? real : path, 0600, 0)) == 0 &&
+        if ((r = file_begin(&part, real ? real : path, 0600, 0)) == 0 &&
             (dprintf(part.fd, "%s", text) < 0 || fchown(part.fd, st.st_uid, st.st_gid) < 0 ||
              fchmod(part.fd, st.st_mode & 07777) < 0))
                 r = -errno;
         if (r == 0)
-                r = pki_file_end(&part);
+                r = file_end(&part);
         return r < 0 ? error_errno(e, r, path, "cannot be written") : 0;
 }
 
@@ -159,13 +160,13 @@ static int keep_overwritten(const json_t *plan, const char *path, struct error *
                  (long long)json_integer_value(json_object_get(plan, "generation")), path);
         for (char *s = copy + strlen(PLAN_OVERWRITTEN "/"); (s = strchr(s, '/'));)
                 *s = '-';
-        if ((r = pki_mkdir_p(PLAN_OVERWRITTEN, 0700)) < 0 ||
-            (r = pki_file_write(copy, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if ((r = file_mkdir_p(PLAN_OVERWRITTEN, 0700)) < 0 ||
+            (r = file_write(copy, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
                 return error_errno(e, r, copy, "cannot be written");
         return 0;
 }
 
-static int put_file(const json_t *plan, const json_t *file, enum plan_way w, struct error *e) {
+static int put_file(const json_t *plan, const json_t *file, enum plan_direction w, struct error *e) {
         const char *path = json_text(file, "path"), *text = text_of(file, w);
         int r;
 
@@ -177,11 +178,11 @@ static int put_file(const json_t *plan, const json_t *file, enum plan_way w, str
         if (text)
                 return plan_replace_file(path, (mode_t)json_integer_value(json_object_get(file, "mode")),
                                          text, e);
-        r = pki_file_remove(path);
+        r = file_remove(path);
         return r < 0 ? error_errno(e, r, path, "cannot be removed") : 0;
 }
 
-int plan_put_files(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+int plan_put_files(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         const json_t *files = files_of(plan, p);
         int r = 0;
 

@@ -36,11 +36,11 @@ static inline bool plan_part_is_pod(enum plan_part p) {
         return p >= PLAN_ETCD && p <= PLAN_SCHEDULER;
 }
 
-enum plan_way { PLAN_OLD, PLAN_NEW };
-static inline const char *plan_way_word(enum plan_way w) {
+enum plan_direction { PLAN_OLD, PLAN_NEW };
+static inline const char *plan_direction_word(enum plan_direction w) {
         return w == PLAN_NEW ? "new" : "old";
 }
-static inline enum plan_way plan_other_way(enum plan_way w) {
+static inline enum plan_direction plan_other_direction(enum plan_direction w) {
         return w == PLAN_NEW ? PLAN_OLD : PLAN_NEW;
 }
 
@@ -55,7 +55,7 @@ json_t *plan_part_add(json_t *plan, enum plan_part p);
 void plan_append(json_t *plan, enum plan_part p, const char *list, json_t *item);
 
 /* Changes nothing. What stands against it is in l->findings; negative with *e: there can be no plan. */
-int plan_make(const struct leg *l, json_t **ret, struct error *e);
+int plan_make(const struct hop *l, json_t **ret, struct error *e);
 /* For people: each file's difference, and what restarts, as an array of names. */
 void plan_print(const json_t *plan, FILE *f);
 json_t *plan_restarts(const json_t *plan);
@@ -67,7 +67,7 @@ bool plan_is_of(const json_t *plan, const struct declared *d);
 int plan_store(const json_t *plan, struct error *e);
 
 /* Is all of it done that way? Pods tell by their files, the others by "at". */
-bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_way w);
+bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_direction w);
 /* A file of it that is neither old nor new; NULL: there is none. Borrowed. */
 const char *plan_foreign(const json_t *plan, enum plan_part p);
 /* It is neither old nor new: each way does it again. Of what is no pod. */
@@ -75,7 +75,7 @@ const char *plan_foreign(const json_t *plan, enum plan_part p);
 /* Sets "at", and stores the plan. */
 int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e);
 /* Its files. What is foreign is kept in PLAN_OVERWRITTEN. */
-int plan_put_files(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e);
+int plan_put_files(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e);
 /* A text in the place of a file, which keeps its owner and mode; a new one gets `mode`. */
 int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e);
 /* malloc'ed; NULL: there is no such file. */
@@ -85,6 +85,6 @@ int plan_read_file(const char *path, char **ret, struct error *e);
  */
 void plan_keep_begun(json_t *plan, const json_t *before);
 
-int plan_side(const json_t *plan, enum plan_way w, struct side *ret, struct error *e);
+int plan_side(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e);
 
 #endif

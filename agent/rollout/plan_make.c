@@ -12,9 +12,9 @@
 enum { LINES = 1500 };
 
 struct making {
-        const struct leg *leg;
+        const struct hop *hop;
         struct config before; /* borrows all */
-        const struct side *after;
+        const struct rendered *after;
         json_t *plan;
 };
 struct texts { /* each may be NULL: no such file */
@@ -67,10 +67,10 @@ static bool tag_of(const char *text, struct static_pod_image *ret) {
 /* False: it stays. */
 static bool gives_way(const struct making *m, const struct texts *t, bool changes, const char *lines) {
         struct static_pod_image there, after;
-        const struct leg *l = m->leg;
+        const struct hop *l = m->hop;
 
         if ((changes || l->overwrite) && tag_of(t->there, &there) && tag_of(t->after, &after) &&
-            in_force_compare(there.tag, after.tag) > 0) {
+            live_config_compare(there.tag, after.tag) > 0) {
                 finding_add(l->findings, FINDING_ERROR,
                             "%s runs %s, and would fall to %s; `triarch config adopt` takes in what runs",
                             t->path, there.tag, after.tag);
@@ -110,15 +110,15 @@ static int plan_template(const struct making *m, enum plan_part p, const char *n
         int r;
 
         t.path = tmpl_path(name, &t.mode);
-        if ((r = side_render(&m->before, &m->before, name, &t.before, e)) < 0 ||
-            (r = side_render(m->after->config, &m->before, name, &t.after, e)) < 0 ||
+        if ((r = rendered_file(&m->before, &m->before, name, &t.before, e)) < 0 ||
+            (r = rendered_file(m->after->config, &m->before, name, &t.after, e)) < 0 ||
             (r = plan_read_file(t.path, &t.there, e)) < 0)
                 return r;
         if ((!t.before && !t.after) || is_same(&t, t.there, t.after))
                 return 0;
         changes = !is_same(&t, t.before, t.after);
         ours = is_alike(&t, t.after, lines);
-        if (ours && (!changes || m->leg->kind == DECLARED_ADOPT))
+        if (ours && (!changes || m->hop->kind == DECLARED_ADOPT))
                 return 0;
         ours = ours || is_alike(&t, t.before, lines);
         return ours || gives_way(m, &t, changes, lines) ? add_file(m, p, &t, !ours, e) : 0;
@@ -148,7 +148,7 @@ static int plan_settings(const struct making *m, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (config_render(m->leg->own, false, &now, &size) < 0 || !(t.after = strdup(m->after->text)))
+        if (config_render(m->hop->own, false, &now, &size) < 0 || !(t.after = strdup(m->after->text)))
                 return error_memory(e);
         if (!strcmp(now, t.after))
                 return 0;
@@ -162,43 +162,43 @@ static int plan_settings(const struct making *m, struct error *e) {
 
 static void plan_versions(const struct making *m) {
         const char *old = m->before.kubernetes_version, *new = m->after->config->kubernetes_version;
-        char a[SIDE_TAG], b[SIDE_TAG];
+        char a[RENDERED_TAG], b[RENDERED_TAG];
 
-        if (m->leg->kind < DECLARED_UPGRADE)
+        if (m->hop->kind < DECLARED_UPGRADE)
                 return;
         json_object_set_new(m->plan, "etcdMinor",
-                            json_boolean(side_minor(side_etcd_tag(&m->before, a)) !=
-                                         side_minor(side_etcd_tag(m->after->config, b))));
-        json_object_set_new(m->plan, "etcdTo", json_integer(side_minor(b)));
+                            json_boolean(rendered_minor(rendered_etcd_tag(&m->before, a)) !=
+                                         rendered_minor(rendered_etcd_tag(m->after->config, b))));
+        json_object_set_new(m->plan, "etcdTo", json_integer(rendered_minor(b)));
         if (!strcmp(old, new))
                 return;
         plan_part_add(m->plan, PLAN_KUBELET); /* another program, also where its files stay */
         json_object_set_new(m->plan, "kubelet", json_pack("{s:s, s:s}", "old", old, "new", new));
-        json_object_set_new(m->plan, "drains", json_boolean(side_minor(old) != side_minor(new)));
+        json_object_set_new(m->plan, "drains", json_boolean(rendered_minor(old) != rendered_minor(new)));
 }
 
 /* `adopt` and `undo` come by no file that could be refused. What a person has brought to each master is taken
  * in. */
-static void check_fixed(const struct making *m, const struct side *before) {
+static void check_fixed(const struct making *m, const struct rendered *before) {
         char refusal[FIELD_REFUSAL];
         bool restarts = false;
 
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
                 restarts |= plan_part(m->plan, p) != NULL;
-        if (restarts && m->leg->kind < DECLARED_UPGRADE &&
+        if (restarts && m->hop->kind < DECLARED_UPGRADE &&
             fields_fixed_differ(before->text, m->after->text, refusal))
-                finding_add(m->leg->findings, FINDING_ERROR,
+                finding_add(m->hop->findings, FINDING_ERROR,
                             "%s. It is taken in only when each master runs with it already", refusal);
 }
 
-int plan_make(const struct leg *l, json_t **ret, struct error *e) {
-        CLEANUP(side_done) struct side before = { 0 }, after = { 0 };
+int plan_make(const struct hop *l, json_t **ret, struct error *e) {
+        CLEANUP(rendered_done) struct rendered before = { 0 }, after = { 0 };
         CLEANUP(jread_decref) json_t *plan = NULL;
         CLEANUP(file_set_done) struct file_set files = { 0 };
-        struct making m = { .leg = l, .after = &after };
+        struct making m = { .hop = l, .after = &after };
         int r;
 
-        if ((r = side_before(l, &before, e)) < 0 || (r = side_after(l, &after, e)) < 0 ||
+        if ((r = rendered_before(l, &before, e)) < 0 || (r = rendered_after(l, &after, e)) < 0 ||
             (r = generation_files(l->to, "", l->own, &files, e)) < 0 ||
             (r = phase_validate(&(struct phase_ctx){ .config = after.config, .files = &files, .root = "" },
                                 e)) < 0)

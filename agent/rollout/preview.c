@@ -72,8 +72,8 @@ static int await(const struct etcd_client *c, const char *id, const char *node, 
         }
 }
 
-int question_ask(const struct etcd_client *c, const struct question *q, const json_t *listed, json_t **ret,
-                 struct error *e) {
+int preview_ask(const struct etcd_client *c, const struct preview_request *q, const json_t *listed,
+                json_t **ret, struct error *e) {
         unsigned limit_s = q->fetch ? FETCH_S : ANSWER_S;
         CLEANUP(jread_decref) json_t *o = NULL, *answers = json_array();
         struct waiting heard, whole;
@@ -105,7 +105,7 @@ int question_ask(const struct etcd_client *c, const struct question *q, const js
 
 /* ---- who answers ---- */
 
-int question_read(const json_t *o, struct question *ret) {
+int preview_request_read(const json_t *o, struct preview_request *ret) {
         uint8_t id[ID_BYTES];
         const char *kind = "";
         const struct jread_field fields[] = {
@@ -142,11 +142,11 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
         CLEANUP(jread_decref)
         json_t *o = jread_parse(v->data, v->size), *before = NULL, *heard = NULL, *all = NULL;
         const struct answering *x = userdata;
-        struct question q;
+        struct preview_request q;
         char key[KEY];
         int r;
 
-        if (question_read(o, &q) < 0)
+        if (preview_request_read(o, &q) < 0)
                 return 0;
         answer_key(json_text(o, "id"), x->own->node_name, key);
         if ((r = get_json(x->client, key, &before, x->e)) < 0 ||
@@ -159,6 +159,6 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
         return put_json(x->client, key, v->lease, all, x->e);
 }
 
-int question_answer_all(const struct etcd_client *c, const struct config *own, struct error *e) {
+int preview_answer_all(const struct etcd_client *c, const struct config *own, struct error *e) {
         return etcd_each(c, QUESTIONS, answer_one, &(struct answering){ c, own, e }, e);
 }

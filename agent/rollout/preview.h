@@ -10,7 +10,7 @@
 
 #include "agent/generation/record.h"
 
-struct question { /* borrows all */
+struct preview_request { /* borrows all */
         enum declared_kind kind;
         bool overwrite;
         bool fetch; /* missing images are had now */
@@ -19,12 +19,12 @@ struct question { /* borrows all */
 };
 
 /* *ret: an array with the answer of each of `listed`, in their order. For who is silent it has an error. */
-int question_ask(const struct etcd_client *c, const struct question *q, const json_t *listed, json_t **ret,
-                 struct error *e);
+int preview_ask(const struct etcd_client *c, const struct preview_request *q, const json_t *listed,
+                json_t **ret, struct error *e);
 /* All that this master has not answered yet. Errors as in agent/clients/etcd.h. */
-int question_answer_all(const struct etcd_client *c, const struct config *own, struct error *e);
+int preview_answer_all(const struct etcd_client *c, const struct config *own, struct error *e);
 
 /* Pure; borrows from o. -EBADMSG, -EPROTO. */
-int question_read(const json_t *o, struct question *ret);
+int preview_request_read(const json_t *o, struct preview_request *ret);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum { DIFFERENCES_MAX = 128 * 1024 };
 
-static void add_plan(json_t *answer, const struct leg *l, const json_t *plan) {
+static void add_plan(json_t *answer, const struct hop *l, const json_t *plan) {
         CLEANUP(freep) char *text = NULL;
         size_t size = 0;
         FILE *f = open_memstream(&text, &size);
@@ -23,7 +23,7 @@ static void add_plan(json_t *answer, const struct leg *l, const json_t *plan) {
         json_object_set_new(answer, "differences", finding_string(text));
 }
 
-static void look(const struct leg *l, const struct question *q, json_t *answer) {
+static void look(const struct hop *l, const struct preview_request *q, json_t *answer) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         struct error e;
 
@@ -42,7 +42,7 @@ static void look(const struct leg *l, const struct question *q, json_t *answer) 
                 finding_add_error(l->findings, &e);
 }
 
-json_t *answer_make(const struct config *own, const struct question *q) {
+json_t *answer_make(const struct config *own, const struct preview_request *q) {
         const json_t *last = json_array_get(q->route, json_array_size(q->route) - 1);
         json_t *answer = json_pack("{s:i, s:s, s:b, s:b, s:b, s:s, s:[], s:[], s:o}", "format", 1, "node",
                                    own->node_name, "done", true, "witness", own->witness, "late",
@@ -50,7 +50,7 @@ json_t *answer_make(const struct config *own, const struct question *q) {
                                    "findings", "runs", inspect_versions(own));
 
         if (answer)
-                look(&(struct leg){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
+                look(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
                                     json_object_get(answer, "findings") },
                      q, answer);
         return answer;

@@ -13,6 +13,6 @@
 #include "agent/rollout/preview.h"
 
 /* NULL: no memory. */
-json_t *answer_make(const struct config *own, const struct question *q);
+json_t *answer_make(const struct config *own, const struct preview_request *q);
 
 #endif

@@ -79,7 +79,7 @@ static void check_probe(const struct checking *x, const struct pod_probe *p, uns
         if (p->type == POD_PROBE_EXEC)
                 run_exec(x, p);
         else
-                kubelet_probe_send(p, LOOK_MS, x->result);
+                kubelet_probe_send(p, PROBE_TIMEOUT_MS, x->result);
         if (!p->sidecar && x->result->status == 404 && (baseline >> p->kind & 1))
                 *x->result = (struct kubelet_probe_result){ .outcome = KUBELET_PROBE_OK };
         if (p->sidecar && x->result->outcome != KUBELET_PROBE_OK) /* it may need long to start */

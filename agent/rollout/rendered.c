@@ -17,12 +17,12 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
         return 0;
 }
 
-void side_done(struct side *s) {
+void rendered_done(struct rendered *s) {
         if (*s->scratch)
                 nftw(s->scratch, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
         config_free(s->config);
         free(s->text);
-        *s = (struct side){ 0 };
+        *s = (struct rendered){ 0 };
 }
 
 /* ---- patches ---- */
@@ -39,7 +39,7 @@ static int set_patches_dir(struct config *c, const char *dir, struct error *e) {
 
 /* They are rendered from a copy: who only looks writes nothing into /etc, and edits there count for nothing.
  */
-static int copy_patches(struct side *s, const json_t *patches, struct error *e) {
+static int copy_patches(struct rendered *s, const json_t *patches, struct error *e) {
         int r;
 
         if (json_array_size(patches) == 0)
@@ -53,18 +53,18 @@ static int copy_patches(struct side *s, const json_t *patches, struct error *e) 
         return r < 0 ? r : set_patches_dir(s->config, s->scratch, e);
 }
 
-int side_remember_patches(const struct config *own, struct error *e) {
+int rendered_remember_patches(const struct config *own, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         int r;
 
         if (generation_owns_dir(own->patches_dir))
                 return 0;
         o = json_pack("{s:s}", "directory", own->patches_dir ? own->patches_dir : "");
-        r = upkeep_json_store("", OWN_PATCHES, o);
+        r = state_file_store("", OWN_PATCHES, o);
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" OWN_PATCHES, "cannot be written") : 0;
 }
 
-static int choose_patches(const struct leg *l, const json_t *patches, struct config *c, struct error *e) {
+static int choose_patches(const struct hop *l, const json_t *patches, struct config *c, struct error *e) {
         CLEANUP(jread_decref) json_t *remembered = NULL;
         char dir[PATH_MAX];
 
@@ -72,14 +72,14 @@ static int choose_patches(const struct leg *l, const json_t *patches, struct con
                 return set_patches_dir(c, generation_patches_dir(patches, dir), e);
         if (!generation_owns_dir(l->own->patches_dir))
                 return 0;
-        remembered = upkeep_json_load("", OWN_PATCHES);
+        remembered = state_file_load("", OWN_PATCHES);
         return set_patches_dir(c, json_text(remembered, "directory"), e);
 }
 
 /* ---- the configuration ---- */
 
 static void on_deviation(void *userdata, const char *path, bool conflict) {
-        const struct leg *l = userdata;
+        const struct hop *l = userdata;
 
         if (l->overwrite)
                 finding_add(l->findings, FINDING_WARNING, TRIARCH_CONFIG_FILE ": %s of this master gives way",
@@ -94,7 +94,7 @@ static void on_deviation(void *userdata, const char *path, bool conflict) {
 }
 
 /* What is shared is merged first, so that nothing takes a master's name or address for a deviation. */
-static int merged_text(const struct leg *l, const struct merge *m, const json_t *from, const json_t *to,
+static int merged_text(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
                        char **ret) {
         CLEANUP(freep) char *all = NULL, *shared = NULL, *merged = NULL;
         size_t size;
@@ -107,14 +107,14 @@ static int merged_text(const struct leg *l, const struct merge *m, const json_t 
         return merge_texts(&(struct merge){ 0 }, all, shared, merged, ret);
 }
 
-static int side_of(const struct leg *l, const struct merge *m, const json_t *from, const json_t *to,
-                   struct side *ret, struct error *e) {
+static int side_of(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
+                   struct rendered *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[48];
         size_t size;
         int r = merged_text(l, m, from, to, &text);
 
-        *ret = (struct side){ 0 };
+        *ret = (struct rendered){ 0 };
         snprintf(name, sizeof name, "generation %lld", (long long)generation_number(to));
         if (r < 0)
                 return error_errno(e, r, name, "cannot be merged with " TRIARCH_CONFIG_FILE);
@@ -127,7 +127,7 @@ static int side_of(const struct leg *l, const struct merge *m, const json_t *fro
         return r < 0 ? r : copy_patches(ret, generation_patches(to), e);
 }
 
-int side_before(const struct leg *l, struct side *ret, struct error *e) {
+int rendered_before(const struct hop *l, struct rendered *ret, struct error *e) {
         int r = side_of(l, &(struct merge){ 0 }, l->to, l->from, ret, e);
 
         /* A directory that has gone since init: the files here then count as somebody's change. */
@@ -136,16 +136,16 @@ int side_before(const struct leg *l, struct side *ret, struct error *e) {
         return r;
 }
 
-int side_after(const struct leg *l, struct side *ret, struct error *e) {
+int rendered_after(const struct hop *l, struct rendered *ret, struct error *e) {
         const struct merge m = { l->overwrite ? MERGE_EVEN : MERGE_KEEP, on_deviation, (void *)l };
 
         return side_of(l, &m, l->from, l->to, ret, e);
 }
 
-int side_open(const char *text, const json_t *patches, struct side *ret, struct error *e) {
+int rendered_open(const char *text, const json_t *patches, struct rendered *ret, struct error *e) {
         int r;
 
-        *ret = (struct side){ 0 };
+        *ret = (struct rendered){ 0 };
         if ((r = config_parse(text, strlen(text), "the plan", NULL, &ret->config, e)) < 0 ||
             (r = config_resolve(ret->config, e)) < 0)
                 return r;
@@ -156,8 +156,8 @@ int side_open(const char *text, const json_t *patches, struct side *ret, struct 
 
 /* ---- files ---- */
 
-int side_render(const struct config *c, const struct config *before, const char *name, char **ret,
-                struct error *e) {
+int rendered_file(const struct config *c, const struct config *before, const char *name, char **ret,
+                  struct error *e) {
         CLEANUP(static_pod_done) struct static_pod etcd = { 0 }, api = { 0 };
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
         struct tmpl_pair proxies[PROXIES];
@@ -183,21 +183,21 @@ int side_render(const struct config *c, const struct config *before, const char 
         return r;
 }
 
-const char *side_etcd_tag(const struct config *c, char out[SIDE_TAG]) {
+const char *rendered_etcd_tag(const struct config *c, char out[RENDERED_TAG]) {
         struct static_pod_image image;
         bool own = phase_image_named(&(struct phase_ctx){ .config = c, .root = "" }, "etcd", &image) == 0;
 
-        snprintf(out, SIDE_TAG, "%s", own ? image.tag : "");
+        snprintf(out, RENDERED_TAG, "%s", own ? image.tag : "");
         return out;
 }
 
-unsigned side_minor(const char *version) {
+unsigned rendered_minor(const char *version) {
         const char *dot = strchr(version, '.');
 
         return dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
 }
 
-const char *side_endpoint(const struct config *c, char out[CONFIG_URL_SIZE]) {
+const char *rendered_endpoint(const struct config *c, char out[CONFIG_URL_SIZE]) {
         char at[CONFIG_HOST_PORT_SIZE];
 
         snprintf(out, CONFIG_URL_SIZE, "https://%s",
@@ -205,7 +205,7 @@ const char *side_endpoint(const struct config *c, char out[CONFIG_URL_SIZE]) {
         return out;
 }
 
-int side_kube(const struct config *c, struct kube **ret, struct error *e) {
+int rendered_kube(const struct config *c, struct kube **ret, struct error *e) {
         char server[CONFIG_URL_SIZE];
         int r = kube_open(KUBE_ADMIN_CONF, c->witness ? NULL : config_api_url(c, server), ret, e);
 

@@ -86,7 +86,7 @@ static bool differs(const struct config *a, json_t *patches_a, const struct conf
                generation_new(1, b, patches_b, &y, NULL) < 0 || !generation_same(x, y);
 }
 
-int route_to_config(const struct declared *d, const struct config *own, struct wish *w, json_t **ret,
+int route_to_config(const struct declared *d, const struct config *own, struct desired *w, json_t **ret,
                     json_t *findings, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
         CLEANUP(jread_decref) json_t *route = json_array();
@@ -118,7 +118,7 @@ int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
         s += *s == 'v' || *s == 'V';
         n = snprintf(out, ROUTE_VERSION - 12, "v%.*s", (int)strcspn(s, " \r\n"), s);
         if (n < ROUTE_VERSION - 12 && strchr(out, '.') && strchr(out, '.') == strrchr(out, '.'))
-                snprintf(out + n, ROUTE_VERSION - (size_t)n, ".%u", tmpl_patch_newest(side_minor(out)));
+                snprintf(out + n, ROUTE_VERSION - (size_t)n, ".%u", tmpl_patch_newest(rendered_minor(out)));
         if (tmpl_version_find(out))
                 return 0;
         return error_set(e, EXIT_INPUT,
@@ -128,39 +128,40 @@ int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
 }
 
 static int check_step(const char *now, const char *goal, struct error *e) {
-        if (in_force_compare(goal, now) == 0)
+        if (live_config_compare(goal, now) == 0)
                 return error_set(e, EXIT_INPUT, "the cluster has %s already", now);
-        if (in_force_compare(goal, now) < 0)
+        if (live_config_compare(goal, now) < 0)
                 return error_set(e, EXIT_INPUT,
                                  "%s is older than the cluster's %s; `triarch upgrade undo` takes the last "
                                  "upgrade back",
                                  goal, now);
-        if (side_minor(goal) > side_minor(now) + 1)
+        if (rendered_minor(goal) > rendered_minor(now) + 1)
                 return error_set(e, EXIT_INPUT,
                                  "no minor version is skipped: from %s go to 1.%u first, not to %s", now,
-                                 side_minor(now) + 1, goal);
+                                 rendered_minor(now) + 1, goal);
         return 0;
 }
 
 /* Each minor between two tags is left from its bridge. */
 static int add_bridges(const struct declared *d, struct config *c, const char *goal, const char *given,
                        json_t *route, struct error *e) {
-        char now[SIDE_TAG];
+        char now[RENDERED_TAG];
         int r = 0;
 
-        side_etcd_tag(c, now);
-        for (unsigned minor = side_minor(now); minor < side_minor(goal) && r == 0; minor++) {
-                const char *bridge = tmpl_etcd_bridge(minor);
+        rendered_etcd_tag(c, now);
+        for (unsigned minor = rendered_minor(now); minor < rendered_minor(goal) && r == 0; minor++) {
+                const char *bridge = tmpl_etcd_intermediate(minor);
 
-                if (given && side_minor(given) == minor && bridge && in_force_compare(given, bridge) < 0)
+                if (given && rendered_minor(given) == minor && bridge &&
+                    live_config_compare(given, bridge) < 0)
                         return error_set(e, EXIT_INPUT,
                                          "--etcd-bridge: %s is older than %s, which etcd asks for", given,
                                          bridge);
-                if (given && side_minor(given) == minor)
+                if (given && rendered_minor(given) == minor)
                         bridge = given;
-                if (!bridge || in_force_compare(now, bridge) >= 0)
+                if (!bridge || live_config_compare(now, bridge) >= 0)
                         continue;
-                r = wish_set(&c->etcd_image_tag, bridge) < 0
+                r = desired_set(&c->etcd_image_tag, bridge) < 0
                             ? error_memory(e)
                             : add(d, route, c, generation_patches(d->proven), e);
         }
@@ -172,7 +173,7 @@ int route_to_version(const struct declared *d, const struct config *own, const c
         CLEANUP(jread_decref) json_t *route = json_array();
         CLEANUP(config_freep) struct config *c = NULL;
         const char *usual = tmpl_version_find(version)->etcd, *tag = NULL;
-        char now[SIDE_TAG], untested[256];
+        char now[RENDERED_TAG], untested[256];
         int r;
 
         if ((r = generation_config(d->proven, own, &c, e)) < 0 ||
@@ -180,11 +181,11 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                 return r;
         if (tmpl_version_untested(version, untested, sizeof untested))
                 finding_add(findings, FINDING_WARNING, "%s", untested);
-        if (*side_etcd_tag(c, now) && side_minor(now) == 0)
+        if (*rendered_etcd_tag(c, now) && rendered_minor(now) == 0)
                 return error_set(e, EXIT_INPUT,
                                  "etcd.local.imageTag is \"%s\", which tells no version; apply one that does",
                                  now);
-        if (*now && in_force_compare(now, usual) > 0) /* no version falls */
+        if (*now && live_config_compare(now, usual) > 0) /* no version falls */
                 tag = now;
         else if (c->etcd_image_tag)
                 finding_add(findings, FINDING_NOTE, "etcd.local.imageTag %s goes: Kubernetes %s has etcd %s",
@@ -193,14 +194,14 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                 finding_add(findings, FINDING_NOTE, "CoreDNS stays at dns.imageTag %s", c->dns_image_tag);
         /* The health check of 3.4 writes requests of the API v2 into the log, and 3.6 ends when it replays
          * one. */
-        if (*now && side_minor(now) < 5 && side_minor(usual) > 5)
+        if (*now && rendered_minor(now) < 5 && rendered_minor(usual) > 5)
                 finding_add(findings, FINDING_WARNING,
                             "etcd 3.6 does not start on the recent log of 3.4, and is then taken back. "
                             "Repeat the "
                             "command when the bridge has had 10000 writes (its --snapshot-count)");
         if (*now && !tag && (r = add_bridges(d, c, usual, bridge, route, e)) < 0)
                 return r;
-        if (wish_set(&c->etcd_image_tag, tag) < 0 || wish_set(&c->kubernetes_version, version) < 0)
+        if (desired_set(&c->etcd_image_tag, tag) < 0 || desired_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
         if ((r = add(d, route, c, generation_patches(d->proven), e)) < 0)
                 return r;

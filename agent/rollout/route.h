@@ -8,7 +8,7 @@
 
 /* Empty where nothing differs. A new address or endpoint is served and named in all certificates before any
  * client gets it, and the old one stays: w->config gains it. */
-int route_to_config(const struct declared *d, const struct config *own, struct wish *w, json_t **ret,
+int route_to_config(const struct declared *d, const struct config *own, struct desired *w, json_t **ret,
                     json_t *findings, struct error *e);
 
 /* "1.34.3" and "v1.34.3"; "1.34" is its newest patch release that is known. EXIT_INPUT. */

@@ -22,7 +22,7 @@ static enum stage_result refute(const struct stage *x, const char *why) {
         return STAGE_RECORD;
 }
 
-static enum plan_way way_of(const struct stage *x) {
+static enum plan_direction way_of(const struct stage *x) {
         return x->declared->back ? PLAN_OLD : PLAN_NEW;
 }
 
@@ -45,7 +45,7 @@ static bool is_stale(const struct stage *x) {
 }
 
 /* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
-static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) {
+static int get_ready(struct stage *x, const struct hop *l, const json_t *stale) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         const struct declared *d = x->declared;
         int r;
@@ -55,7 +55,7 @@ static int get_ready(struct stage *x, const struct leg *l, const json_t *stale) 
         if (finding_first_error(l->findings))
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
-            finding_first_error(l->findings) || (r = side_remember_patches(l->own, &x->why)) < 0 ||
+            finding_first_error(l->findings) || (r = rendered_remember_patches(l->own, &x->why)) < 0 ||
             (r = change_files_prepare("", l, &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;
@@ -78,7 +78,7 @@ static enum stage_result prepare(struct stage *x) {
                 return done(x);
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
-                      &(struct leg){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
+                      &(struct hop){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
                                      findings },
                       had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
@@ -147,8 +147,8 @@ static bool is_drained(struct stage *x) {
         if (!plan_flag(*x->plan, "drains") || !is_pending(x, PLAN_KUBELET))
                 return true;
         if (json_array_size(x->listed) > 1)
-                aside_relieve(x->config, x->config->node_name);
-        if ((r = side_kube(x->config, &k, &why)) == 0)
+                standby_move_vips_from(x->config, x->config->node_name);
+        if ((r = rendered_kube(x->config, &k, &why)) == 0)
                 r = drain_node(k, &drain, &why);
         if (r <= 0)
                 error_set(&x->why, EXIT_FAILED, "draining: %s", why.message);
@@ -166,7 +166,7 @@ static enum stage_result finish(struct stage *x) {
         CLEANUP(kube_freep) struct kube *k = NULL;
 
         if (plan_flag(*x->plan, "drains") &&
-            (side_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
+            (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
         if (x->declared->back && x->declared->passed)
                 progress_note(x->declared, "etcd keeps its new version: `triarch config adopt` takes it in");
@@ -180,7 +180,7 @@ static enum stage_result step(struct stage *x, enum plan_part p) {
 
         if (d->round > d->back)
                 snprintf(round, sizeof round, " (round %d)", (int)d->round + 1);
-        x->due = (struct turn_due){ .step = step_of(p), .can_take_back = true, .by_command = true };
+        x->due = (struct lock_due){ .step = step_of(p), .can_roll_back = true, .by_command = true };
         snprintf(x->due.change, sizeof x->due.change, STAGE_CHANGE "%d%s%s: %s",
                  (int)generation_number(declared_wanted(d)), d->back ? ", back" : "", round,
                  plan_part_name(p));
@@ -237,21 +237,21 @@ static int put_objects(struct stage *x, const struct config *from, const struct 
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
         int r = phase_run(&ctx, "upload-config", &x->why);
 
-        if (r == 0 && strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+        if (r == 0 && strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
                 r = phase_run(&ctx, "bootstrap-token", &x->why); /* cluster-info */
-        if (r < 0 || (r = side_kube(to, &k, &x->why)) < 0)
+        if (r < 0 || (r = rendered_kube(to, &k, &x->why)) < 0)
                 return r;
         return addons_change(k, from, to, NULL, findings, &x->why);
 }
 
 static enum stage_result publish(struct stage *x) {
-        CLEANUP(side_done) struct side goal = { 0 }, other = { 0 };
+        CLEANUP(rendered_done) struct rendered goal = { 0 }, other = { 0 };
         CLEANUP(jread_decref) json_t *findings = json_array();
 
         if (!x->declared->back && progress_touch(x->declared, x->config->node_name))
                 return STAGE_RECORD;
         if (plan_side(*x->plan, way_of(x), &goal, &x->why) < 0 ||
-            plan_side(*x->plan, plan_other_way(way_of(x)), &other, &x->why) < 0 ||
+            plan_side(*x->plan, plan_other_direction(way_of(x)), &other, &x->why) < 0 ||
             put_objects(x, other.config, goal.config, findings) < 0)
                 return STAGE_WAIT;
         for (size_t i = 0; i < json_array_size(findings); i++)

@@ -23,7 +23,7 @@ struct stage {
         json_t **plan; /* the caller's; it becomes that of the wanted generation */
         bool paused;
 
-        struct turn_due due;
+        struct lock_due due;
         struct error why;
 };
 

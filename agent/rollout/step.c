@@ -23,8 +23,8 @@ enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this 
 /* After a boot the API server may end for want of its etcd, which says nothing of its manifest. */
 #define BOOT_US INT64_C(120000000)
 
-static enum plan_part part_of(const struct turn_journal *j) {
-        return (enum plan_part)(j->due.step - TURN_STEP_NEW_HOST);
+static enum plan_part part_of(const struct lock_journal *j) {
+        return (enum plan_part)(j->due.step - LOCK_STEP_NEW_HOST);
 }
 
 static int64_t microseconds(struct timespec t) {
@@ -41,24 +41,24 @@ static int64_t wall_us(void) {
 /* ---- the note ---- */
 
 void step_load(struct step *ret) {
-        CLEANUP(jread_decref) json_t *o = upkeep_json_load("", STEP_FILE);
-        json_int_t turn, id, round, settle, began, unit;
-        int new, done, taken_back;
+        CLEANUP(jread_decref) json_t *o = state_file_load("", STEP_FILE);
+        json_int_t lock_state, id, round, settle, began, unit;
+        int new, done, rolled_back;
         const char *why;
 
         *ret = (struct step){ 0 };
-        if (json_unpack(o, "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:s}", "turn", &turn, "id", &id,
-                        "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done", &done,
-                        "takenBack", &taken_back, "unitUs", &unit, "why", &why) < 0)
+        if (json_unpack(o, "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:s}", "turn", &lock_state, "id",
+                        &id, "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done",
+                        &done, "takenBack", &rolled_back, "unitUs", &unit, "why", &why) < 0)
                 return;
-        *ret = (struct step){ (uint64_t)turn,
+        *ret = (struct step){ (uint64_t)lock_state,
                               id,
                               round,
                               settle,
                               new ? PLAN_NEW : PLAN_OLD,
                               began,
                               done,
-                              taken_back,
+                              rolled_back,
                               unit,
                               0,
                               plan_flag(o, "risen"),
@@ -71,13 +71,13 @@ void step_load(struct step *ret) {
 
 static int store(const struct step *s, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
-                              (json_int_t)s->turn, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
-                              "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
-                              (json_int_t)s->began_us, "done", s->done, "takenBack", s->taken_back, "unitUs",
-                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "baseline",
-                              (int)s->baseline, "why", finding_string(s->why));
-        int r = upkeep_json_store("", STEP_FILE, o);
+        json_t *o = json_pack(
+                "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
+                (json_int_t)s->lock_state, "id", (json_int_t)s->id, "round", (json_int_t)s->round, "settleUs",
+                (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs", (json_int_t)s->began_us,
+                "done", s->done, "takenBack", s->rolled_back, "unitUs", (json_int_t)s->unit_us, "failures",
+                s->failures, "risen", s->risen, "baseline", (int)s->baseline, "why", finding_string(s->why));
+        int r = state_file_store("", STEP_FILE, o);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "cannot be written") : 0;
 }
@@ -128,8 +128,8 @@ static void end_enrolment(void) {
                 (void)unit_stop(b, UNIT_ENROLL, RESTART_S, NULL);
 }
 
-static int put_settings(const json_t *plan, enum plan_way w, struct error *e) {
-        const json_t *patches = json_object_get(json_object_get(plan, "patches"), plan_way_word(w));
+static int put_settings(const json_t *plan, enum plan_direction w, struct error *e) {
+        const json_t *patches = json_object_get(json_object_get(plan, "patches"), plan_direction_word(w));
         char dir[PATH_MAX];
         int r = generation_patches_dir(patches, dir) ? generation_patches_write(patches, dir, e) : 0;
 
@@ -139,7 +139,7 @@ static int put_settings(const json_t *plan, enum plan_way w, struct error *e) {
         return 0;
 }
 
-static int put_contents(const json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+static int put_contents(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         int r;
 
         if (p == PLAN_HOST)
@@ -151,7 +151,7 @@ static int put_contents(const json_t *plan, enum plan_part p, enum plan_way w, s
 }
 
 /* Who is killed in the middle leaves a part that is neither old nor new: each way does it again. */
-static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, struct error *e) {
+static int put(json_t *plan, enum plan_part p, enum plan_direction w, struct step *s, struct error *e) {
         const char *unit = unit_of(plan, p);
         int r;
 
@@ -160,10 +160,10 @@ static int put(json_t *plan, enum plan_part p, enum plan_way w, struct step *s, 
         if ((r = plan_mark(plan, p, PLAN_BETWEEN, e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
             (unit && (r = restart(unit, s, e)) < 0))
                 return r;
-        return plan_mark(plan, p, plan_way_word(w), e);
+        return plan_mark(plan, p, plan_direction_word(w), e);
 }
 
-int step_put(json_t *plan, enum plan_part p, enum plan_way w, struct error *e) {
+int step_put(json_t *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         struct step unused;
 
         return put(plan, p, w, &unused, e);
@@ -179,41 +179,41 @@ static bool in_time(uint64_t until_us, struct error *e) {
         return upkeep_now_us() < until_us;
 }
 
-enum turn_result step_act(const struct config *c, json_t *plan, struct step *s, const struct turn_journal *j,
+enum lock_result step_act(const struct config *c, json_t *plan, struct step *s, const struct lock_journal *j,
                           uint64_t until_us, struct error *e) {
         enum plan_part p = part_of(j);
         int r;
 
-        s->turn = j->id;
+        s->lock_state = j->id;
         s->baseline = plan_part_is_pod(p) ? readiness_baseline(c, plan_part_name(p)) : 0;
         s->began_us = wall_us();
         if (store(s, e) < 0 || !in_time(until_us, e))
-                return TURN_FAILS;
+                return LOCK_ERROR;
         r = put(plan, p, s->way, s, e);
         if (plan_part_is_pod(p) || passes(r))
-                return r < 0 ? TURN_UNSURE : TURN_WENT;
+                return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         if (r < 0)
                 snprintf(s->why, sizeof s->why, "%.200s%s%.800s", e->file, *e->file ? ": " : "", e->message);
         s->done = true;
-        return store(s, e) < 0 ? TURN_UNSURE : TURN_WENT;
+        return store(s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }
 
 /* Past the point of no return the new file stays, and is proven as the old one would be. */
-static enum plan_way way_back(const struct step *s) {
-        return s->risen ? PLAN_NEW : plan_other_way(s->way);
+static enum plan_direction way_back(const struct step *s) {
+        return s->risen ? PLAN_NEW : plan_other_direction(s->way);
 }
 
-enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint64_t until_us,
+enum lock_result step_roll_back(json_t *plan, const struct lock_journal *j, uint64_t until_us,
                                 struct error *e) {
         struct step s;
 
         step_load(&s);
         if (!in_time(until_us, e))
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (put(plan, part_of(j), way_back(&s), &s, e) < 0)
-                return TURN_UNSURE;
-        s.taken_back = true;
-        return store(&s, e) < 0 ? TURN_UNSURE : TURN_WENT;
+                return LOCK_IN_DOUBT;
+        s.rolled_back = true;
+        return store(&s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }
 
 /* ---- what became of it ---- */
@@ -221,7 +221,7 @@ enum turn_result step_take_back(json_t *plan, const struct turn_journal *j, uint
 struct judging {
         const struct config *config;
         const json_t *plan;
-        const struct turn_facts *facts;
+        const struct lock_facts *facts;
         struct step step;
         enum plan_part part;
         bool back, booted; /* it is being taken back; under another boot id */
@@ -229,21 +229,21 @@ struct judging {
 };
 
 /* The first reason stays: it is on disk before the journal says so. */
-static enum turn_proof refute(struct judging *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
-static enum turn_proof refute(struct judging *x, const char *fmt, ...) {
+static enum lock_check refute(struct judging *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static enum lock_check refute(struct judging *x, const char *fmt, ...) {
         va_list ap;
 
         va_start(ap, fmt);
         vsnprintf(x->step.why, sizeof x->step.why, fmt, ap);
         va_end(ap);
         (void)store(&x->step, NULL);
-        return TURN_IS_REFUTED;
+        return LOCK_CHECK_FAILED;
 }
 
-static enum turn_proof not_yet(const struct judging *x, const char *what, const char *detail) {
+static enum lock_check not_yet(const struct judging *x, const char *what, const char *detail) {
         error_set(&x->watch->lacks, EXIT_FAILED, "%s %s%s%s", plan_part_name(x->part), what,
                   *detail ? ": " : "", detail);
-        return TURN_NO_PROOF;
+        return LOCK_CHECK_PENDING;
 }
 
 static int64_t written_us(const struct judging *x) {
@@ -256,11 +256,11 @@ static int64_t written_us(const struct judging *x) {
 
 /* On the way back nothing is refuted: the container that has failed may start once more before the kubelet
  * has read the old file. Nor is it without an etcd, for want of which the others end. */
-static bool end_counts(const struct judging *x, const struct cri_ended *ended) {
+static bool end_counts(const struct judging *x, const struct cri_exited *ended) {
         int64_t boot_us = wall_us() - (int64_t)upkeep_now_us();
 
         return !x->back && ended->created_us >= written_us(x) &&
-               (x->part == PLAN_ETCD || x->facts->read != TURN_UNREAD) &&
+               (x->part == PLAN_ETCD || x->facts->read != LOCK_RECORD_UNREAD) &&
                (!x->booted || ended->created_us > boot_us + BOOT_US);
 }
 
@@ -271,23 +271,23 @@ static time_t written_s(const struct judging *x) {
 /* Fails the step if a container of the new manifest has exited. Returns whether it did. */
 static bool refute_if_exited(struct judging *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
-        char words[LAST_WORDS_SIZE];
-        struct cri_ended ended;
+        char words[LOG_TAIL_SIZE];
+        struct cri_exited ended;
 
-        if (cri_container_ended(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
+        if (cri_container_exited(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
             !end_counts(x, &ended))
                 return false;
-        last_words_of_pod("", name, written_s(x), words);
+        log_tail_of_pod("", name, written_s(x), words);
         refute(x, "%s ends with status %d%s%s", name, ended.status, *words ? ": " : "", words);
         return true;
 }
 
-static enum turn_proof judge_absent(struct judging *x, struct cri *cri) {
+static enum lock_check judge_absent(struct judging *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
-        char reason[LAST_WORDS_SIZE];
+        char reason[LOG_TAIL_SIZE];
 
         if (refute_if_exited(x, cri))
-                return TURN_IS_REFUTED;
+                return LOCK_CHECK_FAILED;
         if (pod_reason_find(name, written_s(x), reason) == POD_REASON_PERMANENT && !x->back && !x->booted &&
             time(NULL) - STUCK_S > written_s(x))
                 return refute(x, "the kubelet cannot start %s: %s", name, reason);
@@ -297,7 +297,7 @@ static enum turn_proof judge_absent(struct judging *x, struct cri *cri) {
 /* The components delegate authorization to the API server, and it needs etcd. So a probe says nothing about
  * the manifest unless the API server is up, and a closed port only if the component answers elsewhere. */
 static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome outcome) {
-        const struct turn_facts *f = x->facts;
+        const struct lock_facts *f = x->facts;
 
         for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
                 if (f->masters[i].self)
@@ -306,14 +306,14 @@ static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome
 }
 
 /* A rollback restores what ran before, whatever its probes say. */
-static enum turn_proof judge_probes(struct judging *x, struct cri *cri) {
+static enum lock_check judge_probes(struct judging *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
         struct step_watch *w = x->watch;
         uint64_t now_us = upkeep_now_us();
         struct readiness r;
 
         if (x->back || x->step.way == PLAN_OLD)
-                return TURN_IS_PROVEN;
+                return LOCK_CHECK_PASSED;
         readiness_check(x->config, cri, name, x->step.baseline, &r);
         if (!is_misconfigured(x, r.probe.outcome))
                 w->failing_us = 0;
@@ -321,10 +321,11 @@ static enum turn_proof judge_probes(struct judging *x, struct cri *cri) {
                 w->failing_us = now_us;
         else if (now_us - w->failing_us > (MISCONFIGURED_S + r.delay_s) * UINT64_C(1000000))
                 return refute(x, "%s does not become ready: %s", name, r.probe.why);
-        return r.probe.outcome == KUBELET_PROBE_OK ? TURN_IS_PROVEN : not_yet(x, "is not ready", r.probe.why);
+        return r.probe.outcome == KUBELET_PROBE_OK ? LOCK_CHECK_PASSED
+                                                   : not_yet(x, "is not ready", r.probe.why);
 }
 
-static enum turn_proof judge_pod(struct judging *x) {
+static enum lock_check judge_pod(struct judging *x) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct step_watch *w = x->watch;
         struct cri_container runs;
@@ -334,7 +335,7 @@ static enum turn_proof judge_pod(struct judging *x) {
         if (cri_new(x->config->cri_socket, &cri, &w->lacks) < 0 ||
             (r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs, &w->lacks)) <
                     0)
-                return TURN_NO_PROOF;
+                return LOCK_CHECK_PENDING;
         /* The kubelet may never have seen the file that was taken back. */
         if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
                 return judge_absent(x, cri);
@@ -345,62 +346,63 @@ static enum turn_proof judge_pod(struct judging *x) {
         if (same)
                 return judge_probes(x, cri);
         /* The kubelet's first restart has no back-off, so it can fall between two checks. */
-        return refute_if_exited(x, cri) ? TURN_IS_REFUTED : not_yet(x, "has started anew", "");
+        return refute_if_exited(x, cri) ? LOCK_CHECK_FAILED : not_yet(x, "has started anew", "");
 }
 
 /* The old flags may be too old for the program that was installed meanwhile. */
-static enum turn_proof judge_stopped(const struct judging *x, const char *state) {
+static enum lock_check judge_stopped(const struct judging *x, const char *state) {
         if (x->back && x->part == PLAN_KUBELET &&
             !kubelet_is_there(x->plan, way_back(&x->step), &x->watch->lacks))
-                return TURN_NO_PROOF;
+                return LOCK_CHECK_PENDING;
         return not_yet(x, "does not run", state);
 }
 
-static enum turn_proof judge_unit(struct judging *x, const char *unit) {
+static enum lock_check judge_unit(struct judging *x, const char *unit) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error *e = &x->watch->lacks;
-        char state[32], words[LAST_WORDS_SIZE] = "";
+        char state[32], words[LOG_TAIL_SIZE] = "";
         struct step now = x->step;
 
         if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 ||
             look_at_unit(b, unit, &now, e) < 0)
-                return TURN_NO_PROOF;
+                return LOCK_CHECK_PENDING;
         if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
                 if (x->part == PLAN_KUBELET)
-                        last_words_of_kubelet((time_t)(x->step.began_us / 1000000), words);
+                        log_tail_of_kubelet((time_t)(x->step.began_us / 1000000), words);
                 return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "",
                               words);
         }
         if (strcmp(state, "active") != 0)
                 return judge_stopped(x, state);
         if (now.unit_us == x->step.unit_us)
-                return TURN_IS_PROVEN;
+                return LOCK_CHECK_PASSED;
         /* People restart a kubelet after its package, out of habit: the proof begins anew. */
         (void)store(&now, NULL);
         return not_yet(x, "has started anew", "");
 }
 
-static enum turn_proof judge_agent(struct judging *x) {
+static enum lock_check judge_agent(struct judging *x) {
         CLEANUP(jread_decref) json_t *report = NULL;
-        enum turn_proof proof = judge_unit(x, UNIT_AGENT);
+        enum lock_check proof = judge_unit(x, UNIT_AGENT);
 
-        if (proof != TURN_IS_PROVEN)
+        if (proof != LOCK_CHECK_PASSED)
                 return proof;
         if (agent_status(x->config->socket_path, &report, &x->watch->lacks) < 0)
-                return TURN_NO_PROOF;
+                return LOCK_CHECK_PENDING;
         if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
-                return TURN_IS_PROVEN;
+                return LOCK_CHECK_PASSED;
         return not_yet(x, "does not count this master as healthy", json_text(report, "reason"));
 }
 
-static enum turn_proof judge(struct judging *x, enum plan_way way) {
+static enum lock_check judge(struct judging *x, enum plan_direction way) {
         if (*x->step.why && !x->back)
-                return TURN_IS_REFUTED;
+                return LOCK_CHECK_FAILED;
         switch (x->part) {
         case PLAN_HOST:
-                return host_proven(x->plan, way, &x->watch->lacks) ? TURN_IS_PROVEN : TURN_NO_PROOF;
+                return host_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
         case PLAN_CREDENTIALS:
-                return credentials_proven(x->plan, way, &x->watch->lacks) ? TURN_IS_PROVEN : TURN_NO_PROOF;
+                return credentials_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED
+                                                                            : LOCK_CHECK_PENDING;
         case PLAN_KUBELET:
                 return judge_unit(x, UNIT_KUBELET);
         case PLAN_AGENT:
@@ -412,19 +414,19 @@ static enum turn_proof judge(struct judging *x, enum plan_way way) {
 
 /* Of what is no pod, the plan is marked before the note is. After a loss of power nothing may run that could
  * be asked for the turn: what was begun counts as done then, so that it is proven or taken back. */
-static bool is_done(const struct judging *x, enum plan_way way) {
+static bool is_done(const struct judging *x, enum plan_direction way) {
         if (plan_part_is_pod(x->part))
                 return plan_is_at(x->plan, x->part, way);
         if (x->back)
-                return x->step.taken_back;
+                return x->step.rolled_back;
         return x->step.done || plan_is_at(x->plan, x->part, way) ||
-               (x->booted && !plan_is_at(x->plan, x->part, plan_other_way(way)));
+               (x->booted && !plan_is_at(x->plan, x->part, plan_other_direction(way)));
 }
 
 static void note_risen(struct judging *x, const struct etcd_client *etcd) {
         struct error unused;
 
-        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.taken_back ||
+        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.rolled_back ||
             !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
                 return;
         x->step.risen = true;
@@ -432,33 +434,34 @@ static void note_risen(struct judging *x, const struct etcd_client *etcd) {
 }
 
 void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
-                const struct turn_journal *j, struct step_watch *w, struct turn_facts *f) {
+                const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
         struct judging x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
-        enum plan_way way;
+        enum plan_direction way;
         bool done;
 
-        x.back = j->phase == TURN_TAKING_BACK || j->phase == TURN_HELD;
+        x.back = j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED;
         x.booted = strcmp(j->boot, f->boot) != 0;
         step_load(&x.step);
         *w->lacks.message = '\0';
-        if (x.step.turn != j->id ||
+        if (x.step.lock_state != j->id ||
             !plan_part(plan, x.part)) { /* not begun; else all that a master has counts */
-                f->effect = j->phase > TURN_BEGUN ? TURN_DONE : TURN_NOT_DONE;
+                f->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
                 *w->container = '\0';
                 return;
         }
         note_risen(&x, etcd);
         way = x.back ? way_back(&x.step) : x.step.way;
         done = is_done(&x, way);
-        f->effect = done ? TURN_DONE : TURN_NOT_DONE;
+        f->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
         f->foreign = plan_foreign(plan, x.part) != NULL;
         if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
                 (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
         f->settle_us = (uint64_t)x.step.settle_us;
-        f->proof = done && j->phase > TURN_BEGUN && j->phase < TURN_ENDING ? judge(&x, way) : TURN_NO_PROOF;
-        if (f->proof != TURN_IS_PROVEN)
+        f->proof =
+                done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? judge(&x, way) : LOCK_CHECK_PENDING;
+        if (f->proof != LOCK_CHECK_PASSED)
                 return;
         *w->lacks.message = '\0';
         if (!f->well)
-                f->proof = TURN_NO_PROOF;
+                f->proof = LOCK_CHECK_PENDING;
 }

@@ -5,33 +5,33 @@
 
 enum { MOVES = 16 }; /* of the record, in one look */
 
-struct guest {
-        struct runner_guest base; /* first */
+struct ops {
+        struct step_ops base; /* first */
         const struct config *config;
         json_t *plan;
         struct step next; /* what the last look has found due */
         struct step_watch watch;
 };
 
-static void guest_free(struct runner_guest *base) {
-        struct guest *g = (struct guest *)base;
+static void guest_free(struct step_ops *base) {
+        struct ops *g = (struct ops *)base;
 
         json_decref(g->plan);
         free(g);
 }
 
-static bool is_ours(const struct turn_journal *j) {
-        return turn_step_is_new(j->due.step) && j->phase != TURN_IDLE && j->phase != TURN_LATER;
+static bool is_ours(const struct lock_journal *j) {
+        return lock_step_is_new(j->due.step) && j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
 }
 
 /* The step has not touched anything yet, so the plan may still be another. */
-static bool is_open(const struct turn_journal *j, const struct turn_facts *f) {
-        if (j->phase == TURN_IDLE || j->phase == TURN_LATER)
+static bool is_open(const struct lock_journal *j, const struct lock_facts *f) {
+        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return true;
-        return is_ours(j) && j->phase <= TURN_BEGUN && f->effect == TURN_NOT_DONE;
+        return is_ours(j) && j->phase <= LOCK_BEGUN && f->effect == LOCK_NOT_DONE;
 }
 
-static json_t *listed_of(const struct turn_facts *f) {
+static json_t *listed_of(const struct lock_facts *f) {
         json_t *names = json_array();
 
         for (size_t i = 0; i < f->n_masters; i++)
@@ -39,43 +39,44 @@ static json_t *listed_of(const struct turn_facts *f) {
         return names;
 }
 
-static bool is_of_this_way(const struct step *s, const struct turn_journal *j, const struct declared *d) {
-        return s->turn == j->id && s->id == d->id && s->round == d->round;
+static bool is_of_this_way(const struct step *s, const struct lock_journal *j, const struct declared *d) {
+        return s->lock_state == j->id && s->id == d->id && s->round == d->round;
 }
 
 /* True: the record has something to learn. A later round of it is not told again. */
-static bool tell_refuted(struct stage *x, const struct turn_journal *j) {
+static bool tell_refuted(struct stage *x, const struct lock_journal *j) {
         struct step s;
 
         step_load(&s);
-        if (!turn_step_is_new(j->due.step) || j->outcome != TURN_REFUTED_HERE ||
+        if (!lock_step_is_new(j->due.step) || j->outcome != LOCK_FAILED_HERE ||
             !is_of_this_way(&s, j, x->declared) ||
             !progress_concerns(x->declared, x->listed, x->config->node_name))
                 return false;
-        if (j->due.step == TURN_STEP_NEW_ETCD && !s.risen)
+        if (j->due.step == LOCK_STEP_NEW_ETCD && !s.risen)
                 x->declared->passed = false;
         progress_refute(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
         return true;
 }
 
 /* A person has turned round: nobody waits a quarter of an hour for proof of the other way. */
-static bool is_unwanted(const struct declared *d, const struct turn_journal *j, const struct turn_facts *f) {
+static bool is_unwanted(const struct declared *d, const struct lock_journal *j, const struct lock_facts *f) {
         struct step s;
 
         step_load(&s);
-        return is_ours(j) && j->phase == TURN_PROVING && f->proof == TURN_NO_PROOF && s.turn == j->id &&
-               s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
+        return is_ours(j) && j->phase == LOCK_VERIFYING && f->proof == LOCK_CHECK_PENDING &&
+               s.lock_state == j->id && s.id == d->id && s.round != d->round &&
+               d->back != (s.way == PLAN_OLD);
 }
 
-static void follow(struct guest *g, const struct upkeep_etcd *etcd, const struct turn_journal *j,
-                   bool may_plan, struct turn_facts *f) {
+static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct lock_journal *j, bool may_plan,
+                   struct lock_facts *f) {
         CLEANUP(declared_done) struct declared d = { 0 };
         CLEANUP(jread_decref) json_t *listed = listed_of(f);
         struct stage x = { .config = g->config, .declared = &d, .listed = listed, .plan = &g->plan };
         enum stage_result result = STAGE_RECORD;
         struct etcd_client client = etcd->client;
 
-        client.timeout_ms = LOOK_MS;
+        client.timeout_ms = PROBE_TIMEOUT_MS;
         x.etcd = &client;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
@@ -83,7 +84,7 @@ static void follow(struct guest *g, const struct upkeep_etcd *etcd, const struct
                         return;
                 g->base.active = progress_concerns(&d, listed, g->config->node_name);
                 if (is_unwanted(&d, j, f))
-                        f->proof = TURN_IS_REFUTED;
+                        f->proof = LOCK_CHECK_FAILED;
                 if (f->foreign && f->ended && d.options.overwrite) /* that was said of earlier edits */
                         d.options.overwrite = false;
                 else if (!tell_refuted(&x, j))
@@ -103,45 +104,45 @@ static void follow(struct guest *g, const struct upkeep_etcd *etcd, const struct
                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
 }
 
-static void look(struct runner_guest *base, const struct upkeep_etcd *etcd, const struct turn_journal *j,
-                 bool may_plan, struct turn_facts *f) {
-        struct guest *g = (struct guest *)base;
+static void cluster_probe(struct step_ops *base, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+                          bool may_plan, struct lock_facts *f) {
+        struct ops *g = (struct ops *)base;
 
         *base->why = '\0';
         if (is_ours(j)) {
                 struct etcd_client client = etcd->client;
 
-                client.timeout_ms = LOOK_MS;
+                client.timeout_ms = PROBE_TIMEOUT_MS;
                 json_decref(g->plan);
                 g->plan = plan_load();
                 step_judge(g->config, &client, g->plan, j, &g->watch, f);
                 snprintf(base->why, sizeof base->why, "%.500s", g->watch.lacks.message);
         }
-        if (f->read == TURN_READ && f->n_masters > 0 && !f->full)
+        if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
                 follow(g, etcd, j, may_plan, f);
         base->active |= is_ours(j);
         base->active |= !vacate_release(g->config, j, f->well);
         /* The list of masters is in the etcd that the step may have broken. This one is down, then. */
-        if (is_ours(j) && j->phase >= TURN_PROVING && f->read == TURN_UNREAD && f->n_masters == 0)
-                f->masters[f->n_masters++] = (struct turn_master){ .self = true };
+        if (is_ours(j) && j->phase >= LOCK_VERIFYING && f->read == LOCK_RECORD_UNREAD && f->n_masters == 0)
+                f->masters[f->n_masters++] = (struct lock_master){ .self = true };
 }
 
-static enum turn_result act(struct runner_guest *base, const struct turn_journal *j, bool take_back,
+static enum lock_result act(struct step_ops *base, const struct lock_journal *j, bool roll_back,
                             uint64_t until_us, struct error *e) {
-        struct guest *g = (struct guest *)base;
+        struct ops *g = (struct ops *)base;
         struct step s = g->next;
 
         *g->watch.container = '\0';
-        return take_back ? step_take_back(g->plan, j, until_us, e)
+        return roll_back ? step_roll_back(g->plan, j, until_us, e)
                          : step_act(g->config, g->plan, &s, j, until_us, e);
 }
 
-struct runner_guest *guest_new(const struct config *c) {
-        struct guest *g = calloc(1, sizeof *g);
+struct step_ops *rollout_ops_new(const struct config *c) {
+        struct ops *g = calloc(1, sizeof *g);
 
         if (!g)
                 return NULL;
-        g->base = (struct runner_guest){ .look = look, .act = act, .free = guest_free };
+        g->base = (struct step_ops){ .cluster_probe = cluster_probe, .act = act, .free = guest_free };
         g->config = c;
         return &g->base;
 }

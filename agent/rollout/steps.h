@@ -6,6 +6,6 @@
 #include "agent/maintenance/runner.h"
 
 /* Borrows c. NULL: no memory. */
-struct runner_guest *guest_new(const struct config *c);
+struct step_ops *rollout_ops_new(const struct config *c);
 
 #endif

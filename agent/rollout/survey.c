@@ -49,7 +49,7 @@ static void write_settings(FILE *f, const struct config *from, const struct conf
                 fprintf(f, "{ getent hosts %s || echo '%s %s' >>/etc/hosts; } && ", name, is.v, name);
         else if (*is.v && strcmp(was.v, is.v) != 0)
                 fprintf(f, "sed -i 's|^%s %s$|%s %s|' /etc/hosts && ", was.v, name, is.v, name);
-        if (strcmp(side_endpoint(from, old), side_endpoint(to, new)) != 0)
+        if (strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
                 fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
                         strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
         if (!same_text(from->kubelet_config_text, to->kubelet_config_text))
@@ -65,7 +65,7 @@ static json_t *command_for(const char *name, const char *kubelet, const struct c
         FILE *f;
 
         if (strcmp(from->kubernetes_version, version) != 0 &&
-            in_force_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
+            live_config_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
                 return json_sprintf(
                         "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
                         "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
@@ -88,10 +88,10 @@ json_t *survey_workers(const json_t *nodes, const struct config *from, const str
                 const char *name = json_text(json_object_get(node, "metadata"), "name"), *skew = NULL;
                 const char *kubelet = json_text(json_object_get(json_object_get(node, "status"), "nodeInfo"),
                                                 "kubeletVersion");
-                bool older = side_minor(kubelet) < side_minor(version);
+                bool older = rendered_minor(kubelet) < rendered_minor(version);
 
                 if (*kubelet && strcmp(from->kubernetes_version, version) != 0 && (older || !is_master(node)))
-                        skew = preflight_kubelet_skew(side_minor(kubelet), version);
+                        skew = preflight_kubelet_skew(rendered_minor(kubelet), version);
                 if (skew)
                         finding_add(findings, FINDING_ERROR,
                                     "with %s the kubelet %s of %s %s: give it %s first, or delete the node",
@@ -116,7 +116,7 @@ json_t *survey_workers_due(const struct session *s) {
         struct error e;
 
         if (generation_config(d->previous, s->own, &from, &e) == 0 &&
-            generation_config(d->proven, s->own, &to, &e) == 0 && side_kube(s->own, &k, &e) == 0 &&
+            generation_config(d->proven, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
             list_nodes(k, &nodes, &e) == 0)
                 return survey_workers(nodes, from, to, NULL);
         clean_line(stdout, "warning: the workers were not looked at: %s", e.message);
@@ -138,8 +138,8 @@ static void tell_images(const struct config *to, json_t *findings) {
                                     images.items[i]);
 }
 
-static void tell_what_workers_keep(const struct question *q, const struct side *from, const struct side *to,
-                                   json_t *findings) {
+static void tell_what_workers_keep(const struct preview_request *q, const struct rendered *from,
+                                   const struct rendered *to, json_t *findings) {
         static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
 
         if (fields_differ_in(from->text, to->text, of_join))
@@ -218,7 +218,7 @@ static int note_path(void *userdata, const struct field_difference *d) {
 }
 
 /* Rule 9: the ConfigMaps are about to be written. */
-static void check_in_force(const struct session *s, const struct question *q, struct kube *k,
+static void check_in_force(const struct session *s, const struct preview_request *q, struct kube *k,
                            json_t *findings) {
         CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
         CLEANUP(freep) char *ours = NULL, *theirs = NULL;
@@ -226,7 +226,7 @@ static void check_in_force(const struct session *s, const struct question *q, st
         struct error e;
         size_t size;
 
-        if (generation_config(q->from, s->own, &c, &e) < 0 || in_force_by(c, "", k, &now, &e) < 0) {
+        if (generation_config(q->from, s->own, &c, &e) < 0 || live_config_by(c, "", k, &now, &e) < 0) {
                 finding_add_error(findings, &e);
                 return;
         }
@@ -234,7 +234,7 @@ static void check_in_force(const struct session *s, const struct question *q, st
             config_render(now, true, &theirs, &size) < 0 ||
             fields_differing(ours, theirs, note_path, path) <= 0)
                 return;
-        if (in_force_compare(now->kubernetes_version, c->kubernetes_version) > 0)
+        if (live_config_compare(now->kubernetes_version, c->kubernetes_version) > 0)
                 finding_add(findings, FINDING_ERROR,
                             "somebody has upgraded the cluster to %s; `triarch config adopt` takes that in",
                             now->kubernetes_version);
@@ -317,7 +317,7 @@ static void check_storage(const struct config *from, const struct config *to, js
                         flag);
 }
 
-static int ask_cluster(const struct session *s, const struct question *q, const struct config *from,
+static int ask_cluster(const struct session *s, const struct preview_request *q, const struct config *from,
                        const struct config *to, struct survey *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -325,7 +325,7 @@ static int ask_cluster(const struct session *s, const struct question *q, const 
         FILE *f;
         int r;
 
-        if ((r = side_kube(s->own, &k, e)) < 0 || (r = list_nodes(k, &nodes, e)) < 0)
+        if ((r = rendered_kube(s->own, &k, e)) < 0 || (r = list_nodes(k, &nodes, e)) < 0)
                 return r;
         ret->workers = survey_workers(nodes, from, to, ret->findings);
         if (q->kind != DECLARED_ADOPT)
@@ -343,27 +343,27 @@ static int ask_cluster(const struct session *s, const struct question *q, const 
 
 /* Where the new side is no configuration the masters tell all reasons; the old one with its version will do.
  */
-static int new_side(const struct leg *l, struct side *ret, struct error *e) {
+static int new_side(const struct hop *l, struct rendered *ret, struct error *e) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(l->to);
-        int r = side_after(l, ret, e);
+        int r = rendered_after(l, ret, e);
 
         if (r == 0 || l->kind != DECLARED_UPGRADE)
                 return r;
-        side_done(ret);
-        if ((r = side_before(l, ret, e)) < 0 || (r = ydocs_parse(text, strlen(text), "", &docs, e)) < 0)
+        rendered_done(ret);
+        if ((r = rendered_before(l, ret, e)) < 0 || (r = ydocs_parse(text, strlen(text), "", &docs, e)) < 0)
                 return r;
         text = field_text(fields_value(fields_document(&docs, "ClusterConfiguration"), "kubernetesVersion"));
-        return wish_set(&ret->config->kubernetes_version, text) < 0 ? error_memory(e) : 0;
+        return desired_set(&ret->config->kubernetes_version, text) < 0 ? error_memory(e) : 0;
 }
 
-void survey_make(const struct session *s, const struct question *q, struct survey *ret) {
+void survey_make(const struct session *s, const struct preview_request *q, struct survey *ret) {
         const json_t *last = json_array_get(q->route, json_array_size(q->route) - 1);
-        const struct leg l = { s->own, q->from, last ? last : q->from, q->kind, q->overwrite, NULL };
-        CLEANUP(side_done) struct side from = { 0 }, to = { 0 };
+        const struct hop l = { s->own, q->from, last ? last : q->from, q->kind, q->overwrite, NULL };
+        CLEANUP(rendered_done) struct rendered from = { 0 }, to = { 0 };
         struct error e;
 
-        if (side_before(&l, &from, &e) < 0 || new_side(&l, &to, &e) < 0) {
+        if (rendered_before(&l, &from, &e) < 0 || new_side(&l, &to, &e) < 0) {
                 finding_add_error(ret->findings, &e);
                 return;
         }

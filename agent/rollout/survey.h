@@ -15,7 +15,7 @@ struct survey {
 void survey_done(struct survey *s);
 
 /* What stands against the change is in ret->findings, which is set before. */
-void survey_make(const struct session *s, const struct question *q, struct survey *ret);
+void survey_make(const struct session *s, const struct preview_request *q, struct survey *ret);
 
 /* As survey.workers, after a change is proven. NULL: they could not be asked for, and that was printed. */
 json_t *survey_workers_due(const struct session *s);

@@ -21,8 +21,8 @@ static int open_api(struct kube **ret, struct error *e) {
 }
 
 static int record_cordon(struct error *e) {
-        CLEANUP(jread_decref) json_t *old = upkeep_json_load("", CORDON_FILE), *empty = json_object();
-        int r = old ? 0 : upkeep_json_store("", CORDON_FILE, empty);
+        CLEANUP(jread_decref) json_t *old = state_file_load("", CORDON_FILE), *empty = json_object();
+        int r = old ? 0 : state_file_store("", CORDON_FILE, empty);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" CORDON_FILE, "cannot be written") : 0;
 }
@@ -77,14 +77,14 @@ bool vacate_step(struct vacate *v, struct error *e) {
         return v->done;
 }
 
-static bool is_in_maintenance(const struct turn_journal *j, bool healthy) {
-        if (j->due.step != TURN_STEP_COMMAND && j->due.step != TURN_STEP_MAINTENANCE)
+static bool is_in_maintenance(const struct lock_journal *j, bool healthy) {
+        if (j->due.step != LOCK_STEP_COMMAND && j->due.step != LOCK_STEP_MAINTENANCE)
                 return false;
-        return j->phase == TURN_BEGUN || (j->phase == TURN_PROVING && !healthy);
+        return j->phase == LOCK_BEGUN || (j->phase == LOCK_VERIFYING && !healthy);
 }
 
-bool vacate_release(const struct config *c, const struct turn_journal *j, bool healthy) {
-        CLEANUP(jread_decref) json_t *cordoned = upkeep_json_load("", CORDON_FILE);
+bool vacate_release(const struct config *c, const struct lock_journal *j, bool healthy) {
+        CLEANUP(jread_decref) json_t *cordoned = state_file_load("", CORDON_FILE);
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
@@ -92,6 +92,6 @@ bool vacate_release(const struct config *c, const struct turn_journal *j, bool h
                 return true;
         if (open_api(&k, &e) < 0 || drain_end(k, c->node_name, &e) < 0)
                 return false;
-        upkeep_json_remove("", CORDON_FILE);
+        state_file_remove("", CORDON_FILE);
         return true;
 }

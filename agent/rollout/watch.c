@@ -59,14 +59,14 @@ static int restore(struct session *s, struct error *e) {
 }
 
 /* Until something may have changed. */
-static int look(struct session *s, struct probing *probing, struct error *e) {
+static int cluster_probe(struct session *s, struct probing *probing, struct error *e) {
         const struct declared *d = &s->declared;
         unsigned rest_ms = IDLE_MS;
         int r;
 
         if ((r = upkeep_etcd_init(&s->etcd, s->own, e)) < 0 ||
             (r = declared_load(&s->etcd.client, &s->declared, e)) < 0 ||
-            (r = question_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
+            (r = preview_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
                 return r;
         if (declared_wanted(d)) {
                 if ((r = session_list(s, e)) < 0)
@@ -91,7 +91,7 @@ int watch_run(struct error *e) {
                         return r;
                 probe_if_due(&probing);
                 if (config_resolve(s.own, e) < 0 ||
-                    look(&s, &probing, e) < 0) /* `status` and other services tell why */
+                    cluster_probe(&s, &probing, e) < 0) /* `status` and other services tell why */
                         wait_pause(RETRY_MS);
         }
 }

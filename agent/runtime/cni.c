@@ -52,7 +52,7 @@ static void find_dirs(const struct phase_ctx *ctx, char out[DIRS_SIZE]) {
 
         *out = '\0';
         if (runtime_files_load(ctx, &f, &ignored) == 0 && runtime_format(&f, &ignored) == 0) {
-                struct runtime_group g = runtime_in_force(&f, f.n > 1 ? runtime_major(ctx) : 0);
+                struct runtime_group g = runtime_effective(&f, f.n > 1 ? runtime_major(ctx) : 0);
 
                 for (size_t i = 0; i < g.n; i++)
                         dirs_of_file(&g.v[i], out);
@@ -93,7 +93,7 @@ static bool is_in_any(const struct phase_ctx *ctx, const char *dirs, const char 
         return false;
 }
 
-bool runtime_cni_lacks(const struct phase_ctx *ctx, char out[RUNTIME_LACKS_SIZE]) {
+bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_SIZE]) {
         char dirs[DIRS_SIZE] =
                 CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni"; /* of runtimes that are not read */
         size_t n = 0;
@@ -105,11 +105,11 @@ bool runtime_cni_lacks(const struct phase_ctx *ctx, char out[RUNTIME_LACKS_SIZE]
         *out = '\0';
         for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
                 if (!is_in_any(ctx, dirs, programs[i]))
-                        n += (size_t)snprintf(out + n, RUNTIME_LACKS_SIZE - n, "%s%s", n ? ", " : "",
+                        n += (size_t)snprintf(out + n, RUNTIME_MISSING_SIZE - n, "%s%s", n ? ", " : "",
                                               programs[i]);
         if (!n)
                 return false;
-        snprintf(out + n, RUNTIME_LACKS_SIZE - n,
+        snprintf(out + n, RUNTIME_MISSING_SIZE - n,
                  ": not in %.200s, but flannel's network needs them; install CNI's plugins (Debian: "
                  "containernetworking-plugins, in /usr/lib/cni; Kubernetes' packages: kubernetes-cni, in "
                  "/opt/cni/bin)",

@@ -53,8 +53,8 @@ bool runtime_is_containerd(const struct config *c);
 void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]);
 /* Does a program of CNI's that pods need with flannel lack where the runtime looks? Which, and what to do;
  * false also where flannel is not wanted. */
-enum { RUNTIME_LACKS_SIZE = 512 };
-bool runtime_cni_lacks(const struct phase_ctx *ctx, char out[RUNTIME_LACKS_SIZE]);
+enum { RUNTIME_MISSING_SIZE = 512 };
+bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_SIZE]);
 /* Will the phase configure and start containerd here, so that preflight need not ask for it? */
 bool runtime_will_do(const struct phase_ctx *ctx);
 /* Is the kubelet's cgroup driver systemd? The runtime's has to be the same. */

@@ -85,7 +85,7 @@ static int read_started(void *target, struct pb_in *in) {
 
 /* ContainerStatusResponse.status.exit_code */
 static int read_ended(void *target, struct pb_in *in) {
-        struct cri_ended *x = target;
+        struct cri_exited *x = target;
         struct pb_value status, f;
         int r = pb_find(*in, 1, &status);
 
@@ -132,12 +132,12 @@ int cri_container_find_in(struct cri *c, const char *pod, const char *name, cons
         return r;
 }
 
-int cri_container_ended(struct cri *c, const char *name, const char *node, struct cri_ended *ret,
-                        struct error *e) {
+int cri_container_exited(struct cri *c, const char *name, const char *node, struct cri_exited *ret,
+                         struct error *e) {
         struct search found = { .state = STATE_EXITED };
         int r;
 
-        *ret = (struct cri_ended){ 0 };
+        *ret = (struct cri_exited){ 0 };
         r = find(c, name, name, node, &found, &(struct cri_answer){ read_ended, ret }, e);
         ret->created_us = (int64_t)(found.created / 1000);
         return r;

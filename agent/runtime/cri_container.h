@@ -21,13 +21,13 @@ int cri_container_find_in(struct cri *c, const char *pod, const char *name, cons
 int cri_container_exec(struct cri *c, const char *id, const char *const *argv, unsigned timeout_s,
                        int32_t *ret_status, struct error *e);
 
-struct cri_ended {
+struct cri_exited {
         int64_t created_us; /* as started_us */
         int32_t status;
 };
 /* The same of those that have ended. */
-int cri_container_ended(struct cri *c, const char *name, const char *node, struct cri_ended *ret,
-                        struct error *e);
+int cri_container_exited(struct cri *c, const char *name, const char *node, struct cri_exited *ret,
+                         struct error *e);
 
 /* Have it stopped: SIGTERM (or what its image says), after grace_s seconds SIGKILL. Returns when it has
  * ended; one that is gone is no error. */

@@ -27,7 +27,7 @@ static const struct runtime_setting old_options = {
 
 void runtime_wants_done(struct runtime_wants *w) {
         for (size_t i = 0; i < w->n_logins; i++)
-                pki_wipe_free(w->logins[i].password);
+                secret_free(w->logins[i].password);
         w->n_logins = 0;
 }
 
@@ -94,7 +94,7 @@ static int set_string(struct edit *x, struct runtime_file *home, const struct ru
         char *quoted = toml_quote(value);
         int r = quoted ? set(x, home, s, quoted) : -ENOMEM;
 
-        pki_wipe_free(quoted);
+        secret_free(quoted);
         return r;
 }
 
@@ -282,12 +282,12 @@ static int edit_hidden(struct runtime_file *f, const struct runtime_wants *w) {
                 return f->text = before.text, -ENOMEM;
         memcpy(f->text, before.text, f->size + 1);
         if (edit_group(&x, certs) < 0) {
-                pki_wipe(f->text, f->size);
+                secret_wipe(f->text, f->size);
                 free(f->text);
                 *f = before;
                 return 0;
         }
-        pki_wipe(before.text, before.size);
+        secret_wipe(before.text, before.size);
         free(before.text);
         return 0;
 }
@@ -320,7 +320,7 @@ int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_w
                                         "has version = %u, which this containerd 1 does not know: give it "
                                         "version = 2 and that version's names, or install containerd 2",
                                         f->v->version);
-                x.g = runtime_in_force(f, major);
+                x.g = runtime_effective(f, major);
                 if (x.g.v != f->v)
                         r = edit_hidden(f->v, w);
                 if (r == 0)

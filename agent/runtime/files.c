@@ -10,7 +10,7 @@ enum { FILE_MAX = 1 << 20, MAX_IMPORTS = 64 };
 
 void runtime_files_done(struct runtime_files *f) {
         for (size_t i = 0; i < f->n; i++) {
-                pki_wipe(f->v[i].text, f->v[i].size);
+                secret_wipe(f->v[i].text, f->v[i].size);
                 free(f->v[i].text);
                 free(f->v[i].path);
         }
@@ -82,7 +82,7 @@ static int load(const struct phase_ctx *ctx, struct runtime_files *f, const char
 
         if (is_loaded(f, path))
                 return 0;
-        r = phase_path(ctx, path, real) ? pki_file_read(real, FILE_MAX, &text, &size) : -ENAMETOOLONG;
+        r = phase_path(ctx, path, real) ? file_read(real, FILE_MAX, &text, &size) : -ENAMETOOLONG;
         if (r < 0)
                 return error_at(e, from, line, 1,
                                 "imports %s, which cannot be read: %s; containerd does not start with that: "
@@ -139,7 +139,7 @@ int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, s
         return r;
 }
 
-struct runtime_group runtime_in_force(struct runtime_files *f, unsigned major) {
+struct runtime_group runtime_effective(struct runtime_files *f, unsigned major) {
         bool merges = major >= 2;
         size_t last = 0;
 

@@ -47,7 +47,7 @@ struct runtime_group {
         struct runtime_file *v;
         size_t n;
 };
-struct runtime_group runtime_in_force(struct runtime_files *f, unsigned major);
+struct runtime_group runtime_effective(struct runtime_files *f, unsigned major);
 
 /* A setting of CRI's. Format 3 has split its plugin. */
 struct runtime_setting {

@@ -113,7 +113,7 @@ static int pull(const struct pull *p, struct cri *cri, const char *image, struct
 
         if (found >= 0)
                 r = try_pull(cri, image, found ? &own : registry_auths_find(p->auths, image), e);
-        pki_wipe_free(own.password);
+        secret_free(own.password);
         return r;
 }
 

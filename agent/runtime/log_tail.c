@@ -35,21 +35,21 @@ static bool is_fatal(struct line l) {
         return false;
 }
 
-static void put(struct line l, char out[LAST_WORDS_SIZE]) {
+static void put(struct line l, char out[LOG_TAIL_SIZE]) {
         CLEANUP(jread_decref) json_t *o = jread_parse(l.text, l.size);
         const char *message = json_text(o, "msg"), *error = json_text(o, "error");
-        size_t n = l.size < LAST_WORDS_SIZE ? l.size : LAST_WORDS_SIZE - 1;
+        size_t n = l.size < LOG_TAIL_SIZE ? l.size : LOG_TAIL_SIZE - 1;
 
         if (!*error)
                 error = json_text(o, "panic");
         memcpy(out, l.text, n);
         out[n] = '\0';
         if (*message)
-                snprintf(out, LAST_WORDS_SIZE, "%s%s%s", message, *error ? ": " : "", error);
+                snprintf(out, LOG_TAIL_SIZE, "%s%s%s", message, *error ? ": " : "", error);
         clean_blank(out);
 }
 
-void last_words_pick(const char *log, size_t size, char out[LAST_WORDS_SIZE]) {
+void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]) {
         struct line last = { "", 0 };
         bool fatal = false;
 
@@ -68,16 +68,16 @@ void last_words_pick(const char *log, size_t size, char out[LAST_WORDS_SIZE]) {
         put(last, out);
 }
 
-static void pick_from_file(const char *path, off_t size, char out[LAST_WORDS_SIZE]) {
-        CLEANUP(closep) int fd = pki_file_open(path);
+static void pick_from_file(const char *path, off_t size, char out[LOG_TAIL_SIZE]) {
+        CLEANUP(closep) int fd = file_open(path);
         CLEANUP(freep) char *tail = malloc(TAIL);
         ssize_t n = fd >= 0 && tail ? pread(fd, tail, TAIL, size > TAIL ? size - TAIL : 0) : 0;
 
         if (n > 0)
-                last_words_pick(tail, (size_t)n, out);
+                log_tail_pick(tail, (size_t)n, out);
 }
 
-void last_words_of_pod(const char *root, const char *name, time_t since, char out[LAST_WORDS_SIZE]) {
+void log_tail_of_pod(const char *root, const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
         char pattern[PATH_MAX];
         glob_t g = { 0 };
         struct stat st;
@@ -93,7 +93,7 @@ void last_words_of_pod(const char *root, const char *name, time_t since, char ou
         globfree(&g);
 }
 
-void last_words_of_kubelet(time_t since, char out[LAST_WORDS_SIZE]) {
+void log_tail_of_kubelet(time_t since, char out[LOG_TAIL_SIZE]) {
         CLEANUP(sd_journal_closep) sd_journal *j = NULL;
         const size_t head = strlen("MESSAGE=");
         const void *data;

@@ -6,14 +6,14 @@
 #include <stddef.h>
 #include <time.h>
 
-enum { LAST_WORDS_SIZE = 400 };
+enum { LOG_TAIL_SIZE = 400 };
 
 /* Pure. Of a container's log in the runtime's format: the last fatal line, which stacks and usage may follow,
  * or else the last line. */
-void last_words_pick(const char *log, size_t size, char out[LAST_WORDS_SIZE]);
+void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]);
 /* Of the newest log of the static pod `name`, unless that is older than `since`. */
-void last_words_of_pod(const char *root, const char *name, time_t since, char out[LAST_WORDS_SIZE]);
+void log_tail_of_pod(const char *root, const char *name, time_t since, char out[LOG_TAIL_SIZE]);
 /* Returns the kubelet's last line since then, or the panic before a stack trace. */
-void last_words_of_kubelet(time_t since, char out[LAST_WORDS_SIZE]);
+void log_tail_of_kubelet(time_t since, char out[LOG_TAIL_SIZE]);
 
 #endif

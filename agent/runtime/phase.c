@@ -199,7 +199,7 @@ static int put_config(struct phase_ctx *ctx, const struct runtime_wants *w, unsi
                 return r;
         if ((r = check_writable(ctx, f, e)) < 0)
                 return r;
-        warn_elsewhere(f, runtime_in_force(f, major).v);
+        warn_elsewhere(f, runtime_effective(f, major).v);
         for (size_t i = 0; i < f->n; i++) {
                 struct runtime_file *x = &f->v[i];
                 const struct managed_file file = {
@@ -343,9 +343,9 @@ int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, str
 
 /* preflight has said it on the first master. */
 static void warn_lacks(const struct phase_ctx *ctx) {
-        char text[RUNTIME_LACKS_SIZE];
+        char text[RUNTIME_MISSING_SIZE];
 
-        if (ctx->join && !*ctx->root && runtime_cni_lacks(ctx, text))
+        if (ctx->join && !*ctx->root && runtime_cni_missing(ctx, text))
                 host_warn("%s", text);
 }
 

@@ -52,10 +52,10 @@ static const char *error_value(const char *line) {
 }
 
 /* Copies without the backslashes of nested quoting. `quoted`: the first unescaped quote ends the text. */
-static void copy_plain(const char *s, bool quoted, char out[LAST_WORDS_SIZE]) {
+static void copy_plain(const char *s, bool quoted, char out[LOG_TAIL_SIZE]) {
         size_t n = 0;
 
-        for (bool escaped = false; *s && n < LAST_WORDS_SIZE - 1; escaped = *s++ == '\\') {
+        for (bool escaped = false; *s && n < LOG_TAIL_SIZE - 1; escaped = *s++ == '\\') {
                 if (*s == '"' && quoted && !escaped)
                         break;
                 if (*s != '\\')
@@ -65,8 +65,7 @@ static void copy_plain(const char *s, bool quoted, char out[LAST_WORDS_SIZE]) {
         clean_blank(out);
 }
 
-enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t size,
-                                   char out[LAST_WORDS_SIZE]) {
+enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t size, char out[LOG_TAIL_SIZE]) {
         char text[LINE_MAX_SIZE] = "";
 
         memcpy(text, line, size < sizeof text ? size : sizeof text - 1);
@@ -87,11 +86,11 @@ enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t si
         return POD_REASON_NONE;
 }
 
-enum pod_reason pod_reason_find(const char *name, time_t since, char out[LAST_WORDS_SIZE]) {
+enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
         CLEANUP(sd_journal_closep) sd_journal *j = NULL;
         const size_t head = strlen("MESSAGE=");
         enum pod_reason best = POD_REASON_NONE, reason;
-        char text[LAST_WORDS_SIZE];
+        char text[LOG_TAIL_SIZE];
         const void *data;
         uint64_t us;
         size_t n;

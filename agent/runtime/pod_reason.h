@@ -17,9 +17,8 @@ enum pod_reason {
 
 /* Classifies one log line for the static pod `name`, such as "etcd". Sets `out` to the error in it, without
  * time stamps, unless the result is POD_REASON_NONE. Pure. */
-enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t size,
-                                   char out[LAST_WORDS_SIZE]);
+enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t size, char out[LOG_TAIL_SIZE]);
 /* Finds the most useful reason since that time, and among equals the newest. `out` is "" if there is none. */
-enum pod_reason pod_reason_find(const char *name, time_t since, char out[LAST_WORDS_SIZE]);
+enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAIL_SIZE]);
 
 #endif

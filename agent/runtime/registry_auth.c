@@ -17,9 +17,9 @@ struct registry_auths {
 };
 
 static void auth_done(struct registry_auth *a) {
-        pki_wipe_free(a->username);
-        pki_wipe_free(a->password);
-        pki_wipe_free(a->identity_token);
+        secret_free(a->username);
+        secret_free(a->password);
+        secret_free(a->identity_token);
 }
 
 void registry_auths_free(struct registry_auths *a) {
@@ -59,7 +59,7 @@ static char *copy_text(const json_t *o, const char *name) {
 
 /* "auth" is base64 of "USER:PASSWORD" and stands before the two fields. */
 static int read_auth(const json_t *o, struct registry_auth *a) {
-        CLEANUP(pki_wipe_freep) char *joined = NULL;
+        CLEANUP(secret_freep) char *joined = NULL;
         const char *auth = json_string_value(json_object_get(o, "auth"));
         char *colon;
 
@@ -117,7 +117,7 @@ int registry_auths_parse(const char *text, size_t size, const char *file, struct
 }
 
 int registry_auths_load(const char *file, struct registry_auths **ret, struct error *e) {
-        CLEANUP(pki_wipe_freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         size_t size;
         int r = pki_text_read(file, MAX_FILE, &text, &size);
 

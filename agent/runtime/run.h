@@ -8,9 +8,9 @@
 
 /* Pure: what the pod has that a kubelet would carry out and run_start() would not, such as "runAsUser" or
  * "initContainers". NULL: nothing but probes, ports and requests for resources. Borrowed. */
-const char *run_lacks(const struct static_pod *pod);
-/* Start a pod of which run_lacks() says NULL. `systemd`: the cgroup driver. A failure may leave something for
- * run_remove(). */
+const char *run_missing(const struct static_pod *pod);
+/* Start a pod of which run_missing() says NULL. `systemd`: the cgroup driver. A failure may leave something
+ * for run_remove(). */
 int run_start(struct cri *c, const struct static_pod *pod, bool systemd, struct error *e);
 /* 1: its container runs; 0: it does not. */
 int run_is_running(struct cri *c, struct error *e);

@@ -72,7 +72,7 @@ static const char *first_unknown(const struct ynode *n, const char *path, const 
         return found;
 }
 
-const char *run_lacks(const struct static_pod *pod) {
+const char *run_missing(const struct static_pod *pod) {
         const struct ynode *spec = ynode_get(pod->docs.items[0], "spec");
 
         if (ynode_get(spec, "containers")->n > 1)

@@ -163,7 +163,7 @@ int toml_get_string(const char *text, size_t size, const char *const *path, char
 
 /* Passwords may be in it. */
 void toml_replace(char **text, size_t *size, char *with, size_t with_size) {
-        pki_wipe(*text, *size);
+        secret_wipe(*text, *size);
         free(*text);
         *text = with;
         *size = with_size;

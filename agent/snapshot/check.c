@@ -53,7 +53,7 @@ int snapshot_check_new(struct snapshot_check **ret) {
 
 static void text_done(struct text *t) {
         if (t->data)
-                pki_wipe(t->data, t->size);
+                secret_wipe(t->data, t->size);
         free(t->data);
 }
 

@@ -22,7 +22,7 @@ static const char *why_not(const char *root, const struct config *c) {
 
 /* One at a time: the next would take the first one's room. */
 static int open_dir(const char *dir, struct error *e) {
-        int fd, r = pki_mkdir_p(dir, 0700);
+        int fd, r = file_mkdir_p(dir, 0700);
 
         if (r < 0)
                 return error_errno(e, r, dir, "cannot be made");

@@ -238,13 +238,13 @@ static int add_volumes(struct find *x) {
                 r = -ENOMEM;
         for (size_t i = 0; i < g.gl_pathc && r >= 0; i++) {
                 CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-                CLEANUP(pki_wipe_freep) char *text = NULL;
+                CLEANUP(secret_freep) char *text = NULL;
                 const char *manifest = g.gl_pathv[i] + strlen(x->root);
                 struct pod_volume v;
                 struct error unused;
                 size_t size;
 
-                if (pki_file_read(g.gl_pathv[i], SNAPSHOT_FILE_MAX, &text, &size) < 0)
+                if (file_read(g.gl_pathv[i], SNAPSHOT_FILE_MAX, &text, &size) < 0)
                         continue;
                 if (static_pod_parse(text, size, "", &pod, &unused) == 0)
                         for (size_t k = 0; r >= 0 && static_pod_volume(&pod, k, &v); k++)

@@ -73,7 +73,7 @@ static void hold_signals(struct snapshot_out *o) {
 
 int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
         const char *path = !strcmp(o->to->path, "-") ? "standard output" : o->to->path;
-        char why[PKI_FILE_WHY_SIZE];
+        char why[FILE_WHY_SIZE];
         int r = o->failed;
 
         if (r == -EEXIST)
@@ -85,7 +85,7 @@ int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
                                   "is not written: less than %u %% of the file system would stay free",
                                   o->to->free_percent);
         return error_file(e, r, path, "cannot be written: %s; nothing of it was left behind%s",
-                          pki_file_why(r, o->to->path, why),
+                          file_why(r, o->to->path, why),
                           r == -ENOSPC ? "; make room or name another place" : "");
 }
 
@@ -107,12 +107,12 @@ static int check_target(const char *path, struct error *e) {
 int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, struct error *e) {
         int r = check_target(to->path, e);
 
-        *o = (struct snapshot_out){ .to = to, .part = PKI_FILE_PART };
+        *o = (struct snapshot_out){ .to = to, .part = FILE_PART };
         if (r < 0)
                 return r;
         hold_signals(o);
         if (strcmp(to->path, "-") != 0)
-                o->failed = pki_file_begin(&o->part, to->path, 0600, to->replace ? 0 : PKI_FILE_EXCL);
+                o->failed = file_begin(&o->part, to->path, 0600, to->replace ? 0 : FILE_EXCL);
         else if ((o->part.fd = dup(STDOUT_FILENO)) < 0)
                 o->failed = -errno;
         if (o->failed == 0 && to->seal_to)
@@ -132,7 +132,7 @@ int snapshot_out_end(struct snapshot_out *o, struct error *e) {
         if (o->failed == 0 && asked_to_end())
                 o->failed = -EINTR;
         if (o->failed == 0 && o->part.dir >= 0)
-                o->failed = pki_file_end(&o->part);
+                o->failed = file_end(&o->part);
         return o->failed < 0 ? snapshot_out_error(o, e) : 0;
 }
 
@@ -140,7 +140,7 @@ void snapshot_out_done(struct snapshot_out *o) {
         if (!o->open)
                 return;
         pki_sealer_free(o->sealer);
-        pki_file_part_done(&o->part);
+        file_part_done(&o->part);
         pthread_sigmask(SIG_SETMASK, &o->before, NULL);
         *o = (struct snapshot_out){ 0 };
 }

@@ -18,7 +18,7 @@ struct snapshot_to {
 
 struct snapshot_out { /* starts as zeroes; the fields are its own */
         const struct snapshot_to *to;
-        struct pki_file_part part;
+        struct file_part part;
         struct pki_sealer *sealer;
         sigset_t before;
         bool open, crowded;

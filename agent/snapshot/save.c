@@ -59,7 +59,7 @@ static int add_file(struct save *s, const char *path, struct error *e) {
 
         snprintf(name, sizeof name, SNAPSHOT_FILES "%s", path);
         if (r == 0)
-                r = pki_file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
+                r = file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
         if (r == -ENOENT) /* it went away meanwhile */
                 return 0;
         if (r < 0)
@@ -67,7 +67,7 @@ static int add_file(struct save *s, const char *path, struct error *e) {
         if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
             (r = data(s, text, size, e)) == 0)
                 snapshot_check_end(s->check);
-        pki_wipe(text, size);
+        secret_wipe(text, size);
         free(text);
         return r;
 }

@@ -111,7 +111,7 @@ void snapshot_source_done(struct snapshot_source *s) {
         pki_opener_free(s->opener);
         closep(&s->fd);
         if (s->block)
-                pki_wipe(s->block, BLOCK);
+                secret_wipe(s->block, BLOCK);
         free(s->block);
         *s = (struct snapshot_source){ .fd = -1 };
 }

@@ -89,7 +89,7 @@ int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *re
 
 static int remove_one(const struct snapshot_store *s, const struct snapshot_entry *one, struct error *e) {
         char path[PATH_MAX];
-        int r = snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX ? pki_file_remove(path)
+        int r = snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX ? file_remove(path)
                                                                                    : -ENAMETOOLONG;
 
         return r < 0 ? error_errno(e, r, path, "is an old snapshot, and cannot be removed") : 0;

@@ -27,7 +27,7 @@ static int open_parent(const char *path, const char **ret_name) {
 
 /* Where a file lives: its directory as a descriptor, its name, and the name it has while it is written.
  * The leading dot keeps the kubelet from taking a half-written manifest for a pod. */
-static int place_open(struct pki_file_part *p, const char *path) {
+static int place_open(struct file_part *p, const char *path) {
         int r = open_parent(path, &p->name);
 
         if (r < 0)
@@ -48,7 +48,7 @@ static bool is_own_file(const struct stat *st) {
  * written to it: what a power cut or another user left is removed, never reused. Whose it is comes before the
  * lock, which another user could hold for ever. `made`: by us, just now; a share may say that it is
  * somebody's. 1: try again. */
-static int claim_temp(const struct pki_file_part *p, int fd, bool made) {
+static int claim_temp(const struct file_part *p, int fd, bool made) {
         struct stat ours, named;
 
         if (fstat(fd, &ours) < 0 ||
@@ -66,7 +66,7 @@ static int claim_temp(const struct pki_file_part *p, int fd, bool made) {
 /* O_EXCL first: where everybody may write, the kernel refuses to open another user's file with O_CREAT. What
  * cannot be opened as a file (a link, a pipe, an empty folder) is no writer's of ours, and goes. The
  * descriptor; -EAGAIN: try again. */
-static int open_temp_once(const struct pki_file_part *p, mode_t mode, bool *ret_made) {
+static int open_temp_once(const struct file_part *p, mode_t mode, bool *ret_made) {
         int flags = O_WRONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK, error;
         int fd = openat(p->dir, p->temp, flags | O_CREAT | O_EXCL, mode & 0600);
 
@@ -84,7 +84,7 @@ static int open_temp_once(const struct pki_file_part *p, mode_t mode, bool *ret_
 }
 
 /* Two writers of one file take turns at the lock of its temporary file. */
-static int open_temp(const struct pki_file_part *p, mode_t mode) {
+static int open_temp(const struct file_part *p, mode_t mode) {
         bool made;
         int r;
 
@@ -134,7 +134,7 @@ static int fill_temp(int fd, mode_t mode, gid_t gid, const void *data, size_t si
 
 /* Atomic, and -EEXIST when the name exists. link(2) is for file systems without RENAME_NOREPLACE: killed
  * between its two steps, it leaves the temporary name behind as a second one of the finished file. */
-static int publish_new(const struct pki_file_part *p) {
+static int publish_new(const struct file_part *p) {
         if (renameat2(p->dir, p->temp, p->dir, p->name, RENAME_NOREPLACE) == 0)
                 return 0;
         if (errno != EINVAL && errno != ENOSYS)
@@ -144,10 +144,10 @@ static int publish_new(const struct pki_file_part *p) {
         return 0;
 }
 
-static int publish_temp(const struct pki_file_part *p) {
+static int publish_temp(const struct file_part *p) {
         int r;
 
-        if (p->flags & PKI_FILE_EXCL) {
+        if (p->flags & FILE_EXCL) {
                 if ((r = publish_new(p)) < 0)
                         return r;
         } else if (renameat(p->dir, p->temp, p->dir, p->name) < 0)
@@ -155,13 +155,13 @@ static int publish_temp(const struct pki_file_part *p) {
         return fsync(p->dir) < 0 ? -errno : 0;
 }
 
-int pki_file_begin(struct pki_file_part *p, const char *path, mode_t mode, unsigned flags) {
+int file_begin(struct file_part *p, const char *path, mode_t mode, unsigned flags) {
         int r = place_open(p, path);
 
         if (r < 0)
                 return r;
         p->flags = flags;
-        if ((flags & PKI_FILE_EXCL) && faccessat(p->dir, p->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+        if ((flags & FILE_EXCL) && faccessat(p->dir, p->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
                 return -EEXIST;
         r = open_temp(p, mode);
         if (r >= 0)
@@ -169,7 +169,7 @@ int pki_file_begin(struct pki_file_part *p, const char *path, mode_t mode, unsig
         return r < 0 ? r : 0;
 }
 
-int pki_file_end(struct pki_file_part *p) {
+int file_end(struct file_part *p) {
         int r = fsync(p->fd) < 0 ? -errno : publish_temp(p);
 
         if (r == 0)
@@ -177,31 +177,31 @@ int pki_file_end(struct pki_file_part *p) {
         return r;
 }
 
-void pki_file_part_done(struct pki_file_part *p) {
+void file_part_done(struct file_part *p) {
         if (p->fd >= 0 && *p->temp)
                 unlinkat(p->dir, p->temp, 0); /* while we still hold its lock */
         closep(&p->fd);
         closep(&p->dir);
-        *p = (struct pki_file_part)PKI_FILE_PART;
+        *p = (struct file_part)FILE_PART;
 }
 
-int pki_file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_t size, unsigned flags) {
-        CLEANUP(pki_file_part_done) struct pki_file_part p = PKI_FILE_PART;
-        int r = pki_file_begin(&p, path, mode, flags);
+int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_t size, unsigned flags) {
+        CLEANUP(file_part_done) struct file_part p = FILE_PART;
+        int r = file_begin(&p, path, mode, flags);
 
         if (r == 0)
                 r = fill_temp(p.fd, mode, gid, data, size);
-        return r < 0 ? r : pki_file_end(&p);
+        return r < 0 ? r : file_end(&p);
 }
 
-const char *pki_file_why(int r, const char *path, char out[PKI_FILE_WHY_SIZE]) {
-        CLEANUP(pki_file_part_done) struct pki_file_part p = PKI_FILE_PART;
+const char *file_why(int r, const char *path, char out[FILE_WHY_SIZE]) {
+        CLEANUP(file_part_done) struct file_part p = FILE_PART;
 
         if ((r != -ENOTEMPTY && r != -EPERM) || place_open(&p, path) < 0 ||
             faccessat(p.dir, p.temp, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
                 return strerror(-r);
-        snprintf(out, PKI_FILE_WHY_SIZE, "%.*s%s is in the way, and cannot be removed: %s",
-                 (int)(p.name - path), path, p.temp, strerror(-r));
+        snprintf(out, FILE_WHY_SIZE, "%.*s%s is in the way, and cannot be removed: %s", (int)(p.name - path),
+                 path, p.temp, strerror(-r));
         return out;
 }
 
@@ -227,13 +227,13 @@ static int read_all(int fd, size_t max, char *buf, size_t *ret_size) {
         return 0;
 }
 
-int pki_file_read(const char *path, size_t max, char **ret, size_t *ret_size) {
+int file_read(const char *path, size_t max, char **ret, size_t *ret_size) {
         struct stat unused;
 
-        return pki_file_read_stat(path, max, ret, ret_size, &unused);
+        return file_read_stat(path, max, ret, ret_size, &unused);
 }
 
-int pki_file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, struct stat *ret_stat) {
+int file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, struct stat *ret_stat) {
         CLEANUP(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
         size_t limit;
         char *buf;
@@ -252,7 +252,7 @@ int pki_file_read_stat(const char *path, size_t max, char **ret, size_t *ret_siz
                 return -ENOMEM;
         r = read_all(fd, limit, buf, ret_size);
         if (r < 0) {
-                pki_wipe(buf, limit + 2);
+                secret_wipe(buf, limit + 2);
                 free(buf);
                 return r;
         }
@@ -284,7 +284,7 @@ static int follow(int link, char path[PATH_MAX]) {
                                                                                            : 0;
 }
 
-int pki_file_open(const char *path) {
+int file_open(const char *path) {
         char at[PATH_MAX];
         int r = snprintf(at, sizeof at, "%s", path) >= (int)sizeof at ? -ENAMETOOLONG : 0;
 
@@ -314,11 +314,11 @@ static int sync_parent(const char *path) {
         return fsync(fd) < 0 ? -errno : 0;
 }
 
-int pki_symlink(const char *target, const char *path) {
+int file_symlink(const char *target, const char *path) {
         return symlink(target, path) < 0 ? -errno : sync_parent(path);
 }
 
-int pki_symlink_again(const char *target, const char *path) {
+int file_symlink_replace(const char *target, const char *path) {
         char next[PATH_MAX];
 
         if (snprintf(next, sizeof next, "%s.new", path) >= (int)sizeof next)
@@ -337,7 +337,7 @@ static int mkdir_one(const char *path, mode_t mode) {
         return sync_parent(path);
 }
 
-int pki_mkdir_p(const char *path, mode_t mode) {
+int file_mkdir_p(const char *path, mode_t mode) {
         char buf[PATH_MAX];
         struct stat st;
         size_t n;
@@ -363,7 +363,7 @@ int pki_mkdir_p(const char *path, mode_t mode) {
         return S_ISDIR(st.st_mode) ? 0 : -ENOTDIR;
 }
 
-int pki_file_remove(const char *path) {
+int file_remove(const char *path) {
         const char *name;
         CLEANUP(closep) int dir = open_parent(path, &name);
 

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-void pki_wipe(void *p, size_t size) {
+void secret_wipe(void *p, size_t size) {
         if (p)
                 OPENSSL_cleanse(p, size);
 }
 
-void pki_wipe_free(char *s) {
+void secret_free(char *s) {
         if (s)
                 OPENSSL_cleanse(s, strlen(s));
         free(s);

@@ -1,9 +1,9 @@
 /* The record of what is declared, a question, a kubelet's flags, and configurations that are merged. What is
  * accepted as a record can be gone on with, and is read again as the same. */
-#include "agent/rollout/inspect.h"
-#include "agent/rollout/preview.h"
 #include "agent/generation/merge.h"
 #include "agent/generation/progress.h"
+#include "agent/rollout/inspect.h"
+#include "agent/rollout/preview.h"
 #include "tests/fuzz/exact.h"
 
 static void again(struct declared *d) {
@@ -46,13 +46,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(jread_decref) json_t *o = jread_parse(data, size), *findings = json_array();
         CLEANUP(freep) char *text = strndup((const char *)data, size);
         CLEANUP(declared_done) struct declared d = { 0 };
-        struct question q;
+        struct preview_request q;
 
         if (!text)
                 return 0;
         if (declared_parse((const char *)data, size, &d) == 0)
                 again(&d);
-        (void)question_read(o, &q);
+        (void)preview_request_read(o, &q);
         inspect_flags("f", text, "v1.37.0", findings);
         merge(text);
         return 0;

@@ -7,9 +7,9 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-        char out[LAST_WORDS_SIZE];
+        char out[LOG_TAIL_SIZE];
 
-        last_words_pick((const char *)data, size, out);
+        log_tail_pick((const char *)data, size, out);
         if (strpbrk(out, "\n\r\033"))
                 abort();
         if (pod_reason_of_line("etcd", (const char *)data, size, out) != POD_REASON_NONE &&

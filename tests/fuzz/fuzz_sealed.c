@@ -1,6 +1,6 @@
 /* Sealed streams and keys as text: what opens again was sealed to this key. */
-#include "pki/seal.h"
 #include "agent/util/macros.h"
+#include "pki/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

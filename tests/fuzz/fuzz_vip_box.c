@@ -5,15 +5,15 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-        static const struct vip_box_pair own = { .public = { 1 }, .private = { 2 } };
-        struct vip_box_to to;
+        static const struct vip_envelope_pair own = { .public = { 1 }, .private = { 2 } };
+        struct vip_envelope_to to;
         char *text = NULL;
         size_t n;
-        int r = vip_box_read_to((const char *)data, size, &to);
+        int r = vip_envelope_read_to((const char *)data, size, &to);
 
-        if (vip_box_open((const char *)data, size, &own, &text, &n) == 0 &&
-            (r < 0 || !vip_box_has(&to, own.public)))
+        if (vip_envelope_open((const char *)data, size, &own, &text, &n) == 0 &&
+            (r < 0 || !vip_envelope_has(&to, own.public)))
                 abort();
-        pki_wipe_free(text);
+        secret_free(text);
         return 0;
 }

@@ -1,9 +1,10 @@
-/* agent/clients/etcd_maintenance.h and agent/remove/forget.h from the command line, for a real etcd without TLS.
+/* agent/clients/etcd_maintenance.h and agent/remove/forget.h from the command line, for a real etcd without
+ * TLS.
  *
  * etcdcare ENDPOINT space | sending | compact | defragment | end-nospace | lead-by ENDPOINT | holder | forget
  * NODE */
-#include "agent/clients/etcd_maintenance.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/clients/etcd_maintenance.h"
 #include "agent/clients/etcd_status.h"
 #include "agent/remove/forget.h"
 #include <inttypes.h>
@@ -22,7 +23,7 @@ static int space(const struct etcd_client *c, struct error *e) {
 static int run(const struct etcd_client *c, const char *verb, const char *arg, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct etcd_client other = *c;
-        struct turn_record record;
+        struct lock_record record;
         int r;
 
         other.endpoint = arg;

@@ -15,10 +15,10 @@
  *
  * Members come one a line: ID NAME PEER-URL voter|learner. A failure comes as its errno and message. */
 #include "agent/clients/etcd_kv.h"
+#include "agent/join/reset.h"
+#include "agent/join/run.h"
 #include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
-#include "agent/join/run.h"
-#include "agent/join/reset.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <time.h>

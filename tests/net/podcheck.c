@@ -23,7 +23,7 @@ static int ready(const struct config *c, const char *pod, unsigned baseline, str
 
 static int drain(const struct config *c, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = side_kube(c, &k, e);
+        int r = rendered_kube(c, &k, e);
 
         if (r < 0 || (r = drain_node(k, &(struct drain){ .node = c->node_name }, e)) < 0)
                 return r;

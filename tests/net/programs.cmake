@@ -25,7 +25,7 @@ target_link_libraries(flood PRIVATE triarch-flags)
 
 # A full etcd, through agent/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
-target_link_libraries(etcdcare PRIVATE triarch-agent-maintenance)
+target_link_libraries(etcdcare PRIVATE triarch-agent-remove)
 
 # Probes and a drain against a real API server, through agent/rollout.
 add_executable(podcheck net/podcheck.c)

@@ -79,15 +79,15 @@ static bool sign(struct ls_world *w, struct ls_node *d, const struct due *due) {
                                 .ends = w->now + d->offset + LS_YEAR,
                                 .bad = w->server >= LS_REJECTS && w->now < w->mended,
                                 .watched = d->served.id == d->disk.file.id };
-        struct trial trial = d->disk.trial;
+        struct verification verification = d->disk.verification;
         struct served port = port_of(d);
         unsigned char hash[32] = { 0 };
 
         memcpy(hash, &cert.id, sizeof cert.id);
         if (fails(w, d))
                 return false;
-        if (trial_begin(&trial, leaf_of(d), due, &port, hash))
-                d->disk.trial = trial;
+        if (verify_begin(&verification, leaf_of(d), due, &port, hash))
+                d->disk.verification = verification;
         if (fails(w, d))
                 return false;
         d->disk.before = d->disk.file;
@@ -102,7 +102,7 @@ static bool sign(struct ls_world *w, struct ls_node *d, const struct due *due) {
         return true;
 }
 
-static void take_back(struct ls_world *w, struct ls_node *d) {
+static void roll_back(struct ls_world *w, struct ls_node *d) {
         ls_tell(w, d, "takes it back");
         w->count[LS_BACK]++;
         if (d->disk.file.foreign)
@@ -111,27 +111,27 @@ static void take_back(struct ls_world *w, struct ls_node *d) {
 }
 
 static void prove(struct ls_world *w, struct ls_node *d) {
-        enum trial_state state = trial_state(&d->disk.trial, leaf_of(d));
+        enum verify_state state = verify_state(&d->disk.verification, leaf_of(d));
         struct served port = port_of(d);
-        enum trial_verdict verdict;
+        enum verify_verdict verdict;
 
-        if (state == TRIAL_NONE)
+        if (state == VERIFY_NONE)
                 d->refused = false;
-        if (state != TRIAL_OPEN || fails(w, d))
+        if (state != VERIFY_OPEN || fails(w, d))
                 return;
         if (ls_fault(w, 8)) { /* away for a reason of its own, or slow to start */
                 port.state = SERVED_CLOSED;
                 start_server(d);
         }
-        verdict = trial_judge(&d->disk.trial, &port, w->now + d->offset);
+        verdict = verify_judge(&d->disk.verification, &port, w->now + d->offset);
         d->known &= d->refused;
-        d->refused = verdict != TRIAL_PROVEN;
+        d->refused = verdict != VERIFY_PASSED;
         w->late |= d->refused;
-        if (verdict == TRIAL_PROVEN) {
-                d->disk.trial = (struct trial){ 0 };
+        if (verdict == VERIFY_PASSED) {
+                d->disk.verification = (struct verification){ 0 };
                 d->stops = 0;
-        } else if (verdict == TRIAL_TAKE_BACK && d->disk.before.ends >= w->now + d->offset && !fails(w, d))
-                take_back(w, d);
+        } else if (verdict == VERIFY_ROLL_BACK && d->disk.before.ends >= w->now + d->offset && !fails(w, d))
+                roll_back(w, d);
 }
 
 static void hear(const struct ls_world *w, struct ls_node *d) {
@@ -148,7 +148,7 @@ void ls_renewal(struct ls_world *w, struct ls_node *d, bool boots) {
         bool lives = true;
 
         hear(w, d);
-        if (clock < trial_due_at(&d->disk.trial, leaf_of(d), &due, d->disk.heard))
+        if (clock < verify_due_at(&d->disk.verification, leaf_of(d), &due, d->disk.heard))
                 w->count[LS_HELD] += clock >= due_at(leaf_of(d), &due);
         else if (clock_signs(w, d, &due))
                 lives = sign(w, d, &due);
@@ -163,7 +163,8 @@ void ls_upkeep(struct ls_world *w, struct ls_node *d) {
 
         if (!ls_etcd(w))
                 return;
-        if (d->written && trial_wants_restart(&d->disk.trial, leaf_of(d), &port, w->now + d->offset)) {
+        if (d->written &&
+            verify_wants_restart(&d->disk.verification, leaf_of(d), &port, w->now + d->offset)) {
                 ls_tell(w, d, "restarts its server");
                 w->count[LS_RESTARTS]++;
                 if (d->served.ends - w->now > LS_WEEKS && !d->offset)
@@ -172,7 +173,7 @@ void ls_upkeep(struct ls_world *w, struct ls_node *d) {
                 ls_renewal(w, d, false);
         }
         hear(w, d);
-        d->told = trial_holds_others(&d->disk.trial, leaf_of(d));
+        d->told = verify_holds_others(&d->disk.verification, leaf_of(d));
         d->known = d->refused;
         w->late |= d->told;
 }

@@ -1,6 +1,6 @@
 /* Masters with one served leaf each, for years on virtual time (agent/certs/leaf_rules.h). What is decided
- * is the product's: due.c and agent/certs/verify_state.c. The order of a run is that of renewal.c, and a restart stands for a
- * whole turn, which turn_sim simulates. */
+ * is the product's: due.c and agent/certs/verify_state.c. The order of a run is that of renewal.c, and a
+ * restart stands for a whole turn, which turn_sim simulates. */
 #ifndef TESTS_SIM_LEAF_WORLD_H
 #define TESTS_SIM_LEAF_WORLD_H
 
@@ -54,7 +54,7 @@ struct ls_cert {
 };
 struct ls_disk {
         struct ls_cert file, before;
-        struct trial trial;
+        struct verification verification;
         bool heard; /* of a refusal elsewhere */
 };
 struct ls_node {

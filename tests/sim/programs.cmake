@@ -34,7 +34,7 @@ set(turn_sources lock lock_budget lock_hold lock_journal lock_reason lock_record
 list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/maintenance/)
 list(TRANSFORM turn_sources APPEND .c)
 add_executable(turn_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_mutants.c ${turn_world} ${turn_sources})
-target_compile_definitions(turn_mutants PRIVATE TURN_SWITCHES)
+target_compile_definitions(turn_mutants PRIVATE LOCK_SWITCHES)
 target_link_libraries(turn_mutants PRIVATE triarch-flags)
 
 # The renewal of leaves (agent/certs/leaf_rules.h): so small that one program does both.

@@ -91,7 +91,7 @@ static void set_disk_back(struct ts_world *w, unsigned n) {
         d->disk = d->old_disk;
         d->disk_back = true;
         w->count.disk_back++;
-        ts_tell(w, n, "disk is set back: the journal says \"%s\"", turn_phase_word(d->disk.phase));
+        ts_tell(w, n, "disk is set back: the journal says \"%s\"", lock_phase_word(d->disk.phase));
 }
 
 static void end_api(struct ts_world *w, unsigned n) {
@@ -100,7 +100,7 @@ static void end_api(struct ts_world *w, unsigned n) {
         if (!ts_answers(w, n))
                 return;
         d->fault_api_us = w->now_us;
-        ts_start(w, n, TURN_STEP_APISERVER);
+        ts_start(w, n, LOCK_STEP_APISERVER);
         w->count.api_faults++;
 }
 
@@ -120,7 +120,7 @@ static void slow_down(struct ts_world *w, unsigned n) {
 }
 
 static void fail_back(struct ts_world *w, unsigned n) {
-        w->nodes[n].back_fails = turn_busy(&w->nodes[n].disk);
+        w->nodes[n].back_fails = lock_busy(&w->nodes[n].disk);
 }
 
 /* Somebody moves the manifest away, or edits it, while a step is under way. */
@@ -128,11 +128,11 @@ static void change_files(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
         struct ts_part *p = ts_part_of(w, n, &d->disk.due);
 
-        if (!p || !p->applied || !turn_busy(&d->disk) || turn_step_stops(d->disk.due.step) > TURN_STOPS_ETCD)
+        if (!p || !p->applied || !lock_busy(&d->disk) || lock_step_stops(d->disk.due.step) > LOCK_STOPS_ETCD)
                 return;
         p->foreign = true;
         d->fault_api_us = w->now_us;
-        ts_start(w, n, TURN_STEP_APISERVER);
+        ts_start(w, n, LOCK_STEP_APISERVER);
         w->count.foreign++;
         ts_tell(w, n, "somebody changes its files");
 }
@@ -146,7 +146,7 @@ static void do_by_hand(struct ts_world *w, unsigned n) {
                 return;
         w->nodes[n].parts[c].applied = true;
         w->nodes[n].fault_api_us = w->now_us;
-        if (turn_step_stops(w->changes[c].due.step) == TURN_STOPS_ETCD && ts_member_runs(w, n))
+        if (lock_step_stops(w->changes[c].due.step) == LOCK_STOPS_ETCD && ts_member_runs(w, n))
                 w->nodes[n].fault_etcd_us = w->now_us;
         ts_start(w, n, w->changes[c].due.step);
         w->count.by_hand++;
@@ -184,7 +184,7 @@ static void change_members(struct ts_world *w, unsigned n) {
 static void take_old_program(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
-        if (d->disk.phase == TURN_IDLE || !ts_on(w, n))
+        if (d->disk.phase == LOCK_IDLE || !ts_on(w, n))
                 return;
         d->strange = true;
         ts_restart(w, n);
@@ -202,7 +202,7 @@ static void stand_by(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
         /* In the middle of a step it would end with that. */
-        if (!d->standby && ts_on(w, n) && d->disk.phase == TURN_IDLE && !d->disk.rescue) {
+        if (!d->standby && ts_on(w, n) && d->disk.phase == LOCK_IDLE && !d->disk.rescue) {
                 d->standby = d->standby_person = true;
                 d->leaves_us = w->now_us + TS_S(3);
         }
@@ -226,18 +226,18 @@ void ts_fate(struct ts_world *w) {
 }
 
 void ts_fate_aimed(struct ts_world *w, unsigned n) {
-        const struct turn_action *a = &w->nodes[n].action;
+        const struct lock_action *a = &w->nodes[n].action;
 
-        if (a->what == TURN_MAKE_ROOM && !w->quiet && ts_random(w, 2))
+        if (a->what == LOCK_FREE_SPACE && !w->quiet && ts_random(w, 2))
                 ts_fill_aimed(w, n);
         if (w->quiet || !(w->kinds & 1) || ts_random(w, 8))
                 return;
-        if (a->what == TURN_KEEP && a->journal.phase == TURN_READY)
+        if (a->what == LOCK_WRITE_JOURNAL && a->journal.phase == LOCK_READY)
                 undo(w, n);
-        else if (a->what != TURN_ACT)
+        else if (a->what != LOCK_ACT)
                 return;
         w->nodes[n].at_us += TS_S(17);
-        for (unsigned m = 0; m < w->n && a->what == TURN_ACT; m++)
+        for (unsigned m = 0; m < w->n && a->what == LOCK_ACT; m++)
                 if (m != n && w->listed[m])
                         end_api(w, m);
         w->count.aimed++;

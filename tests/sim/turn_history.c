@@ -7,7 +7,7 @@
 enum { ROUNDS = 20 }; /* of a person who does what is asked for */
 
 void ts_step(struct ts_world *w, unsigned n) {
-        static struct turn_facts f;
+        static struct lock_facts f;
         struct ts_node *d = &w->nodes[n];
         uint64_t took;
 
@@ -19,15 +19,15 @@ void ts_step(struct ts_world *w, unsigned n) {
         }
         took = ts_random(w, ts_random(w, 40) ? TS_S(1) : TS_S(20));
         ts_look(w, n, took, &f);
-        turn_next(&d->turn, &f, &d->action);
+        lock_next(&d->lock_state, &f, &d->action);
         w->count.decisions++;
-        d->decided = d->action.what != TURN_WAIT && d->action.what != TURN_LOOK;
+        d->decided = d->action.what != LOCK_WAIT && d->action.what != LOCK_PROBE;
         d->at_us = w->now_us + took + !w->exact;
         if (d->decided) { /* now and then what is done takes long, too */
                 d->at_us += ts_random(w, ts_random(w, 30) ? TS_S(1) : TS_S(60));
                 ts_fate_aimed(w, n);
         }
-        if (d->action.what == TURN_WAIT) {
+        if (d->action.what == LOCK_WAIT) {
                 d->at_us = w->now_us + d->action.until_us - f.looked_us;
                 d->wait = d->action;
         }
@@ -71,34 +71,34 @@ static void run(struct ts_world *w, uint64_t until_us) {
 }
 
 static void plan(struct ts_world *w) {
-        static const enum turn_step steps[] = {
-                TURN_STEP_FILES,      TURN_STEP_CONTROLLER_MANAGER,
-                TURN_STEP_SCHEDULER,  TURN_STEP_APISERVER,
-                TURN_STEP_APISERVER,  TURN_STEP_ETCD,
-                TURN_STEP_COMMAND,    TURN_STEP_COMMAND,
-                TURN_STEP_COMMAND,    TURN_STEP_MAINTENANCE,
-                TURN_STEP_DEFRAGMENT,
+        static const enum lock_step steps[] = {
+                LOCK_STEP_FILES,      LOCK_STEP_CONTROLLER_MANAGER,
+                LOCK_STEP_SCHEDULER,  LOCK_STEP_APISERVER,
+                LOCK_STEP_APISERVER,  LOCK_STEP_ETCD,
+                LOCK_STEP_COMMAND,    LOCK_STEP_COMMAND,
+                LOCK_STEP_COMMAND,    LOCK_STEP_MAINTENANCE,
+                LOCK_STEP_DEFRAGMENT,
         };
 
         w->n_changes = 1 + (unsigned)ts_random(w, 4);
         for (unsigned c = 0; c < w->n_changes; c++) {
                 struct ts_change *g = &w->changes[c];
-                struct turn_due *due = &g->due;
+                struct lock_due *due = &g->due;
 
                 due->step = steps[ts_random(w, sizeof steps / sizeof steps[0])];
-                if (turn_step_stops(due->step) == TURN_STOPS_ETCD && w->external)
-                        due->step = TURN_STEP_APISERVER;
+                if (lock_step_stops(due->step) == LOCK_STOPS_ETCD && w->external)
+                        due->step = LOCK_STEP_APISERVER;
                 snprintf(due->change, sizeof due->change, "change-%u", c);
-                if (due->step == TURN_STEP_DEFRAGMENT) /* it changes no file of ours */
+                if (due->step == LOCK_STEP_DEFRAGMENT) /* it changes no file of ours */
                         continue;
-                due->by_command = turn_step_stops(due->step) == TURN_STOPS_MACHINE;
-                due->can_take_back = !due->by_command && ts_random(w, 3);
-                due->reboots = due->step == TURN_STEP_COMMAND && ts_random(w, 2);
+                due->by_command = lock_step_stops(due->step) == LOCK_STOPS_MACHINE;
+                due->can_roll_back = !due->by_command && ts_random(w, 3);
+                due->reboots = due->step == LOCK_STEP_COMMAND && ts_random(w, 2);
                 due->last_week = ts_random(w, 4) == 0;
-                if (due->step != TURN_STEP_MAINTENANCE && ts_random(w, 4) == 0)
+                if (due->step != LOCK_STEP_MAINTENANCE && ts_random(w, 4) == 0)
                         g->truth = (enum ts_truth)(1 + ts_random(w, 3));
                 if (g->truth == TS_DIES_LATER &&
-                    (turn_step_stops(due->step) < TURN_STOPS_APISERVER || due->step == TURN_STEP_ETCD))
+                    (lock_step_stops(due->step) < LOCK_STOPS_APISERVER || due->step == LOCK_STEP_ETCD))
                         g->truth = TS_CRASHES;
         }
 }
@@ -106,10 +106,10 @@ static void plan(struct ts_world *w) {
 /* The same change, or the same command, on all masters at the same moment. */
 static void come_up(struct ts_world *w, unsigned c) {
         w->changes[c].on = true;
-        ts_tell(w, 0, "%s comes up: %s%s", w->changes[c].due.change, turn_step_word(w->changes[c].due.step),
+        ts_tell(w, 0, "%s comes up: %s%s", w->changes[c].due.change, lock_step_word(w->changes[c].due.step),
                 w->changes[c].truth == TS_GOOD ? "" : ", which does harm");
         for (unsigned n = 0; n < TS_NODES; n++)
-                w->nodes[n].parts[c].wanted = w->changes[c].due.step != TURN_STEP_MAINTENANCE || n % 2 == 0;
+                w->nodes[n].parts[c].wanted = w->changes[c].due.step != LOCK_STEP_MAINTENANCE || n % 2 == 0;
 }
 
 bool ts_done(const struct ts_world *w) {
@@ -118,7 +118,7 @@ bool ts_done(const struct ts_world *w) {
 
                 if (!w->listed[n] || !ts_on(w, n))
                         continue;
-                if ((d->disk.phase != TURN_IDLE && d->disk.phase != TURN_LATER) || d->disk.rescue ||
+                if ((d->disk.phase != LOCK_IDLE && d->disk.phase != LOCK_LATER) || d->disk.rescue ||
                     w->alarm_us || strcmp(w->record.node, ts_name(n)) == 0)
                         return false;
                 for (unsigned c = 0; c < w->n_changes; c++)
@@ -139,8 +139,8 @@ static void settle(struct ts_world *w) {
         for (unsigned n = 0; n < w->n && !ts_done(w); n++) {
                 char text[400];
 
-                turn_why_text(&w->nodes[n].wait, text, sizeof text);
-                ts_tell(w, n, "%s, waits: %s", turn_phase_word(w->nodes[n].disk.phase), text);
+                lock_why_text(&w->nodes[n].wait, text, sizeof text);
+                ts_tell(w, n, "%s, waits: %s", lock_phase_word(w->nodes[n].disk.phase), text);
         }
         if (!ts_done(w))
                 ts_violated(w, TS_L3, 0, "it is not done, and nobody is asked for");
@@ -150,13 +150,13 @@ static void settle(struct ts_world *w) {
 }
 
 static void renewal(struct ts_world *w) {
-        static const enum turn_step steps[] = { TURN_STEP_FILES, TURN_STEP_CONTROLLER_MANAGER,
-                                                TURN_STEP_SCHEDULER, TURN_STEP_APISERVER };
+        static const enum lock_step steps[] = { LOCK_STEP_FILES, LOCK_STEP_CONTROLLER_MANAGER,
+                                                LOCK_STEP_SCHEDULER, LOCK_STEP_APISERVER };
 
         w->n_changes = 4;
         for (unsigned c = 0; c < w->n_changes; c++) {
-                w->changes[c] = (struct ts_change){ .due = { .step = steps[c], .can_take_back = true } };
-                snprintf(w->changes[c].due.change, TURN_CHANGE, "renewal-%u", c);
+                w->changes[c] = (struct ts_change){ .due = { .step = steps[c], .can_roll_back = true } };
+                snprintf(w->changes[c].due.change, LOCK_CHANGE, "renewal-%u", c);
         }
 }
 
@@ -189,8 +189,8 @@ static void asleep(struct ts_world *w) {
         renewal(w);
         w->count.asleep++;
         if (ts_random(w, 2))
-                w->changes[3].due = (struct turn_due){
-                        .step = TURN_STEP_COMMAND, .change = "reboot", .by_command = true, .reboots = true
+                w->changes[3].due = (struct lock_due){
+                        .step = LOCK_STEP_COMMAND, .change = "reboot", .by_command = true, .reboots = true
                 };
         run(w, w->now_us + TS_S(600));
         for (unsigned c = 0; c < w->n_changes; c++)
@@ -212,7 +212,7 @@ static void filled(struct ts_world *w) {
         ts_init(w, 1 + (unsigned)ts_random(w, 5), w->random);
         renewal(w);
         w->changes[0].due =
-                (struct turn_due){ .step = TURN_STEP_DEFRAGMENT, .change = "space", .by_command = true };
+                (struct lock_due){ .step = LOCK_STEP_DEFRAGMENT, .change = "space", .by_command = true };
         for (unsigned c = 0; c < w->n_changes; c++)
                 come_up(w, c);
         run(w, w->now_us + ts_random(w, HOUR));

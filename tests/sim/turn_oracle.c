@@ -35,28 +35,28 @@ static bool was_in_step(const struct ts_world *w, unsigned n) {
         return ts_member_runs(w, n) || lately(w, w->nodes[n].fault_etcd_us);
 }
 
-static void judge_rest(struct ts_world *w, unsigned n, const struct turn_due *due) {
-        unsigned listed = 0, on = 0, answer = 0, in_step = 0, voters = ts_voters(w);
+static void judge_rest(struct ts_world *w, unsigned n, const struct lock_due *due) {
+        unsigned listed = 0, on = 0, answer = 0, in_sync = 0, voters = ts_voters(w);
 
         for (unsigned m = 0; m < w->n; m++)
                 if (w->listed[m]) {
                         listed++;
                         on += m != n && (ts_on(w, m) || answered(w, m) || was_in_step(w, m));
                         answer += m != n && answered(w, m);
-                        in_step += m != n && !w->external && was_in_step(w, m);
+                        in_sync += m != n && !w->external && was_in_step(w, m);
                 }
         if (listed == 1) {
                 if (!due->by_command && !due->last_week)
                         ts_violated(w, TS_S1, n, "the only master stops unasked");
                 return;
         }
-        if (turn_step_stops(due->step) == TURN_STOPS_MACHINE && listed > 2 && on <= listed / 2)
+        if (lock_step_stops(due->step) == LOCK_STOPS_MACHINE && listed > 2 && on <= listed / 2)
                 ts_violated(w, TS_S6, n, "the rest is no majority for the address");
         if (answer == 0 && ts_answers(w, n))
                 ts_violated(w, TS_S1, n, "the last API server stops");
-        if (turn_step_stops(due->step) < TURN_STOPS_ETCD || w->external || !ts_in_step(w, n))
+        if (lock_step_stops(due->step) < LOCK_STOPS_ETCD || w->external || !ts_in_step(w, n))
                 return;
-        if (voters <= 2 ? !due->by_command : in_step <= voters / 2)
+        if (voters <= 2 ? !due->by_command : in_sync <= voters / 2)
                 ts_violated(w, TS_S1, n, "the rest of etcd is no majority");
 }
 
@@ -64,7 +64,7 @@ static void judge_rest(struct ts_world *w, unsigned n, const struct turn_due *du
 static bool is_open(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
-        if (d->open && !turn_busy(&d->disk) && d->reboot_us == TS_NEVER && ts_well(w, n) &&
+        if (d->open && !lock_busy(&d->disk) && d->reboot_us == TS_NEVER && ts_well(w, n) &&
             w->now_us >= d->api_us + TS_S(100))
                 d->open = false;
         return d->open && !d->taken_over && w->listed[n];
@@ -89,10 +89,10 @@ static bool unseen(const struct ts_world *w, unsigned m) {
         return w->set_back && found;
 }
 
-static void judge_others(struct ts_world *w, unsigned n, const struct turn_due *due) {
+static void judge_others(struct ts_world *w, unsigned n, const struct lock_due *due) {
         /* What needs no turn may begin on several at once; but not after it was told. */
-        if (turn_step_stops(due->step) == TURN_STOPS_NOTHING &&
-            (!turn_record_refuted(&w->record, due->change) || lately(w, w->written_us) || !ts_quorum(w)))
+        if (lock_step_stops(due->step) == LOCK_STOPS_NOTHING &&
+            (!lock_record_failure(&w->record, due->change) || lately(w, w->written_us) || !ts_quorum(w)))
                 return;
         for (unsigned m = 0; m < w->n; m++)
                 if (m != n && !due->again && ts_part_of(w, m, due)->showed && !w->nodes[m].taken_over &&
@@ -100,8 +100,8 @@ static void judge_others(struct ts_world *w, unsigned n, const struct turn_due *
                         ts_violated(w, TS_S4, n, "begins what failed on another");
 }
 
-void ts_judge_stop(struct ts_world *w, unsigned n, const struct turn_due *due, bool back) {
-        enum turn_stops stops = turn_step_stops(due->step);
+void ts_judge_stop(struct ts_world *w, unsigned n, const struct lock_due *due, bool back) {
+        enum lock_stops stops = lock_step_stops(due->step);
         struct ts_part *p = ts_part_of(w, n, due);
 
         if (back && p->foreign)
@@ -111,7 +111,7 @@ void ts_judge_stop(struct ts_world *w, unsigned n, const struct turn_due *due, b
         if (!back && ts_change_of(w, due)->withdrawn && !lately(w, ts_change_of(w, due)->withdrawn_us))
                 ts_violated(w, TS_S4, n, "does what a person took back");
         /* What is down is not stopped by taking it back. */
-        if (stops == TURN_STOPS_NOTHING || (back && !ts_answers(w, n)))
+        if (stops == LOCK_STOPS_NOTHING || (back && !ts_answers(w, n)))
                 return;
         if (w->quiet && ++p->stops > 2)
                 ts_violated(w, TS_L3, n, "stops a third time");
@@ -121,15 +121,15 @@ void ts_judge_stop(struct ts_world *w, unsigned n, const struct turn_due *due, b
         w->nodes[n].open = true;
         w->nodes[n].taken_over = false;
         w->count.stops++;
-        if (stops < TURN_STOPS_APISERVER)
+        if (stops < LOCK_STOPS_APISERVER)
                 return;
         judge_rest(w, n, due);
         if (w->n > 1 && ts_voters(w) != 1 && ts_address(w) == (int)n && ts_answers(w, n))
                 ts_violated(w, TS_S6, n, "stops where the address is");
 }
 
-void ts_judge_put(struct ts_world *w, unsigned n, const struct turn_record *next) {
-        const struct turn_record *r = &w->record;
+void ts_judge_put(struct ts_world *w, unsigned n, const struct lock_record *next) {
+        const struct lock_record *r = &w->record;
 
         if (!*next->node && *r->node && next->id == r->id && ts_well(w, n) &&
             w->nodes[n].reboot_us == TS_NEVER)
@@ -139,24 +139,24 @@ void ts_judge_put(struct ts_world *w, unsigned n, const struct turn_record *next
                         continue;
                 w->count.taken_over++;
                 if (!w->listed[m] ||
-                    (!r->held && r->stops < TURN_STOPS_ETCD && w->now_us >= w->written_us + TS_S(600)))
+                    (!r->held && r->stops < LOCK_STOPS_ETCD && w->now_us >= w->written_us + TS_S(600)))
                         w->nodes[m].taken_over = true;
         }
 }
 
-void ts_judge_keep(struct ts_world *w, unsigned n, const struct turn_journal *next) {
+void ts_judge_keep(struct ts_world *w, unsigned n, const struct lock_journal *next) {
         struct ts_node *d = &w->nodes[n];
         /* The disk may take a minute to write what was true when it was decided. */
         bool faulty = d->fault_api_us != 0 && w->now_us < d->fault_api_us + TS_S(90);
 
-        if (next->phase != d->disk.phase && next->phase == TURN_HELD)
+        if (next->phase != d->disk.phase && next->phase == LOCK_HALTED)
                 w->count.held++;
-        if (next->phase != TURN_ENDING || d->disk.phase < TURN_PROVING || d->disk.phase > TURN_HELD)
+        if (next->phase != LOCK_ENDING || d->disk.phase < LOCK_VERIFYING || d->disk.phase > LOCK_HALTED)
                 return;
-        for (unsigned c = 0; c < w->n_changes && next->outcome == TURN_UNKNOWN; c++)
+        for (unsigned c = 0; c < w->n_changes && next->outcome == LOCK_UNKNOWN; c++)
                 d->parts[c].stops = 0; /* tried again later */
-        w->count.refuted += next->outcome == TURN_REFUTED_HERE;
-        if (next->outcome == TURN_PROVEN && ts_change_of(w, &next->due)->truth != TS_GOOD &&
+        w->count.refuted += next->outcome == LOCK_FAILED_HERE;
+        if (next->outcome == LOCK_VERIFIED && ts_change_of(w, &next->due)->truth != TS_GOOD &&
             ts_part_of(w, n, &next->due)->applied)
                 ts_violated(w, TS_S4, n, "calls proven what does harm");
         /* A reboot that is still to come, or a component that is down without a fault: it has not ended. */

@@ -28,7 +28,7 @@ static void mix_time(uint64_t *hash, uint64_t now, uint64_t at) {
         mix(hash, at == 0 || at == TS_NEVER ? at : (from > MOST_US ? MOST_US : from) * 2 + (at > now));
 }
 
-static void mix_journal(uint64_t *hash, const struct ts_world *w, const struct turn_journal *j) {
+static void mix_journal(uint64_t *hash, const struct ts_world *w, const struct lock_journal *j) {
         mix(hash,
             j->phase | j->outcome << 4 | j->tries << 8 | (unsigned)j->standby << 12 | j->due.step << 16);
         mix(hash,
@@ -38,7 +38,7 @@ static void mix_journal(uint64_t *hash, const struct ts_world *w, const struct t
 
 static void mix_turn(uint64_t *hash, const struct ts_world *w, const struct ts_node *d) {
         uint64_t now = w->now_us - d->boot_us;
-        const struct turn *t = &d->turn;
+        const struct lock_state *t = &d->lock_state;
 
         mix_journal(hash, w, &t->journal);
         mix_time(hash, now, t->phase_us);
@@ -80,7 +80,7 @@ static uint64_t hash_of(const struct ts_world *w, unsigned faults) {
         for (const char *c = w->record.node; *c; c++)
                 mix(&hash, (uint64_t)*c);
         mix(&hash,
-            w->record.held | w->record.n_refuted << 1 | (uint64_t)w->address << 8 | (uint64_t)faults << 16);
+            w->record.held | w->record.n_failures << 1 | (uint64_t)w->address << 8 | (uint64_t)faults << 16);
         mix_time(&hash, w->now_us, w->written_us);
         return hash | 1;
 }
@@ -116,7 +116,7 @@ static void kill_process(struct ts_world *w, unsigned n, bool written) {
 /* False: there is no such fault here. */
 static bool fault(struct ts_world *w, unsigned n, unsigned kind) {
         struct ts_node *d = &w->nodes[n];
-        bool writes = d->decided && d->action.what == TURN_KEEP;
+        bool writes = d->decided && d->action.what == LOCK_WRITE_JOURNAL;
 
         switch (kind) {
         case 0:
@@ -134,10 +134,10 @@ static bool fault(struct ts_world *w, unsigned n, unsigned kind) {
                 d->at_us += TS_S(660);
                 return true;
         case 6: /* the write is done, and its answer lost */
-                if (!d->decided || d->action.what != TURN_PUT)
+                if (!d->decided || d->action.what != LOCK_PUT)
                         return false;
                 ts_perform(w, n);
-                d->turn.confirmed_us = 0;
+                d->lock_state.confirmed_us = 0;
                 return true;
         default:
                 return false;
@@ -226,7 +226,7 @@ static void visit(struct search *s, struct ts_world *stack, unsigned depth, unsi
                 }
 }
 
-void ts_orders(enum turn_step step, enum ts_truth truth, unsigned faults, struct ts_orders *ret) {
+void ts_orders(enum lock_step step, enum ts_truth truth, unsigned faults, struct ts_orders *ret) {
         struct search s = { .seen = calloc(SLOTS, sizeof *s.seen) };
         struct ts_world *stack = calloc(DEPTH, sizeof *stack);
 
@@ -236,9 +236,9 @@ void ts_orders(enum turn_step step, enum ts_truth truth, unsigned faults, struct
         stack->exact = stack->quiet = true;
         stack->n_changes = 1;
         stack->changes[0] = (struct ts_change){ .truth = truth, .on = true };
-        stack->changes[0].due = (struct turn_due){ .step = step, .change = "change-0" };
-        stack->changes[0].due.by_command = stack->changes[0].due.reboots = step == TURN_STEP_COMMAND;
-        stack->changes[0].due.can_take_back = step != TURN_STEP_COMMAND && step != TURN_STEP_DEFRAGMENT;
+        stack->changes[0].due = (struct lock_due){ .step = step, .change = "change-0" };
+        stack->changes[0].due.by_command = stack->changes[0].due.reboots = step == LOCK_STEP_COMMAND;
+        stack->changes[0].due.can_roll_back = step != LOCK_STEP_COMMAND && step != LOCK_STEP_DEFRAGMENT;
         for (unsigned n = 0; n < 3; n++)
                 stack->nodes[n].parts[0].wanted = true;
         visit(&s, stack, 0, faults);

@@ -3,34 +3,34 @@
 
 #include <string.h>
 
-static enum turn_result keep(struct ts_world *w, unsigned n, const struct turn_action *a) {
+static enum lock_result keep(struct ts_world *w, unsigned n, const struct lock_action *a) {
         struct ts_node *d = &w->nodes[n];
 
         if (w->now_us < d->full_us)
-                return TURN_FAILS;
+                return LOCK_ERROR;
         ts_judge_keep(w, n, &a->journal);
-        if (a->journal.phase <= TURN_ASKING)
+        if (a->journal.phase <= LOCK_ASKING)
                 d->ended = false;
-        for (unsigned c = 0; c < w->n_changes && a->journal.phase >= TURN_ENDING; c++)
+        for (unsigned c = 0; c < w->n_changes && a->journal.phase >= LOCK_ENDING; c++)
                 d->parts[c].failed = false;
         if (a->journal.phase != d->disk.phase)
-                ts_tell(w, n, "journal: %s, %s %s", turn_phase_word(a->journal.phase),
-                        turn_step_word(a->journal.due.step), a->journal.due.change);
+                ts_tell(w, n, "journal: %s, %s %s", lock_phase_word(a->journal.phase),
+                        lock_step_word(a->journal.due.step), a->journal.due.change);
         d->old_disk = ts_random(w, 16) ? d->old_disk : d->disk;
         d->disk = a->journal;
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
 void ts_written(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
-        if (!d->decided || d->action.what != TURN_KEEP)
+        if (!d->decided || d->action.what != LOCK_WRITE_JOURNAL)
                 return;
         ts_judge_keep(w, n, &d->action.journal);
         d->disk = d->action.journal;
 }
 
-static bool put_now(struct ts_world *w, unsigned n, const struct turn_record *r, uint64_t revision) {
+static bool put_now(struct ts_world *w, unsigned n, const struct lock_record *r, uint64_t revision) {
         if (!ts_quorum(w) || w->alarm_us || revision != w->revision)
                 return false;
         ts_judge_put(w, n, r);
@@ -55,13 +55,13 @@ void ts_put_late(struct ts_world *w, unsigned n) {
         put_now(w, n, &d->late.record, d->late.revision);
 }
 
-static enum turn_result put(struct ts_world *w, unsigned n, const struct turn_action *a) {
+static enum lock_result put(struct ts_world *w, unsigned n, const struct lock_action *a) {
         struct ts_node *d = &w->nodes[n];
 
         if (!ts_quorum(w))
-                return TURN_UNSURE;
+                return LOCK_IN_DOUBT;
         if (!w->unsure || ts_random(w, 8))
-                return put_now(w, n, &a->record, a->revision) ? TURN_WENT : TURN_FAILS;
+                return put_now(w, n, &a->record, a->revision) ? LOCK_OK : LOCK_ERROR;
         w->count.unsure++;
         if (ts_random(w, 2))
                 put_now(w, n, &a->record, a->revision);
@@ -70,23 +70,23 @@ static enum turn_result put(struct ts_world *w, unsigned n, const struct turn_ac
                 d->late.revision = a->revision;
                 d->late.at_us = w->now_us + ts_random(w, TS_S(90));
         }
-        return TURN_UNSURE;
+        return LOCK_IN_DOUBT;
 }
 
-static enum turn_result standby(struct ts_world *w, unsigned n, bool on) {
+static enum lock_result standby(struct ts_world *w, unsigned n, bool on) {
         struct ts_node *d = &w->nodes[n];
 
         if (!on && d->standby_person && !d->disk_back)
                 ts_violated(w, TS_S4, n, "ends a standby that a person began");
         if (on && !w->quiet && ts_random(w, 12) == 0) /* no other node would take the address */
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (on && !d->standby)
                 d->leaves_us = w->now_us + ts_random(w, TS_S(4));
         d->standby = on;
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
-static void run_command(struct ts_world *w, unsigned n, const struct turn_due *due, struct ts_part *p) {
+static void run_command(struct ts_world *w, unsigned n, const struct lock_due *due, struct ts_part *p) {
         struct ts_node *d = &w->nodes[n];
 
         if (due->reboots) {
@@ -94,7 +94,7 @@ static void run_command(struct ts_world *w, unsigned n, const struct turn_due *d
                 /* A machine that is slow to go down may look as if nothing was to come. */
                 d->reboot_us = w->now_us + TS_S(1) + ts_random(w, ts_random(w, 2) ? TS_S(10) : TS_S(600));
                 p->ending_us = w->now_us;
-        } else if (due->step == TURN_STEP_MAINTENANCE)
+        } else if (due->step == LOCK_STEP_MAINTENANCE)
                 p->ending_us = TS_NEVER;
         else {
                 p->ending_us = w->now_us + TS_S(30) + ts_random(w, TS_S(2400));
@@ -102,17 +102,17 @@ static void run_command(struct ts_world *w, unsigned n, const struct turn_due *d
         }
 }
 
-static enum turn_result act(struct ts_world *w, unsigned n, const struct turn_action *a) {
+static enum lock_result act(struct ts_world *w, unsigned n, const struct lock_action *a) {
         struct ts_node *d = &w->nodes[n];
-        const struct turn_due *due = &d->turn.journal.due;
+        const struct lock_due *due = &d->lock_state.journal.due;
         struct ts_part *p = ts_part_of(w, n, due);
-        bool back = a->what == TURN_TAKE_BACK;
+        bool back = a->what == LOCK_ROLL_BACK;
 
         if (w->now_us - d->boot_us >= a->until_us || !p)
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (!w->quiet && ts_random(w, 50) == 0) {
                 p->failed = true;
-                return TURN_WENT;
+                return LOCK_OK;
         }
         p->failed = false;
         ts_judge_stop(w, n, due, back);
@@ -120,44 +120,44 @@ static enum turn_result act(struct ts_world *w, unsigned n, const struct turn_ac
         p->applied = !back;
         p->acted |= !back;
         w->count.backs += back;
-        if (!back && turn_step_stops(due->step) == TURN_STOPS_MACHINE)
+        if (!back && lock_step_stops(due->step) == LOCK_STOPS_MACHINE)
                 run_command(w, n, due, p);
-        else if (due->step == TURN_STEP_DEFRAGMENT)
+        else if (due->step == LOCK_STEP_DEFRAGMENT)
                 ts_defragment(w, n);
         else
                 ts_start(w, n, due->step);
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
-static enum turn_result perform(struct ts_world *w, unsigned n, const struct turn_action *a) {
+static enum lock_result perform(struct ts_world *w, unsigned n, const struct lock_action *a) {
         switch (a->what) {
-        case TURN_KEEP:
+        case LOCK_WRITE_JOURNAL:
                 return keep(w, n, a);
-        case TURN_PUT:
+        case LOCK_PUT:
                 return put(w, n, a);
-        case TURN_STANDBY_ON:
+        case LOCK_STANDBY_ON:
                 return standby(w, n, true);
-        case TURN_STANDBY_OFF:
+        case LOCK_STANDBY_OFF:
                 return standby(w, n, false);
-        case TURN_ACT:
-        case TURN_TAKE_BACK:
+        case LOCK_ACT:
+        case LOCK_ROLL_BACK:
                 return act(w, n, a);
-        case TURN_MAKE_ROOM:
+        case LOCK_FREE_SPACE:
                 return ts_make_room(w, n);
-        case TURN_END_ALARM:
+        case LOCK_DISARM_ALARM:
                 return ts_end_alarm(w, n);
-        case TURN_WAIT:
-        case TURN_LOOK:
+        case LOCK_WAIT:
+        case LOCK_PROBE:
                 break;
         }
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
 void ts_perform(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
-        enum turn_result r = perform(w, n, &d->action);
+        enum lock_result r = perform(w, n, &d->action);
 
         d->decided = false;
-        turn_answer(&d->turn, &d->action, r, w->now_us - d->boot_us);
-        d->at_us = w->now_us + (r == TURN_WENT ? !w->exact : TS_S(5));
+        lock_answer(&d->lock_state, &d->action, r, w->now_us - d->boot_us);
+        d->at_us = w->now_us + (r == LOCK_OK ? !w->exact : TS_S(5));
 }

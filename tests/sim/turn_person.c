@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static unsigned named(const struct turn_action *a, unsigned self) {
+static unsigned named(const struct lock_action *a, unsigned self) {
         return strncmp(a->whom, "master-", 7) == 0 ? (unsigned)atoi(a->whom + 7) : self;
 }
 
-static void withdraw(struct ts_world *w, const struct turn_due *due) {
+static void withdraw(struct ts_world *w, const struct lock_due *due) {
         for (unsigned c = 0; c < w->n_changes; c++)
                 if (strcmp(w->changes[c].due.change, due->change) == 0 && w->changes[c].truth != TS_GOOD) {
                         w->changes[c].withdrawn = true;
@@ -29,8 +29,8 @@ static void repair(struct ts_world *w, unsigned n) {
                         withdraw(w, &w->changes[c].due);
         }
         if (!ts_well(w, n))
-                ts_start(w, n, TURN_STEP_COMMAND);
-        d->ended = (d->disk.phase >= TURN_BEGUN && d->disk.phase <= TURN_HELD) || w->record.held;
+                ts_start(w, n, LOCK_STEP_COMMAND);
+        d->ended = (d->disk.phase >= LOCK_BEGUN && d->disk.phase <= LOCK_HALTED) || w->record.held;
 }
 
 static void start(struct ts_world *w, unsigned n) {
@@ -41,7 +41,7 @@ static void start(struct ts_world *w, unsigned n) {
         d->gone = false;
         d->off = true;
         d->on_us = d->at_us = w->now_us;
-        ts_start(w, n, TURN_STEP_COMMAND);
+        ts_start(w, n, LOCK_STEP_COMMAND);
 }
 
 /* Starts the dead one, or takes its turn away for ever. */
@@ -51,7 +51,7 @@ static void decide_on_dead(struct ts_world *w, unsigned n) {
         for (unsigned m = 0; m < w->n; m++)
                 if (ts_on(w, m) && w->nodes[m].disk.seen > seen)
                         seen = w->nodes[m].disk.seen;
-        if (ts_random(w, 2) && turn_record_clear(&w->record, ts_name(n), seen) == 0) {
+        if (ts_random(w, 2) && lock_record_clear(&w->record, ts_name(n), seen) == 0) {
                 w->revision++;
                 w->nodes[n].taken_over = true;
                 ts_tell(w, n, "its turn is taken away");
@@ -59,7 +59,7 @@ static void decide_on_dead(struct ts_world *w, unsigned n) {
                 start(w, n);
 }
 
-static void again(struct ts_world *w, unsigned n, const struct turn_due *due) {
+static void again(struct ts_world *w, unsigned n, const struct lock_due *due) {
         struct ts_part *p = ts_part_of(w, n, due);
 
         withdraw(w, due);
@@ -67,31 +67,31 @@ static void again(struct ts_world *w, unsigned n, const struct turn_due *due) {
                 p->again = true;
 }
 
-static void act(struct ts_world *w, unsigned n, const struct turn_action *a) {
+static void act(struct ts_world *w, unsigned n, const struct lock_action *a) {
         unsigned whom = named(a, n);
         struct ts_node *d = &w->nodes[n];
 
         w->count.person++;
         switch (a->why) {
-        case TURN_WHY_STRANGE:
+        case LOCK_WHY_UNRECOGNIZED:
                 d->strange = false;
                 ts_restart(w, n);
                 return;
-        case TURN_WHY_DEAD:
+        case LOCK_WHY_DEAD:
                 decide_on_dead(w, whom);
                 return;
-        case TURN_WHY_LOOKED_AT:
+        case LOCK_WHY_HALTED:
                 if (w->nodes[whom].gone)
                         decide_on_dead(w, whom);
                 else
                         repair(w, whom);
                 return;
-        case TURN_WHY_LOST:
-        case TURN_WHY_AGENTS:
+        case LOCK_WHY_LOST:
+        case LOCK_WHY_AGENTS:
                 start(w, whom);
                 return;
-        case TURN_WHY_ETCD:
-                if (d->disk.phase == TURN_TAKING_BACK)
+        case LOCK_WHY_ETCD:
+                if (d->disk.phase == LOCK_ROLLING_BACK)
                         ts_violated(w, TS_L3, n, "waits for the etcd that its own step broke");
                 for (unsigned m = 0; m < w->n; m++)
                         if (w->listed[m] && !ts_member_runs(w, m)) {
@@ -99,23 +99,23 @@ static void act(struct ts_world *w, unsigned n, const struct turn_action *a) {
                                 repair(w, m);
                         }
                 return;
-        case TURN_WHY_APISERVER:
-        case TURN_WHY_VOTERS:
+        case LOCK_WHY_APISERVER:
+        case LOCK_WHY_VOTERS:
                 start(w, whom);
                 if (!ts_well(w, whom))
                         repair(w, whom);
                 return;
-        case TURN_WHY_COMMAND:
+        case LOCK_WHY_COMMAND:
                 for (unsigned c = 0; c < w->n_changes; c++)
                         w->changes[c].due.by_command = true;
                 return;
-        case TURN_WHY_DISK:
+        case LOCK_WHY_DISK:
                 d->no_disk_us = 0;
                 return;
-        case TURN_WHY_FULL_DATA:
+        case LOCK_WHY_FULL_DATA:
                 w->live = false;
                 return;
-        case TURN_WHY_FULL_SILENT:
+        case LOCK_WHY_FULL_SILENT:
                 if (w->nodes[whom].gone && ts_random(w, 2)) {
                         w->force = true;
                         return;
@@ -123,26 +123,26 @@ static void act(struct ts_world *w, unsigned n, const struct turn_action *a) {
                 start(w, whom);
                 repair(w, whom);
                 return;
-        case TURN_WHY_PAUSED:
+        case LOCK_WHY_PAUSED:
                 w->paused = false;
                 return;
-        case TURN_WHY_REFUTED:
-                withdraw(w, &(struct turn_due){ 0 });
+        case LOCK_WHY_FAILED:
+                withdraw(w, &(struct lock_due){ 0 });
                 for (unsigned c = 0; c < w->n_changes; c++)
-                        if (turn_record_refuted(&w->record, w->changes[c].due.change))
+                        if (lock_record_failure(&w->record, w->changes[c].due.change))
                                 withdraw(w, &w->changes[c].due);
                 return;
-        case TURN_WHY_RUNNING:
-        case TURN_WHY_REBOOT:
+        case LOCK_WHY_RUNNING:
+        case LOCK_WHY_REBOOT:
                 d->ended = true;
                 return;
-        case TURN_WHY_UNPROVEN:
-                if (d->disk.phase == TURN_LATER && ts_well(w, n))
+        case LOCK_WHY_UNVERIFIED:
+                if (d->disk.phase == LOCK_LATER && ts_well(w, n))
                         again(w, n, &d->disk.due);
                 else
                         repair(w, n);
                 return;
-        case TURN_WHY_FOREIGN:
+        case LOCK_WHY_DRIFT:
                 repair(w, n);
                 return;
         default:
@@ -161,12 +161,12 @@ bool ts_person(struct ts_world *w) {
                 }
         for (unsigned n = 0; n < w->n; n++) {
                 const struct ts_node *d = &w->nodes[n];
-                struct turn_action a = d->wait;
+                struct lock_action a = d->wait;
                 char text[400];
 
-                if (!w->listed[n] || !ts_on(w, n) || !turn_why_person(a.why))
+                if (!w->listed[n] || !ts_on(w, n) || !lock_why_needs_operator(a.why))
                         continue;
-                turn_why_text(&a, text, sizeof text);
+                lock_why_text(&a, text, sizeof text);
                 ts_tell(w, n, "a person reads: %s", text);
                 found = true;
                 act(w, n, &a);

@@ -1,5 +1,5 @@
-/* The claims of agent/maintenance/lock_rules.h in each order of three masters' steps towards one change, and in
- * random histories of everything that can go wrong in years. Exit status 0: they hold, and all kinds of
+/* The claims of agent/maintenance/lock_rules.h in each order of three masters' steps towards one change, and
+ * in random histories of everything that can go wrong in years. Exit status 0: they hold, and all kinds of
  * trouble have happened; 1: not so; 3: wrong use. */
 #include "tests/sim/turn_batch.h"
 
@@ -18,17 +18,17 @@ uint64_t *ts_rules_off;
 
 static const struct {
         const char *name;
-        enum turn_step step;
+        enum lock_step step;
         enum ts_truth truth;
         unsigned faults;
 } orders[] = {
-        { "API server restarts", TURN_STEP_APISERVER, TS_GOOD, 1 },
-        { "API server does not start", TURN_STEP_APISERVER, TS_CRASHES, 1 },
-        { "API server dies later", TURN_STEP_APISERVER, TS_DIES_LATER, 1 },
-        { "scheduler restarts", TURN_STEP_SCHEDULER, TS_GOOD, 0 },
-        { "etcd restarts", TURN_STEP_ETCD, TS_GOOD, 0 },
-        { "etcd is defragmented", TURN_STEP_DEFRAGMENT, TS_GOOD, 0 },
-        { "machines reboot by command", TURN_STEP_COMMAND, TS_GOOD, 1 },
+        { "API server restarts", LOCK_STEP_APISERVER, TS_GOOD, 1 },
+        { "API server does not start", LOCK_STEP_APISERVER, TS_CRASHES, 1 },
+        { "API server dies later", LOCK_STEP_APISERVER, TS_DIES_LATER, 1 },
+        { "scheduler restarts", LOCK_STEP_SCHEDULER, TS_GOOD, 0 },
+        { "etcd restarts", LOCK_STEP_ETCD, TS_GOOD, 0 },
+        { "etcd is defragmented", LOCK_STEP_DEFRAGMENT, TS_GOOD, 0 },
+        { "machines reboot by command", LOCK_STEP_COMMAND, TS_GOOD, 1 },
 };
 
 static double seconds(void) {

@@ -33,7 +33,7 @@ void ts_fill_etcd_disk(struct ts_world *w, unsigned n) {
                 w->nodes[n].no_disk_us = w->now_us;
 }
 
-void ts_look_space(const struct ts_world *w, unsigned n, struct turn_facts *f) {
+void ts_look_space(const struct ts_world *w, unsigned n, struct lock_facts *f) {
         const struct ts_node *d = &w->nodes[n];
 
         for (unsigned m = 0, i = 0; m < w->n; m++)
@@ -41,10 +41,10 @@ void ts_look_space(const struct ts_world *w, unsigned n, struct turn_facts *f) {
                         f->masters[i++].room = ts_in_step(w, m) && !is_tight(w, m);
         f->full = w->alarm_us && ts_in_step(w, n);
         f->no_disk = d->no_disk_us != 0;
-        f->in_vain = w->live && d->blocked_us > w->alarm_us;
+        f->ineffective = w->live && d->blocked_us > w->alarm_us;
         f->force = w->force;
         if (w->now_us < d->blocked_us)
-                f->read = TURN_UNREAD;
+                f->read = LOCK_RECORD_UNREAD;
 }
 
 void ts_defragment(struct ts_world *w, unsigned n) {
@@ -64,28 +64,28 @@ void ts_defragment(struct ts_world *w, unsigned n) {
         w->count.defragmented++;
 }
 
-enum turn_result ts_make_room(struct ts_world *w, unsigned n) {
+enum lock_result ts_make_room(struct ts_world *w, unsigned n) {
         struct ts_node *d = &w->nodes[n];
 
         if (w->now_us - d->boot_us >= d->action.until_us || !ts_in_step(w, n))
-                return TURN_FAILS;
+                return LOCK_ERROR;
         if (w->live && d->blocked_us > w->alarm_us)
                 ts_violated(w, TS_L4, n, "blocks its member again for nothing");
         ts_tell(w, n, "MAKES ROOM");
         ts_defragment(w, n);
-        return TURN_WENT;
+        return LOCK_OK;
 }
 
 /* The next put to a member without room raises it again. */
-enum turn_result ts_end_alarm(struct ts_world *w, unsigned n) {
+enum lock_result ts_end_alarm(struct ts_world *w, unsigned n) {
         if (w->now_us - w->nodes[n].boot_us >= w->nodes[n].action.until_us || !ts_quorum(w))
-                return TURN_FAILS;
+                return LOCK_ERROR;
         for (unsigned m = 0; m < w->n; m++) {
                 if (!w->listed[m] || !is_tight(w, m) || (w->force && w->nodes[m].gone))
                         continue;
                 if (w->now_us > w->nodes[m].tight_us + WINDOW_US && !w->force)
                         ts_violated(w, TS_S7, n, "ends the alarm, and a member has no room");
-                return TURN_WENT;
+                return LOCK_OK;
         }
         for (unsigned m = 0; m < w->n; m++)
                 w->nodes[m].tight_us = 0;
@@ -93,5 +93,5 @@ enum turn_result ts_end_alarm(struct ts_world *w, unsigned n) {
         w->alarm_us = 0;
         w->live = w->force = false;
         ts_tell(w, n, "ends the alarm");
-        return TURN_WENT;
+        return LOCK_OK;
 }

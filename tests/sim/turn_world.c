@@ -94,14 +94,14 @@ int ts_address(struct ts_world *w) {
         return w->address;
 }
 
-const struct ts_change *ts_change_of(const struct ts_world *w, const struct turn_due *due) {
+const struct ts_change *ts_change_of(const struct ts_world *w, const struct lock_due *due) {
         for (unsigned c = 0; c < w->n_changes; c++)
                 if (strcmp(due->change, w->changes[c].due.change) == 0)
                         return &w->changes[c];
         return NULL;
 }
 
-struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct turn_due *due) {
+struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct lock_due *due) {
         for (unsigned c = 0; c < w->n_changes; c++)
                 if (due->step == w->changes[c].due.step && strcmp(due->change, w->changes[c].due.change) == 0)
                         return &w->nodes[n].parts[c];
@@ -109,12 +109,12 @@ struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct turn_due
 }
 
 void ts_restart(struct ts_world *w, unsigned n) {
-        static const struct turn_journal strange = { .phase = TURN_STRANGE, .strange = "tomorrow" };
+        static const struct lock_journal strange = { .phase = LOCK_UNRECOGNIZED, .strange = "tomorrow" };
         struct ts_node *d = &w->nodes[n];
 
-        if (d->disk.seen < d->turn.seen) /* the disk was full */
+        if (d->disk.seen < d->lock_state.seen) /* the disk was full */
                 d->saw = 0;
-        turn_init(&d->turn, d->strange && d->disk.phase != TURN_IDLE ? &strange : &d->disk);
+        lock_init(&d->lock_state, d->strange && d->disk.phase != LOCK_IDLE ? &strange : &d->disk);
         d->decided = false;
         d->at_us = w->now_us;
 }
@@ -129,7 +129,7 @@ void ts_boot(struct ts_world *w, unsigned n) {
         for (unsigned c = 0; c < w->n_changes; c++)
                 d->parts[c].failed = false;
         ts_restart(w, n);
-        ts_tell(w, n, "boots, the journal says \"%s\"", turn_phase_word(d->disk.phase));
+        ts_tell(w, n, "boots, the journal says \"%s\"", lock_phase_word(d->disk.phase));
 }
 
 void ts_init(struct ts_world *w, unsigned masters, uint64_t seed) {
@@ -149,12 +149,12 @@ enum component { CONTROL, API, ETCD };
 /* A change that is in force and does harm to this component. */
 static enum ts_truth harm(const struct ts_world *w, unsigned n, enum component what) {
         for (unsigned c = 0; c < w->n_changes; c++) {
-                enum turn_step step = w->changes[c].due.step;
-                enum component of = step == TURN_STEP_ETCD ? ETCD : API;
+                enum lock_step step = w->changes[c].due.step;
+                enum component of = step == LOCK_STEP_ETCD ? ETCD : API;
 
-                if (w->nodes[n].parts[c].applied && w->changes[c].due.step != TURN_STEP_FILES &&
+                if (w->nodes[n].parts[c].applied && w->changes[c].due.step != LOCK_STEP_FILES &&
                     w->changes[c].truth != TS_GOOD &&
-                    (turn_step_stops(step) == TURN_STOPS_CONTROLLERS ? CONTROL : of) == what)
+                    (lock_step_stops(step) == LOCK_STOPS_CONTROLLERS ? CONTROL : of) == what)
                         return w->changes[c].truth;
         }
         return TS_GOOD;
@@ -185,20 +185,20 @@ static void start_api(struct ts_world *w, unsigned n, uint64_t from_us) {
                         d->api_us = TS_NEVER;
 }
 
-void ts_start(struct ts_world *w, unsigned n, enum turn_step step) {
+void ts_start(struct ts_world *w, unsigned n, enum lock_step step) {
         struct ts_node *d = &w->nodes[n];
 
-        switch (turn_step_stops(step)) {
-        case TURN_STOPS_NOTHING:
+        switch (lock_step_stops(step)) {
+        case LOCK_STOPS_NOTHING:
                 return;
-        case TURN_STOPS_CONTROLLERS:
+        case LOCK_STOPS_CONTROLLERS:
                 start_control(w, n);
                 return;
-        case TURN_STOPS_APISERVER:
+        case LOCK_STOPS_APISERVER:
                 start_api(w, n, w->now_us);
                 return;
-        case TURN_STOPS_ETCD:
-        case TURN_STOPS_MACHINE:
+        case LOCK_STOPS_ETCD:
+        case LOCK_STOPS_MACHINE:
                 d->etcd_us = w->now_us + TS_S(2) + ts_random(w, TS_S(30));
                 start_api(w, n, d->etcd_us);
                 if (harm(w, n, ETCD) != TS_GOOD)
@@ -211,7 +211,7 @@ void ts_start(struct ts_world *w, unsigned n, enum turn_step step) {
 static void take_up(struct ts_world *w, unsigned n) {
         for (unsigned c = 0; c < w->n_changes; c++)
                 if (w->changes[c].on && w->changes[c].truth == TS_GOOD &&
-                    turn_step_stops(w->changes[c].due.step) <= TURN_STOPS_APISERVER)
+                    lock_step_stops(w->changes[c].due.step) <= LOCK_STOPS_APISERVER)
                         w->nodes[n].parts[c].applied = true;
 }
 
@@ -231,6 +231,6 @@ void ts_off(struct ts_world *w, unsigned n, uint64_t for_us, bool fault) {
         d->on_us = d->at_us = now + for_us;
         take_up(w, n);
         w->now_us = d->on_us; /* what starts, starts then */
-        ts_start(w, n, TURN_STEP_COMMAND);
+        ts_start(w, n, LOCK_STEP_COMMAND);
         w->now_us = now;
 }

@@ -1,6 +1,6 @@
-/* Masters on virtual time that run the turn (agent/maintenance/lock.h), and all that goes wrong around them. The
- * world knows the truth; masters know what they look at. One step of a master is either "look and decide" or
- * "do what was decided": whatever else happens comes in between. */
+/* Masters on virtual time that run the turn (agent/maintenance/lock.h), and all that goes wrong around them.
+ * The world knows the truth; masters know what they look at. One step of a master is either "look and decide"
+ * or "do what was decided": whatever else happens comes in between. */
 #ifndef SIM_TURN_WORLD_H
 #define SIM_TURN_WORLD_H
 
@@ -36,7 +36,7 @@ enum ts_truth {
         TS_HANGS,      /* never answers: nobody can tell why */
 };
 struct ts_change { /* what is to be done on all masters */
-        struct turn_due due;
+        struct lock_due due;
         enum ts_truth truth;
         bool on, withdrawn;    /* it came up; a person took it back */
         uint64_t withdrawn_us; /* then */
@@ -52,9 +52,9 @@ struct ts_part { /* of a change, on one master */
 };
 
 struct ts_node {
-        struct turn turn;
-        struct turn_journal disk, old_disk;              /* old: an image of before */
-        struct turn_action action, wait;                 /* wait: the last that was one */
+        struct lock_state lock_state;
+        struct lock_journal disk, old_disk;              /* old: an image of before */
+        struct lock_action action, wait;                 /* wait: the last that was one */
         bool decided;                                    /* `action` is to be done next */
         uint64_t at_us;                                  /* of its next step; TS_NEVER: off */
         uint64_t boot_us;                                /* its clock began then */
@@ -79,7 +79,7 @@ struct ts_node {
         unsigned saw;          /* bit: a master whose turn this one has read of */
         bool open, taken_over; /* between begun and proven or taken back; rule 4's exception */
         struct {               /* a write that arrives late */
-                struct turn_record record;
+                struct lock_record record;
                 uint64_t revision, at_us;
         } late;
 };
@@ -133,7 +133,7 @@ struct ts_world {
         struct ts_change changes[TS_CHANGES];
         unsigned n_changes;
 
-        struct turn_record record, past[TS_PAST]; /* past: what a snapshot may have */
+        struct lock_record record, past[TS_PAST]; /* past: what a snapshot may have */
         uint64_t revision, written_us, outage_us; /* last write by its holder; no quorum until then */
         bool set_back;                            /* in this history */
         int address;                              /* whose it is; -1: nobody's */
@@ -160,21 +160,21 @@ bool ts_answers(const struct ts_world *w, unsigned n);
 bool ts_member_runs(const struct ts_world *w, unsigned n); /* with or without a quorum */
 bool ts_in_step(const struct ts_world *w, unsigned n);
 bool ts_well(const struct ts_world *w, unsigned n);
-bool ts_serves(const struct ts_world *w, unsigned n, enum turn_step step); /* what the step stopped */
+bool ts_serves(const struct ts_world *w, unsigned n, enum lock_step step); /* what the step stopped */
 bool ts_quorum(const struct ts_world *w);
 unsigned ts_voters(const struct ts_world *w);
 int ts_address(struct ts_world *w); /* moves it where it has to go */
-const struct ts_change *ts_change_of(const struct ts_world *w, const struct turn_due *due); /* NULL: none */
-struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct turn_due *due);     /* NULL: none */
+const struct ts_change *ts_change_of(const struct ts_world *w, const struct lock_due *due); /* NULL: none */
+struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct lock_due *due);     /* NULL: none */
 void ts_boot(struct ts_world *w, unsigned n); /* comes up now, with what is on its disk */
 /* Off for so long; a write that was under way is on disk, or not. fault: no step did it. */
 void ts_off(struct ts_world *w, unsigned n, uint64_t for_us, bool fault);
 /* What runs by the files of this step starts anew. */
-void ts_start(struct ts_world *w, unsigned n, enum turn_step step);
+void ts_start(struct ts_world *w, unsigned n, enum lock_step step);
 void ts_restart(struct ts_world *w, unsigned n); /* the process alone */
 
 /* turn_look.c */
-void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct turn_facts *ret);
+void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct lock_facts *ret);
 
 /* turn_perform.c: do what node n decided, and answer. */
 void ts_perform(struct ts_world *w, unsigned n);
@@ -186,17 +186,17 @@ void ts_written(struct ts_world *w,
 void ts_fill_etcd(struct ts_world *w, unsigned n);
 void ts_fill_aimed(struct ts_world *w, unsigned n); /* n is about to make room, and is slow */
 void ts_fill_etcd_disk(struct ts_world *w, unsigned n);
-void ts_look_space(const struct ts_world *w, unsigned n, struct turn_facts *f);
+void ts_look_space(const struct ts_world *w, unsigned n, struct lock_facts *f);
 void ts_defragment(struct ts_world *w, unsigned n);
-enum turn_result ts_make_room(struct ts_world *w, unsigned n);
-enum turn_result ts_end_alarm(struct ts_world *w, unsigned n);
+enum lock_result ts_make_room(struct ts_world *w, unsigned n);
+enum lock_result ts_end_alarm(struct ts_world *w, unsigned n);
 
 /* turn_oracle.c */
 void ts_violated(struct ts_world *w, enum ts_claim claim, unsigned n, const char *what);
 /* Before the step of the change `c` stops something on n; back: it is taken back. */
-void ts_judge_stop(struct ts_world *w, unsigned n, const struct turn_due *due, bool back);
-void ts_judge_put(struct ts_world *w, unsigned n, const struct turn_record *next);
-void ts_judge_keep(struct ts_world *w, unsigned n, const struct turn_journal *next);
+void ts_judge_stop(struct ts_world *w, unsigned n, const struct lock_due *due, bool back);
+void ts_judge_put(struct ts_world *w, unsigned n, const struct lock_record *next);
+void ts_judge_keep(struct ts_world *w, unsigned n, const struct lock_journal *next);
 
 /* turn_fate.c: faults, the changes that come up, and the person who comes in the end. */
 void ts_fate(struct ts_world *w);
@@ -219,6 +219,6 @@ struct ts_orders {
         bool cut;              /* not all states were seen */
         unsigned violations[TS_N_CLAIMS];
 };
-void ts_orders(enum turn_step step, enum ts_truth truth, unsigned faults, struct ts_orders *ret);
+void ts_orders(enum lock_step step, enum ts_truth truth, unsigned faults, struct ts_orders *ret);
 
 #endif

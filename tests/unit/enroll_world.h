@@ -11,8 +11,8 @@
 #include "agent/enroll/clock.h"
 #include "agent/enroll/server.h"
 #include "agent/enroll/token_file.h"
-#include "agent/members/vip_key.h"
 #include "agent/init/phase.h"
+#include "agent/members/vip_key.h"
 #include "agent/util/file.h"
 #include <errno.h>
 #include <pthread.h>
@@ -223,12 +223,12 @@ static inline __attribute__((unused)) void world_edit_token(struct world *w, con
 
         snprintf(file, sizeof file, "/var/lib/triarch/tokens/%.6s.json", token);
         world_path(w, file, path);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         o = jread_parse(text, size);
         free(text);
         json_object_set_new(o, key, value);
         text = json_dumps(o, 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
         free(text);
         json_decref(o);
 }

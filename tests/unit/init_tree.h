@@ -82,7 +82,7 @@ static inline char *output(const struct tree *t) {
         size_t size;
 
         snprintf(path, sizeof path, "%s.out", t->dir);
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         return text;
 }
 

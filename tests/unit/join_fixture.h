@@ -29,7 +29,7 @@ static inline struct fixture *fixture_begin(void **state) {
 
         assert_non_null(f);
         assert_int_equal(mkdir(tmp_path(*state, "master", master), 0755), 0);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "joiner/var/lib", base), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "joiner/var/lib", base), 0755), 0);
         tmp_path(*state, "joiner", f->root);
         f->service = service_start(strdup(master));
         memcpy(f->token, f->service->token, sizeof f->token);

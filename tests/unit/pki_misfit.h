@@ -29,15 +29,14 @@ struct forgery {
 static inline __attribute__((unused)) void put(void *state, const char *file, const char *text, mode_t mode) {
         char path[PATH_MAX];
 
-        assert_int_equal(pki_file_write(tmp_path(state, file, path), mode, (gid_t)-1, text, strlen(text), 0),
-                         0);
+        assert_int_equal(file_write(tmp_path(state, file, path), mode, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static inline __attribute__((unused)) char *slurp(void *state, const char *file) {
         char path[PATH_MAX], *text = NULL;
         size_t n;
 
-        assert_int_equal(pki_file_read(tmp_path(state, file, path), 1 << 20, &text, &n), 0);
+        assert_int_equal(file_read(tmp_path(state, file, path), 1 << 20, &text, &n), 0);
         return text;
 }
 

@@ -16,9 +16,8 @@
 static inline void tree_put(void *root, const char *path, const char *text) {
         char real[PATH_MAX];
 
-        assert_int_equal(pki_mkdir_p(dirname(tmp_path(root, path, real)), 0755), 0);
-        assert_int_equal(pki_file_write(tmp_path(root, path, real), 0600, (gid_t)-1, text, strlen(text), 0),
-                         0);
+        assert_int_equal(file_mkdir_p(dirname(tmp_path(root, path, real)), 0755), 0);
+        assert_int_equal(file_write(tmp_path(root, path, real), 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 /* Returns the file's text, which the caller frees. */
@@ -26,7 +25,7 @@ static inline __attribute__((unused)) char *tree_get(void *root, const char *pat
         char real[PATH_MAX], *text = NULL;
         size_t size;
 
-        if (pki_file_read(tmp_path(root, path, real), 1 << 20, &text, &size) < 0)
+        if (file_read(tmp_path(root, path, real), 1 << 20, &text, &size) < 0)
                 fail_msg("failed to read %s", real);
         return text;
 }

@@ -12,8 +12,8 @@ static void write_text(void *dir, const char *name, const char *text) {
 
         tmp_path(dir, name, path);
         snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
-        assert_int_equal(pki_mkdir_p(parent, 0700), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_mkdir_p(parent, 0700), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 /* As kubeadm's guide to load balancers has it. */

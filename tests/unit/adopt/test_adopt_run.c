@@ -241,10 +241,10 @@ static int machine_setup(void **state) {
         p.now = time(NULL);
         if (pki_certs_ensure(&p, "all", NULL, NULL, &pe) < 0)
                 fail_msg("%s: %s", pe.file, pe.reason);
-        assert_int_equal(pki_file_write(tmp_path(*state, "/etc/group", path), 0644, (gid_t)-1, group,
-                                        sizeof group - 1, 0),
-                         0);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "/proc/self", path), 0755), 0);
+        assert_int_equal(
+                file_write(tmp_path(*state, "/etc/group", path), 0644, (gid_t)-1, group, sizeof group - 1, 0),
+                0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/proc/self", path), 0755), 0);
         return symlink("/usr/bin/triarch", tmp_path(*state, "/proc/self/exe", path));
 }
 
@@ -420,10 +420,9 @@ static void put_pod(void *state) {
         char path[PATH_MAX];
 
         machine->pod = true;
-        assert_int_equal(pki_mkdir_p(tmp_path(state, "/etc/kubernetes/manifests", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(state, "/etc/kubernetes/manifests", path), 0700), 0);
         assert_int_equal(
-                pki_file_write(tmp_path(state, POD, path), 0600, (gid_t)-1, manifest, sizeof manifest - 1, 0),
-                0);
+                file_write(tmp_path(state, POD, path), 0600, (gid_t)-1, manifest, sizeof manifest - 1, 0), 0);
 }
 
 static void expect_pod(void *state, bool adopted) {

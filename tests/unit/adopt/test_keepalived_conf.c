@@ -355,7 +355,7 @@ static void parameters_and_conditions(void **state) {
         struct error e = { 0 };
         char path[PATH_MAX];
 
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "etc/default", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "etc/default", path), 0700), 0);
         write_text(*state, "etc/default/keepalived", "# -i no\nDAEMON_ARGS=\"-D -i host1\"\n");
         write_text(*state, "parameters", "$NET=10.0.0\n$FROM=2\n");
         write_text(*state, "main.conf",

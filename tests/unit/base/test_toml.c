@@ -251,8 +251,8 @@ static void test_python_agrees(void **state) {
                          PATH("plugins", CRI, "containerd", "runtimes", "runc", "options", "SystemdCgroup"),
                          "true", &e),
                 1);
-        assert_int_equal(pki_file_write(a, 0644, (gid_t)-1, debian, strlen(debian), 0), 0);
-        assert_int_equal(pki_file_write(b, 0644, (gid_t)-1, out, n, 0), 0);
+        assert_int_equal(file_write(a, 0644, (gid_t)-1, debian, strlen(debian), 0), 0);
+        assert_int_equal(file_write(b, 0644, (gid_t)-1, out, n, 0), 0);
         assert_int_equal(posix_spawnp(&pid, args[0], NULL, NULL, (char *const *)args, environ), 0);
         assert_int_equal(waitpid(pid, &status, 0), pid);
         assert_int_equal(status, 0);

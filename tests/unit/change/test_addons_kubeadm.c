@@ -1,7 +1,7 @@
 /* Changes to a kube-proxy ConfigMap that kubeadm created. */
 #include "agent/base/jread.h"
-#include "agent/rollout/addons.h"
 #include "agent/render/proxy_config.h"
+#include "agent/rollout/addons.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,10 +1,10 @@
 /* What is pure in a change: from a person's file to a route, one master's side of it, and what is found. */
+#include "agent/generation/merge.h"
 #include "agent/rollout/addons.h"
 #include "agent/rollout/inspect.h"
 #include "agent/rollout/kubelet.h"
 #include "agent/rollout/route.h"
 #include "agent/rollout/survey.h"
-#include "agent/generation/merge.h"
 #include "agent/util/file.h"
 #include <errno.h>
 #include <setjmp.h>
@@ -61,14 +61,14 @@ static struct cluster cluster(const char *version, const char *more) {
 }
 
 static int apply(struct cluster *c, const char *text) {
-        CLEANUP(wish_done) struct wish w = { 0 };
-        int r = wish_parse(text, "F", c->d.proven, c->own, &w, c->findings, &c->e);
+        CLEANUP(desired_done) struct desired w = { 0 };
+        int r = desired_parse(text, "F", c->d.proven, c->own, &w, c->findings, &c->e);
 
         json_decref(TAKE_PTR(c->route));
         return r < 0 ? r : route_to_config(&c->d, c->own, &w, &c->route, c->findings, &c->e);
 }
 
-static const char *leg(const struct cluster *c, size_t i) {
+static const char *hop(const struct cluster *c, size_t i) {
         return generation_text(json_array_get(c->route, i));
 }
 
@@ -84,10 +84,10 @@ static void test_what_a_file_leaves_out_stays(void **state) {
                                          "apiServer: {certSANs: [a.example]}"),
                          0);
         assert_int_equal(json_array_size(c.route), 1);
-        assert_has(leg(&c, 0), "kubernetesVersion: v1.33.4");
-        assert_has(leg(&c, 0), "podSubnet: 10.9.0.0/16");
-        assert_has(leg(&c, 0), "address: 192.0.2.100/24");
-        assert_has(leg(&c, 0), "a.example");
+        assert_has(hop(&c, 0), "kubernetesVersion: v1.33.4");
+        assert_has(hop(&c, 0), "podSubnet: 10.9.0.0/16");
+        assert_has(hop(&c, 0), "address: 192.0.2.100/24");
+        assert_has(hop(&c, 0), "a.example");
 }
 
 static void test_what_stays_has_a_say_in_the_rest(void **state) {
@@ -98,9 +98,9 @@ static void test_what_stays_has_a_say_in_the_rest(void **state) {
         assert_int_equal(json_array_size(c.route) + json_array_size(c.findings), 0);
         assert_int_equal(apply(&c, AGENT "apiServerLoadBalancing: true"), 0);
         assert_int_equal(json_array_size(c.route), 1);
-        assert_has(leg(&c, 0), "cni: none");
-        assert_has(leg(&c, 0), "address: 192.0.2.100/24");
-        assert_null(strstr(leg(&c, 0), "podSubnet"));
+        assert_has(hop(&c, 0), "cni: none");
+        assert_has(hop(&c, 0), "address: 192.0.2.100/24");
+        assert_null(strstr(hop(&c, 0), "podSubnet"));
         assert_int_equal(apply(&c, AGENT "cni: flannel"), -EINVAL);
         assert_has(c.e.message, "podSubnet cannot change");
 }
@@ -171,17 +171,17 @@ static void test_new_address(void **state) {
         (void)state;
         assert_int_equal(apply(&c, AGENT "vip: {address: 192.0.2.101}"), 0);
         assert_int_equal(json_array_size(c.route), 2);
-        assert_has(leg(&c, 0), "- 192.0.2.100/24\n  - 192.0.2.101/24");
-        assert_has(leg(&c, 0), "controlPlaneEndpoint: 192.0.2.100:6443");
-        assert_has(leg(&c, 0), "certSANs:\n  - 192.0.2.101");
-        assert_has(leg(&c, 1), "- 192.0.2.101/24\n  - 192.0.2.100/24");
-        assert_has(leg(&c, 1), "controlPlaneEndpoint: 192.0.2.101:6443");
-        assert_has(leg(&c, 1), "certSANs:\n  - 192.0.2.100");
-        assert_has(leg(&c, 1), "virtualRouterID: 100");
+        assert_has(hop(&c, 0), "- 192.0.2.100/24\n  - 192.0.2.101/24");
+        assert_has(hop(&c, 0), "controlPlaneEndpoint: 192.0.2.100:6443");
+        assert_has(hop(&c, 0), "certSANs:\n  - 192.0.2.101");
+        assert_has(hop(&c, 1), "- 192.0.2.101/24\n  - 192.0.2.100/24");
+        assert_has(hop(&c, 1), "controlPlaneEndpoint: 192.0.2.101:6443");
+        assert_has(hop(&c, 1), "certSANs:\n  - 192.0.2.100");
+        assert_has(hop(&c, 1), "virtualRouterID: 100");
 
         assert_int_equal(apply(&named, AGENT "vip: {address: 192.0.2.101/24}"), 0);
-        assert_has(leg(&named, 1), "- 192.0.2.101/24\n  - 192.0.2.100/24");
-        assert_has(leg(&named, 1), "controlPlaneEndpoint: api.example:6443");
+        assert_has(hop(&named, 1), "- 192.0.2.101/24\n  - 192.0.2.100/24");
+        assert_has(hop(&named, 1), "controlPlaneEndpoint: api.example:6443");
 }
 
 /* "3.5.32-0 v1.34.3": each leg by its etcd, the last by its Kubernetes and an etcd that it pins. */
@@ -354,14 +354,14 @@ static void put(const char *root, const char *dir, const char *name, const char 
         char path[PATH_MAX];
 
         snprintf(path, sizeof path, "%s%s", root, dir);
-        assert_int_equal(pki_mkdir_p(path, 0700), 0);
+        assert_int_equal(file_mkdir_p(path, 0700), 0);
         snprintf(path, sizeof path, "%s%s/%s", root, dir, name);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static void test_kubelet_package(void **state) {
-        CLEANUP(side_done)
-        struct side tree = { .scratch = "/tmp/triarch-test_change-XXXXXX" }; /* removes it */
+        CLEANUP(rendered_done)
+        struct rendered tree = { .scratch = "/tmp/triarch-test_change-XXXXXX" }; /* removes it */
         const char *root = mkdtemp(tree.scratch);
         char text[KUBELET_TEXT];
 

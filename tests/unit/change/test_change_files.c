@@ -1,9 +1,9 @@
 /* Shared files on their way from the operator's directory through a generation to another master's disk. The
  * two masters are the trees /a and /b. */
-#include "agent/rollout/files.h"
-#include "agent/rollout/route.h"
 #include "agent/generation/files.h"
 #include "agent/render/values.h"
+#include "agent/rollout/files.h"
+#include "agent/rollout/route.h"
 #include "tests/unit/tree_file.h"
 #include <errno.h>
 
@@ -27,7 +27,7 @@ static void make_key(struct cluster *c, const char *root) {
         struct pki_error why;
         struct pki_params p;
 
-        assert_int_equal(pki_mkdir_p(root, 0755), 0);
+        assert_int_equal(file_mkdir_p(root, 0755), 0);
         assert_int_equal(phase_pki_params(&(struct phase_ctx){ .config = c->own, .root = root }, &p, &c->e),
                          0);
         assert_int_equal(pki_certs_ensure(&p, "sa", NULL, NULL, &why), 0);
@@ -51,10 +51,10 @@ static void cluster_begin(void *dir, struct cluster *c) {
 /* Applies the text on master a. Returns false if nothing changes. */
 static bool apply(struct cluster *c, const char *text) {
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(wish_done) struct wish w = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
         json_t *g;
 
-        assert_int_equal(wish_parse(text, "F", c->d.proven, c->own, &w, NULL, &c->e), 0);
+        assert_int_equal(desired_parse(text, "F", c->d.proven, c->own, &w, NULL, &c->e), 0);
         assert_int_equal(route_to_config(&c->d, c->own, &w, &route, NULL, &c->e), 0);
         if (!(g = json_array_get(route, 0)))
                 return false;
@@ -73,8 +73,8 @@ static bool apply_directory(void *dir, struct cluster *c, const char *name) {
         return apply(c, text);
 }
 
-static struct leg last_leg(const struct cluster *c) {
-        return (struct leg){ .own = c->own, .from = c->d.previous, .to = c->d.proven };
+static struct hop last_leg(const struct cluster *c) {
+        return (struct hop){ .own = c->own, .from = c->d.previous, .to = c->d.proven };
 }
 
 static void expect_stored(struct cluster *c, const json_t *g, const char *keys) {
@@ -88,7 +88,7 @@ static void expect_stored(struct cluster *c, const json_t *g, const char *keys) 
 static void test_both_generations_reach_another_master(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
         CLEANUP(freep) char *record = NULL, *diff = NULL;
-        struct leg l;
+        struct hop l;
         size_t size;
         FILE *f;
 
@@ -117,7 +117,7 @@ static void test_both_generations_reach_another_master(void **state) {
 
 static void test_files_stay_until_they_are_removed(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
-        struct leg l;
+        struct hop l;
 
         cluster_begin(*state, &c);
         assert_true(apply_directory(*state, &c, "in"));
@@ -136,7 +136,7 @@ static void test_files_stay_until_they_are_removed(void **state) {
 static void test_another_key_cannot_decrypt(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
         char other[PATH_MAX];
-        struct leg l;
+        struct hop l;
 
         cluster_begin(*state, &c);
         assert_true(apply_directory(*state, &c, "in"));

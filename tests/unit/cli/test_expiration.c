@@ -66,7 +66,7 @@ static void test_kubeadms_table(void **state) {
         size_t size;
 
         (void)state;
-        assert_int_equal(pki_file_read("tests/unit/kubeadm-expiration-1.29.txt", 1 << 16, &want, &size), 0);
+        assert_int_equal(file_read("tests/unit/kubeadm-expiration-1.29.txt", 1 << 16, &want, &size), 0);
         assert_string_equal(text, want);
 }
 

@@ -68,8 +68,8 @@ static void test_no_certificate(void **state) {
         char path[PATH_MAX];
         time_t end;
 
-        assert_int_equal(pki_ends_at(tmp_path(*state, "none", path), &end), -ENOENT);
-        assert_int_equal(pki_ends_at("/proc/self/status", &end), -EINVAL);
+        assert_int_equal(pki_expires_at(tmp_path(*state, "none", path), &end), -ENOENT);
+        assert_int_equal(pki_expires_at("/proc/self/status", &end), -EINVAL);
 }
 
 int main(void) {

@@ -55,7 +55,7 @@ static void test_in_step(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                assert_int_equal(etcd_status_in_step(&cases[i].s, 7, 100000, why), !*cases[i].why);
+                assert_int_equal(etcd_status_in_sync(&cases[i].s, 7, 100000, why), !*cases[i].why);
                 assert_string_equal(why, cases[i].why);
         }
 }

@@ -293,7 +293,7 @@ static void test_patience_ends(void **state) {
 /* Another CA than the one in the kubeconfig: nothing is sent. */
 static void test_a_stranger_is_not_spoken_to(void **state) {
         const char *const replies[] = { node, NULL };
-        CLEANUP(pki_wipe_freep) char *crt = NULL;
+        CLEANUP(secret_freep) char *crt = NULL;
         char path[PATH_MAX];
         struct kube_server s;
         struct error e = { 0 };
@@ -303,7 +303,7 @@ static void test_a_stranger_is_not_spoken_to(void **state) {
         server_make_pki(*state);
         server_start(&s, *state, replies);
         assert_int_equal(
-                pki_file_read(tmp_path(*state, CERT_DIR "/front-proxy-ca.crt", path), 65536, &crt, &size), 0);
+                file_read(tmp_path(*state, CERT_DIR "/front-proxy-ca.crt", path), 65536, &crt, &size), 0);
         assert_int_equal(
                 kube_new(&(struct kube_identity){ .server = s.url, .ca_pem = crt, .token = "t" }, &k, &e), 0);
         assert_int_equal(kube_get(k, &n1, NULL, &e), -EACCES);
@@ -323,7 +323,7 @@ static void test_identities(void **state) {
 
         server_make_pki(*state);
         server_start(&s, *state, replies);
-        assert_int_equal(pki_file_read(tmp_path(*state, CERT_DIR "/ca.crt", path), 65536, &ca, &size), 0);
+        assert_int_equal(file_read(tmp_path(*state, CERT_DIR "/ca.crt", path), 65536, &ca, &size), 0);
         const struct kube_identity bad[] = {
                 { .server = "http://127.0.0.1:1", .ca_pem = ca },
                 { .server = s.url, .token = "t" }, /* a token to whoever answers */
@@ -352,7 +352,7 @@ static void test_no_kubeconfig(void **state) {
 
         assert_int_equal(kube_open(tmp_path(*state, "admin.conf", path), NULL, &k, &e), -ENOENT);
         assert_string_equal(e.file, path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "a: b\n", 5, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "a: b\n", 5, 0), 0);
         assert_int_equal(kube_open(path, NULL, &k, &e), -EINVAL);
         assert_string_equal(e.message, "has no current-context");
 }

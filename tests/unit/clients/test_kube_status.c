@@ -181,7 +181,7 @@ static void test_real_verdicts(void **state) {
                 char path[128];
 
                 snprintf(path, sizeof path, "tests/fuzz/corpus/kube/%s", cases[i].file);
-                assert_int_equal(pki_file_read(path, 65536, &text, &reply.size), 0);
+                assert_int_equal(file_read(path, 65536, &text, &reply.size), 0);
                 reply.body = text;
                 assert_int_equal(kube_status_error("https://h:6443", "it", &reply, &e), cases[i].result);
                 if (!strstr(e.message, cases[i].says))

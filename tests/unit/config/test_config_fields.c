@@ -248,9 +248,8 @@ static void make_tree(const char *dir) {
         for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
                 snprintf(path, sizeof path, "%s/%s", dir, files[i][0]);
                 snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
-                assert_int_equal(pki_mkdir_p(parent, 0755), 0);
-                assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, files[i][1], strlen(files[i][1]), 0),
-                                 0);
+                assert_int_equal(file_mkdir_p(parent, 0755), 0);
+                assert_int_equal(file_write(path, 0600, (gid_t)-1, files[i][1], strlen(files[i][1]), 0), 0);
         }
 }
 
@@ -277,7 +276,7 @@ static bool has_made(const struct config_case *c, const char *file) {
         CLEANUP(freep) char *made = NULL;
         size_t size;
 
-        return pki_file_read(file, 1 << 20, &made, &size) == 0 && strstr(made, c->text);
+        return file_read(file, 1 << 20, &made, &size) == 0 && strstr(made, c->text);
 }
 
 /* triarch's clock may be behind: certificates begin some minutes before they are made. */
@@ -303,7 +302,7 @@ static void expect_made(const struct config_case *c, const char *dir) {
         assert_true(asprintf(&path, "%s/%s", dir, "config.yaml") > 0);
         assert_true(asprintf(&file, "%s%s", dir, c->file) > 0);
         text = compose(newest(c->kind), c->path, c->value);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
         if (init(dir, path) != 0)
                 fail_msg("%s %s: init failed", c->kind, c->path);
         if (c->text ? !has_made(c, file) : !is_certificate(c, file))
@@ -393,7 +392,7 @@ static void test_each_test_is_there_and_names_its_field(void **state) {
                         fail_msg("%s %s: a test or a file?", c->kind, c->path);
                 if (!c->test)
                         continue;
-                if (pki_file_read(c->test, 1 << 20, &text, &size) < 0 || !strstr(text, c->word))
+                if (file_read(c->test, 1 << 20, &text, &size) < 0 || !strstr(text, c->word))
                         fail_msg("%s %s: %s has no \"%s\"", c->kind, c->path, c->test, c->word);
                 if (c->function ? !is_run(text, c->function) : !strstr(c->test, ".sh"))
                         fail_msg("%s %s: %s runs no %s", c->kind, c->path, c->test,

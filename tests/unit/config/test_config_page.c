@@ -162,12 +162,12 @@ static void test_page_is_up_to_date(void **state) {
         (void)state;
         assert_non_null(rows);
         rows_make(rows);
-        assert_int_equal(pki_file_read(PAGE, 1 << 20, &have, &size), 0);
+        assert_int_equal(file_read(PAGE, 1 << 20, &have, &size), 0);
         assert_non_null(copy = strdup(have));
         want = with_tables(rows, copy, &tables);
         assert_int_equal(tables, 4);
         if (getenv("TRIARCH_WRITE_DOCS"))
-                assert_int_equal(pki_file_write(PAGE, 0644, (gid_t)-1, want, strlen(want), 0), 0);
+                assert_int_equal(file_write(PAGE, 0644, (gid_t)-1, want, strlen(want), 0), 0);
         else if (strcmp(have, want) != 0)
                 fail_msg(PAGE " is not up to date: TRIARCH_WRITE_DOCS=1 %s writes it", "test_config_page");
 }

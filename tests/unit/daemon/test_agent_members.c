@@ -185,10 +185,10 @@ static void test_key_file_that_is_swapped(void **state) {
 /* ---- the groups that there are ---- */
 
 static void expect_no_group(struct agent *a, int64_t vrid, const char *in) {
-        struct agent_wish w = { .vrid = vrid, .on = -1 };
+        struct agent_request w = { .vrid = vrid, .on = -1 };
         struct control_page page = { 0 };
 
-        assert_null(agent_wish_group(a, &w, &page));
+        assert_null(agent_request_group(a, &w, &page));
         assert_int_equal(page.status, vrid ? 404 : 400);
         if (!strstr(page.body, in))
                 fail_msg("%s, wanted %s", page.body, in);
@@ -200,7 +200,7 @@ static void test_refusals_tell_the_groups(void **state) {
                                   "vip:\n- {address: 10.0.0.9/24, virtualRouterID: 51, transport: ip}\n"
                                   "- {address: fd00::9/64, virtualRouterID: 52, transport: ip}\n";
         CLEANUP(config_freep) struct config *c = NULL;
-        struct agent_wish w = { .vrid = 52, .on = -1 };
+        struct agent_request w = { .vrid = 52, .on = -1 };
         struct control_page page = { 0 };
         struct agent a = { 0 };
         struct error e;
@@ -212,7 +212,7 @@ static void test_refusals_tell_the_groups(void **state) {
         expect_no_group(&a, 7, "there is no group 7; the groups are 51 (10.0.0.9), 52 (fd00::9)");
         expect_no_group(&a, 0,
                         "2 groups are meant; name one by its virtualRouterID (--group): 51 (10.0.0.9)");
-        assert_ptr_equal(agent_wish_group(&a, &w, &page), &a.groups[1]);
+        assert_ptr_equal(agent_request_group(&a, &w, &page), &a.groups[1]);
         free(a.groups);
 }
 

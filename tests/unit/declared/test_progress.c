@@ -88,7 +88,7 @@ static void test_upgrade_and_its_way_down(void **state) {
         assert_string_equal(trace(&w, 99),
                             "prepare:a prepare:b prepare:c snapshot:a masters:a masters:b masters:c "
                             "kubelets:b publish:a ");
-        assert_int_equal(w.d.result, DECLARED_PROVEN);
+        assert_int_equal(w.d.result, DECLARED_VERIFIED);
         assert_int_equal(generation_number(w.d.previous), 1);
         end(&w);
         begin(&w, DECLARED_DOWNGRADE, 2, 1);
@@ -107,7 +107,7 @@ static void test_refuted(void **state) {
         work(&w, false);
         progress_refute(&w.d, w.listed, "a", "it\nends");
         assert_string_equal(trace(&w, 99), "masters:a ");
-        assert_int_equal(w.d.result, DECLARED_REFUTED);
+        assert_int_equal(w.d.result, DECLARED_FAILED);
         assert_string_equal(w.d.why, "it ends");
         end(&w);
 

@@ -28,7 +28,7 @@ static void test_right_token_gets_the_bundle(void **state) {
                 assert_int_equal(enroll_entry_path((enum enroll_entry)i, s->w.root, "/etc/kubernetes/pki",
                                                    s->w.server.external_etcd, path),
                                  0);
-                assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+                assert_int_equal(file_read(path, 65536, &text, &size), 0);
                 assert_string_equal(s->j.result.bundle.entries[i], text);
                 free(text);
         }

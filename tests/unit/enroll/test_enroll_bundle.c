@@ -69,7 +69,7 @@ static void test_bundle_beside_an_external_etcd(void **state) {
                 expect_entries(&got, &b);
                 enroll_bundle_done(&got);
                 free(text);
-                pki_wipe_free(b.entries[ENROLL_EXTERNAL_ETCD_CA + left - 1]);
+                secret_free(b.entries[ENROLL_EXTERNAL_ETCD_CA + left - 1]);
                 b.entries[ENROLL_EXTERNAL_ETCD_CA + left - 1] = NULL;
         }
         b.entries[ENROLL_ETCD_CA_CRT] = strdup("half a pair");

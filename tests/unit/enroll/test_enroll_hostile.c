@@ -23,7 +23,7 @@ static void impostor_seal(struct impostor *im, const struct pki_transcript *t, s
                            i == ENROLL_CA_CRT && im->other_ca ? "/etc/kubernetes/pki/etcd/ca.crt"
                                                               : "/etc/kubernetes/pki/ca.crt",
                            path);
-                assert_int_equal(pki_file_read(path, 65536, &b.entries[i], &size), 0);
+                assert_int_equal(file_read(path, 65536, &b.entries[i], &size), 0);
         }
         assert_int_equal(enroll_bundle_encode(&b, &text, &size), 0);
         assert_int_equal(pki_token_kp(im->s->token, kp), 0);

@@ -27,7 +27,7 @@ static struct setup *begin(void **state, enum enroll_role token_role, enum enrol
 static void end(struct setup *s) {
         joining_done(&s->j);
         world_close(&s->w);
-        pki_wipe_free(s->key);
+        secret_free(s->key);
         free(s->csr);
         free(s);
 }

@@ -70,7 +70,7 @@ static void test_created_token_is_stored_without_its_secret(void **state) {
         token_file(*state, id, path);
         assert_int_equal(stat(path, &st), 0);
         assert_int_equal(st.st_mode & 07777, 0600);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         assert_null(strstr(text, token + PKI_TOKEN_ID + 1));
         free(text);
         assert_int_equal(token_get(FILES(*state), id, &t, NULL), 0);
@@ -148,8 +148,7 @@ static void test_ids_never_leave_the_directory(void **state) {
 
         create(*state, 600, 1, NULL, NULL, (char[PKI_TOKEN_SIZE]){ 0 }, (char[PKI_TOKEN_ID + 1]){ 0 });
         assert_int_equal(
-                pki_file_write(tmp_path(*state, "var/lib/triarch/x.json", path), 0600, (gid_t)-1, "{}", 2, 0),
-                0);
+                file_write(tmp_path(*state, "var/lib/triarch/x.json", path), 0600, (gid_t)-1, "{}", 2, 0), 0);
         for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
                 assert_int_equal(token_get(FILES(*state), bad[i], &t, NULL), -ENOENT);
                 assert_int_equal(token_delete(FILES(*state), bad[i], NULL), -ENOENT);
@@ -187,7 +186,7 @@ static void rewrite(void *state, const char *id, const char *key, const char *va
         json_t *o;
 
         token_file(state, id, path);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         o = jread_parse(text, size);
         free(text);
         assert_non_null(o);
@@ -196,7 +195,7 @@ static void rewrite(void *state, const char *id, const char *key, const char *va
         else
                 json_object_del(o, key);
         text = json_dumps(o, 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
         free(text);
         json_decref(o);
 }

@@ -14,7 +14,7 @@ static const struct expiry_one *find(const struct expiry *x, const char *name) {
 }
 
 static void put(const char *path, const char *text) {
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 /* One that is missing is not in it, and one that cannot be read keeps no other out. */

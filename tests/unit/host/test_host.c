@@ -155,8 +155,8 @@ static void put(const char *root, const char *path, const char *text) {
 
         snprintf(real, sizeof real, "%s%s", root, path);
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(real, '/') - real), real);
-        assert_int_equal(pki_mkdir_p(dir, 0755), 0);
-        assert_int_equal(pki_file_write(real, 0644, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_mkdir_p(dir, 0755), 0);
+        assert_int_equal(file_write(real, 0644, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static bool there(const char *root, const char *path) {
@@ -215,13 +215,13 @@ static void test_reset_leaves_chrony_able_to_start(void **state) {
         put(root, "/etc/chrony.conf", "driftfile /var/lib/chrony/drift\n");
         assert_int_equal(phase_host(&ctx, "time", &e), 0);
         snprintf(real, sizeof real, "%s/etc/chrony.conf", root);
-        assert_int_equal(pki_file_read(real, 4096, &text, &size), 0);
+        assert_int_equal(file_read(real, 4096, &text, &size), 0);
         assert_non_null(strstr(text, "\nconfdir /etc/chrony/conf.d\n"));
         assert_true(asprintf(&edited, "%sport 0\n", text) > 0);
         put(root, "/etc/chrony.conf", edited);
         assert_int_equal(managed_undo(root, NULL, NULL, no_warning, &n, &e), 0);
         assert_false(there(root, HOST_CHRONY_FILE));
-        assert_int_equal(pki_file_read(real, 4096, &left, &size), 0);
+        assert_int_equal(file_read(real, 4096, &left, &size), 0);
         assert_string_equal(left, edited);
         assert_null(strstr(left, "include"));
 }

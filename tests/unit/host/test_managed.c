@@ -40,7 +40,7 @@ static bool is(const char *root, const char *path, const char *text) {
         int r;
 
         snprintf(real, sizeof real, "%s%s", root, path);
-        r = pki_file_read(real, 4096, &have, &n);
+        r = file_read(real, 4096, &have, &n);
         return text ? r == 0 && !strcmp(have, text) : r == -ENOENT;
 }
 

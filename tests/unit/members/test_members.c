@@ -94,7 +94,7 @@ static void test_a_later_release_may_add(void **state) {
         assert_int_equal(members_parse(more, strlen(more), "x", &list, NULL), 0);
         assert_int_equal(list.n, 1);
         tmp_path(*state, "later.json", path);
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, other, strlen(other), 0), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, other, strlen(other), 0), 0);
         assert_int_equal(members_load(path, &list, &e), -EPROTO);
         assert_non_null(strstr(e.message, "newer triarch"));
 }

@@ -16,7 +16,7 @@ static struct vrrp_keys load(const char *path) {
 }
 
 static void put(const char *path, mode_t mode, const char *text) {
-        assert_int_equal(pki_file_write(path, mode, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, mode, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static void test_it_is_made_once(void **state) {
@@ -87,7 +87,7 @@ static void test_what_is_there_is_kept_and_refused_when_it_is_not_whole(void **s
         assert_string_equal(e.file, path);
         assert_int_equal(e.line, 2);
         assert_non_null(strstr(e.message, "64 hexadecimal digits"));
-        assert_int_equal(pki_file_read(path, 1000, &text, &size), 0);
+        assert_int_equal(file_read(path, 1000, &text, &size), 0);
         assert_string_equal(text, "# mine\nsend 1 123\n");
         free(text);
         put(path, 0644, "");

@@ -1,8 +1,8 @@
 /* A CA that is elsewhere: its certificate is here, its key is not. Requests are made, signed by that CA as a
  * program of the operator's would, and init goes on with the certificates. */
 #include "agent/cli/command.h"
-#include "pki/cert.h"
 #include "agent/util/file.h"
+#include "pki/cert.h"
 #include "pki/key.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
@@ -65,8 +65,8 @@ static void sign(void *state, const char *csr_file, const char *crt_file, const 
                 assert_int_equal(X509_add_ext(crt, sk_X509_EXTENSION_value(list, i), -1), 1);
         assert_true(X509_sign(crt, key, EVP_sha256()) > 0);
         assert_int_equal(pki_cert_to_pem(crt, &pem), 0);
-        assert_int_equal(
-                pki_file_write(tmp_path(state, crt_file, path), 0644, (gid_t)-1, pem, strlen(pem), 0), 0);
+        assert_int_equal(file_write(tmp_path(state, crt_file, path), 0644, (gid_t)-1, pem, strlen(pem), 0),
+                         0);
         sk_X509_EXTENSION_pop_free(list, X509_EXTENSION_free);
         free(pem);
         EVP_PKEY_free(key);
@@ -202,7 +202,7 @@ static int run(void *state, command_fn command, const char *a, const char *b, ch
                 _exit(command(10, argv));
         }
         assert_true(waitpid(pid, &status, 0) == pid);
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         snprintf(out, 8192, "%s", text);
         free(text);
         return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
@@ -226,7 +226,7 @@ static void test_commands(void **state) {
         assert_non_null(
                 strstr(out, "no token was made: who joins is given the CA's key, and it is not here"));
         tmp_path(*state, "/etc/kubernetes/manifests/kube-controller-manager.yaml", path);
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         assert_non_null(strstr(text, "--cluster-signing-cert-file=\n"));
         assert_non_null(strstr(text, "--cluster-signing-key-file=\n"));
         free(text);

@@ -21,7 +21,7 @@ static void assert_content(const char *path, const char *want) {
         char *text = NULL;
         size_t n;
 
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &n), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &n), 0);
         assert_int_equal(n, strlen(want));
         assert_string_equal(text, want);
         free(text);
@@ -35,7 +35,7 @@ static void test_writes_with_the_mode_asked_for_whatever_the_umask(void **state)
         for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
                 for (size_t k = 0; k < ARRAY_SIZE(umasks); k++) {
                         mode_t old = umask(umasks[k]);
-                        int r = pki_file_write(tmp_path(*state, "f", path), modes[i], (gid_t)-1, "x", 1, 0);
+                        int r = file_write(tmp_path(*state, "f", path), modes[i], (gid_t)-1, "x", 1, 0);
 
                         umask(old);
                         assert_int_equal(r, 0);
@@ -47,11 +47,11 @@ static void test_replaces_whole_files_only_when_asked(void **state) {
         char path[PATH_MAX];
 
         tmp_path(*state, "f", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "one", 3, PKI_FILE_EXCL), 0);
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, "two", 3, PKI_FILE_EXCL), -EEXIST);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "one", 3, FILE_EXCL), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, "two", 3, FILE_EXCL), -EEXIST);
         assert_content(path, "one");
         assert_int_equal(mode_of(path), 0600);
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, "two", 3, 0), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, "two", 3, 0), 0);
         assert_content(path, "two");
         assert_int_equal(mode_of(path), 0644);
         assert_int_equal(tmp_count(*state), 1); /* no temporary file stays */
@@ -61,8 +61,8 @@ static void test_a_dangling_link_counts_as_existing(void **state) {
         char path[PATH_MAX];
 
         assert_int_equal(symlink("nowhere", tmp_path(*state, "f", path)), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, PKI_FILE_EXCL), -EEXIST);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, FILE_EXCL), -EEXIST);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         assert_content(path, "x");
 }
 
@@ -78,7 +78,7 @@ static void test_a_stale_temporary_file_is_not_reused(void **state) {
         assert_true(fd >= 0);
         assert_int_equal(write(fd, "half", 4), 4);
         assert_int_equal(fstat(fd, &before), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "secret", 6, PKI_FILE_EXCL), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "secret", 6, FILE_EXCL), 0);
         assert_int_equal(stat(path, &after), 0);
         assert_int_not_equal(before.st_ino, after.st_ino); /* who holds the old one open sees no secret */
         close(fd);
@@ -89,10 +89,10 @@ static void test_a_stale_temporary_file_is_not_reused(void **state) {
 static void test_a_temporary_name_that_is_a_link_is_not_followed(void **state) {
         char path[PATH_MAX], temp[PATH_MAX], victim[PATH_MAX];
 
-        assert_int_equal(pki_file_write(tmp_path(*state, "victim", victim), 0600, (gid_t)-1, "v", 1, 0), 0);
+        assert_int_equal(file_write(tmp_path(*state, "victim", victim), 0600, (gid_t)-1, "v", 1, 0), 0);
         tmp_path(*state, "f", path);
         assert_int_equal(symlink("victim", tmp_path(*state, ".f.triarch", temp)), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         assert_content(path, "x");
         assert_content(victim, "v");
 }
@@ -110,7 +110,7 @@ static void test_a_temporary_file_of_another_user_is_not_used(void **state) {
         assert_true(fd >= 0);
         assert_int_equal(fchown(fd, 65534, 65534), 0);
         assert_int_equal(flock(fd, LOCK_EX), 0); /* for ever */
-        assert_int_equal(pki_file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "new", 3, 0), 0);
+        assert_int_equal(file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "new", 3, 0), 0);
         assert_int_equal(write(fd, "old", 3), 3);
         close(fd);
         assert_int_equal(stat(path, &st), 0);
@@ -126,25 +126,24 @@ static void test_a_share_that_gives_files_away(void **state) {
                 skip();
         assert_int_equal(chmod(*state, 0777), 0);
         setfsuid(65534);
-        assert_int_equal(pki_file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "x", 1, PKI_FILE_EXCL),
-                         0);
+        assert_int_equal(file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "x", 1, FILE_EXCL), 0);
         setfsuid(0);
         assert_int_equal(tmp_count(*state), 1);
 }
 
 static void test_a_folder_under_the_temporary_name(void **state) {
-        char path[PATH_MAX], temp[PATH_MAX], below[PATH_MAX], why[PKI_FILE_WHY_SIZE];
+        char path[PATH_MAX], temp[PATH_MAX], below[PATH_MAX], why[FILE_WHY_SIZE];
 
         tmp_path(*state, "f", path);
         assert_int_equal(mkdir(tmp_path(*state, ".f.triarch", temp), 0700), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "one", 3, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "one", 3, 0), 0);
         assert_content(path, "one");
         assert_int_equal(mkdir(temp, 0700), 0);
         assert_int_equal(mkdir(tmp_path(*state, ".f.triarch/below", below), 0700), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "two", 3, 0), -ENOTEMPTY);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "two", 3, 0), -ENOTEMPTY);
         assert_content(path, "one");
-        assert_ptr_equal(strstr(pki_file_why(-ENOTEMPTY, path, why), temp), why);
-        assert_string_equal(pki_file_why(-ENOSPC, path, why), "No space left on device");
+        assert_ptr_equal(strstr(file_why(-ENOTEMPTY, path, why), temp), why);
+        assert_string_equal(file_why(-ENOSPC, path, why), "No space left on device");
 }
 
 /* What another user may have made is a file or nothing: nobody is waited for, no link of his leads anywhere.
@@ -153,25 +152,25 @@ static void test_opens_files_and_own_links(void **state) {
         char path[PATH_MAX], link[PATH_MAX], chain[PATH_MAX], pipe[PATH_MAX];
         int fd;
 
-        assert_int_equal(pki_file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "text", 4, 0), 0);
+        assert_int_equal(file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "text", 4, 0), 0);
         assert_int_equal(symlink("f", tmp_path(*state, "link", link)), 0);
         assert_int_equal(symlink(link, tmp_path(*state, "chain", chain)), 0);
         assert_int_equal(mkfifo(tmp_path(*state, "pipe", pipe), 0600), 0);
-        fd = pki_file_open(chain);
+        fd = file_open(chain);
         assert_true(fd >= 0);
         close(fd);
-        assert_int_equal(pki_file_open(pipe), -EINVAL);
-        assert_int_equal(pki_file_open(*state), -EINVAL);
+        assert_int_equal(file_open(pipe), -EINVAL);
+        assert_int_equal(file_open(*state), -EINVAL);
         assert_int_equal(unlink(path), 0);
-        assert_int_equal(pki_file_open(chain), -ENOENT);
+        assert_int_equal(file_open(chain), -ENOENT);
         assert_int_equal(symlink("link", path), 0);
-        assert_int_equal(pki_file_open(link), -ELOOP);
+        assert_int_equal(file_open(link), -ELOOP);
         if (geteuid() != 0)
                 return;
         assert_int_equal(unlink(path), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "text", 4, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "text", 4, 0), 0);
         assert_int_equal(lchown(link, 65534, 65534), 0);
-        assert_int_equal(pki_file_open(link), -ELOOP);
+        assert_int_equal(file_open(link), -ELOOP);
 }
 
 /* Eight processes replace one file: a reader sees one of the contents, whole. */
@@ -188,7 +187,7 @@ static void test_concurrent_writers_never_mix(void **state) {
                         continue;
                 memset(buf, 'a' + i, SIZE);
                 for (int k = 0; k < ROUNDS; k++)
-                        if (pki_file_write(path, 0600, (gid_t)-1, buf, SIZE, 0) < 0)
+                        if (file_write(path, 0600, (gid_t)-1, buf, SIZE, 0) < 0)
                                 _exit(1);
                 _exit(0);
         }
@@ -196,7 +195,7 @@ static void test_concurrent_writers_never_mix(void **state) {
                 assert_true(wait(&status) > 0);
                 assert_int_equal(status, 0);
         }
-        assert_int_equal(pki_file_read(path, SIZE, &text, &n), 0);
+        assert_int_equal(file_read(path, SIZE, &text, &n), 0);
         assert_int_equal(n, SIZE);
         for (size_t i = 1; i < SIZE; i++)
                 assert_int_equal(text[i], text[0]);
@@ -209,14 +208,14 @@ static void test_errors_of_writing(void **state) {
         char path[PATH_MAX], name[NAME_MAX + 1];
 
         tmp_path(*state, "none/f", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), -ENOENT);
-        assert_int_equal(pki_file_write(tmp_path(*state, "d/", path), 0600, (gid_t)-1, "x", 1, 0), -ENOENT);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), -ENOENT);
+        assert_int_equal(file_write(tmp_path(*state, "d/", path), 0600, (gid_t)-1, "x", 1, 0), -ENOENT);
         memset(name, 'n', sizeof name - 1);
         name[NAME_MAX] = '\0';
         tmp_path(*state, name, path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), -ENAMETOOLONG);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), -ENAMETOOLONG);
         assert_int_equal(mkdir(tmp_path(*state, "d", path), 0700), 0);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), -EISDIR);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), -EISDIR);
         assert_int_equal(tmp_count(*state), 1); /* the directory d alone */
 }
 
@@ -225,53 +224,53 @@ static void test_reads_within_limits(void **state) {
         size_t n = 99;
 
         tmp_path(*state, "f", path);
-        assert_int_equal(pki_file_read(path, 10, &text, &n), -ENOENT);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "0123456789", 10, 0), 0);
-        assert_int_equal(pki_file_read(path, 9, &text, &n), -EFBIG);
+        assert_int_equal(file_read(path, 10, &text, &n), -ENOENT);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "0123456789", 10, 0), 0);
+        assert_int_equal(file_read(path, 9, &text, &n), -EFBIG);
         assert_null(text);
-        assert_int_equal(pki_file_read(path, 10, &text, &n), 0);
+        assert_int_equal(file_read(path, 10, &text, &n), 0);
         assert_int_equal(n, 10);
         assert_int_equal(text[10], '\0');
         free(text);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "", 0, 0), 0);
-        assert_int_equal(pki_file_read(path, 10, &text, &n), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "", 0, 0), 0);
+        assert_int_equal(file_read(path, 10, &text, &n), 0);
         assert_int_equal(n, 0);
         assert_string_equal(text, "");
         free(text);
-        assert_int_equal(pki_file_read(*state, 10, &text, &n), -EINVAL); /* a directory */
+        assert_int_equal(file_read(*state, 10, &text, &n), -EINVAL); /* a directory */
         assert_int_equal(mkfifo(tmp_path(*state, "fifo", path), 0600), 0);
-        assert_int_equal(pki_file_read(path, 10, &text, &n), -EINVAL); /* and does not hang */
+        assert_int_equal(file_read(path, 10, &text, &n), -EINVAL); /* and does not hang */
 }
 
 static void test_makes_directories(void **state) {
         char path[PATH_MAX], parent[PATH_MAX];
         mode_t old = umask(077);
 
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "a/b/c", path), 0700), 0);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "x//y/", parent), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "a/b/c", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "x//y/", parent), 0755), 0);
         umask(old);
         assert_int_equal(mode_of(path), 0700);
         assert_int_equal(mode_of(tmp_path(*state, "a/b", parent)), 0755);
         assert_int_equal(mode_of(tmp_path(*state, "x/y", parent)), 0755);
-        assert_int_equal(pki_mkdir_p(path, 0755), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), 0);
         assert_int_equal(mode_of(path), 0700); /* what exists keeps its mode */
-        assert_int_equal(pki_mkdir_p("/", 0755), 0);
-        assert_int_equal(pki_file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "x", 1, 0), 0);
-        assert_int_equal(pki_mkdir_p(path, 0755), -ENOTDIR);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "f/g", path), 0755), -ENOTDIR);
+        assert_int_equal(file_mkdir_p("/", 0755), 0);
+        assert_int_equal(file_write(tmp_path(*state, "f", path), 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), -ENOTDIR);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "f/g", path), 0755), -ENOTDIR);
 }
 
 static void test_removes(void **state) {
         char path[PATH_MAX];
 
         tmp_path(*state, "f", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
-        assert_int_equal(pki_file_remove(path), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_remove(path), 0);
         assert_int_equal(access(path, F_OK), -1);
-        assert_int_equal(pki_file_remove(path), 0);
-        assert_int_equal(pki_file_remove(tmp_path(*state, "none/f", path)), 0);
+        assert_int_equal(file_remove(path), 0);
+        assert_int_equal(file_remove(tmp_path(*state, "none/f", path)), 0);
         assert_int_equal(mkdir(tmp_path(*state, "d", path), 0700), 0);
-        assert_int_equal(pki_file_remove(path), -EISDIR);
+        assert_int_equal(file_remove(path), -EISDIR);
 }
 
 int main(void) {

@@ -13,7 +13,7 @@ static char *slurp(void *state, const char *file) {
         char path[PATH_MAX], *text = NULL;
         size_t n;
 
-        assert_int_equal(pki_file_read(tmp_path(state, file, path), 1 << 20, &text, &n), 0);
+        assert_int_equal(file_read(tmp_path(state, file, path), 1 << 20, &text, &n), 0);
         return text;
 }
 
@@ -169,7 +169,7 @@ static void test_a_killed_finalize_goes_on(void **state) {
         run(&p, &log);
         for (int lost_link = 0; lost_link <= 1; lost_link++) {
                 tmp_path(*state, CONF, path);
-                assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, embedded, strlen(embedded), 0), 0);
+                assert_int_equal(file_write(path, 0600, (gid_t)-1, embedded, strlen(embedded), 0), 0);
                 if (lost_link)
                         remove_file(*state, CURRENT);
                 p.now += 60;

@@ -73,7 +73,7 @@ static void test_external_and_unreadable(void **state) {
         assert_int_equal(look(&p, "apiserver", &leaf, &e), 1);
         assert_false(leaf.external);
         tmp_path(*state, KUBE_DIR "/admin.conf", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "a: [", 4, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "a: [", 4, 0), 0);
         assert_int_equal(look(&p, "admin.conf", &leaf, &e), -EINVAL);
         assert_string_equal(e.file, path);
         p.external_etcd = true;
@@ -106,7 +106,7 @@ static void test_what_the_cluster_signs_for_the_kubelet(void **state) {
         struct pki_error e;
 
         assert_int_equal(fixture_all(&p, &log, &e), 0);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "/var/lib/kubelet/pki", path), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/var/lib/kubelet/pki", path), 0755), 0);
         assert_int_equal(link(tmp_path(*state, CERT_DIR "/apiserver.crt", path), tmp_path(*state, dated, to)),
                          0);
         assert_int_equal(

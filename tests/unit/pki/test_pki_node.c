@@ -52,7 +52,7 @@ static void assert_name(X509 *crt, int nid, const char *want) {
 
 static void test_certificate_says_what_the_issuer_says(void **state) {
         struct pki_params p = with_ca(*state);
-        CLEANUP(pki_wipe_freep) char *key = NULL;
+        CLEANUP(secret_freep) char *key = NULL;
         CLEANUP(freep) char *pem = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *own = NULL;
@@ -140,13 +140,13 @@ static char *read_under(const char *root, const char *file) {
         size_t size;
 
         snprintf(path, sizeof path, "%s%s", root, file);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         return text;
 }
 
 static void test_installed_as_the_kubelet_does(void **state) {
         struct pki_params p = with_ca(*state);
-        CLEANUP(pki_wipe_freep) char *key = NULL, *pair = NULL;
+        CLEANUP(secret_freep) char *key = NULL, *pair = NULL;
         CLEANUP(freep) char *crt = NULL, *conf = NULL, *again = NULL, *want = NULL;
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         struct pki_error e = { 0 };
@@ -175,7 +175,7 @@ static void test_installed_as_the_kubelet_does(void **state) {
 /* What the kubelet has renewed since then is newer than what the master gave. */
 static void test_renewed_certificate_is_kept(void **state) {
         struct pki_params p = with_ca(*state);
-        CLEANUP(pki_wipe_freep) char *key = NULL, *renewed = NULL, *pair = NULL, *both = NULL;
+        CLEANUP(secret_freep) char *key = NULL, *renewed = NULL, *pair = NULL, *both = NULL;
         CLEANUP(freep) char *crt = NULL, *newer = NULL;
         char path[PATH_MAX];
 
@@ -183,10 +183,10 @@ static void test_renewed_certificate_is_kept(void **state) {
         assert_int_equal(pki_node_key(&renewed), 0);
         crt = issue(&p, key, "w1");
         newer = issue(&p, renewed, "w1");
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "var/lib/kubelet/pki", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "var/lib/kubelet/pki", path), 0700), 0);
         assert_true(asprintf(&both, "%s%s", newer, renewed) > 0);
         tmp_path(*state, "var/lib/kubelet/pki/kubelet-client-2026-11-23-10-00-00.pem", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, both, strlen(both), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, both, strlen(both), 0), 0);
         tmp_path(*state, "var/lib/kubelet/pki/kubelet-client-current.pem", path);
         assert_int_equal(symlink("kubelet-client-2026-11-23-10-00-00.pem", path), 0);
         assert_int_equal(pki_node_install(&p, key, crt, NULL, NULL, NULL), 0);
@@ -207,7 +207,7 @@ static void expect_not_installed(const struct pki_params *p, const char *key, co
 static void test_misfits_are_not_installed(void **state) {
         char a[PATH_MAX], b[PATH_MAX];
         struct pki_params p = with_ca(tmp_path(*state, "a", a)), foreign = with_ca(tmp_path(*state, "b", b));
-        CLEANUP(pki_wipe_freep) char *key = NULL, *other = NULL;
+        CLEANUP(secret_freep) char *key = NULL, *other = NULL;
         CLEANUP(freep) char *crt = NULL, *named = NULL, *by_other_ca = NULL;
 
         assert_int_equal(pki_node_key(&key), 0);
@@ -224,7 +224,7 @@ static void test_misfits_are_not_installed(void **state) {
 
 static void test_foreign_kubelet_conf_is_not_overwritten(void **state) {
         struct pki_params p = with_ca(*state);
-        CLEANUP(pki_wipe_freep) char *key = NULL;
+        CLEANUP(secret_freep) char *key = NULL;
         CLEANUP(freep) char *crt = NULL, *left = NULL;
         struct pki_error e = { 0 };
         char path[PATH_MAX];
@@ -232,7 +232,7 @@ static void test_foreign_kubelet_conf_is_not_overwritten(void **state) {
         assert_int_equal(pki_node_key(&key), 0);
         crt = issue(&p, key, "w1");
         tmp_path(*state, "etc/kubernetes/kubelet.conf", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "mine\n", 5, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "mine\n", 5, 0), 0);
         assert_int_equal(pki_node_install(&p, key, crt, NULL, NULL, &e), -EINVAL);
         assert_string_equal(e.file, path);
         left = read_under(*state, "/etc/kubernetes/kubelet.conf");

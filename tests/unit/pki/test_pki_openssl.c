@@ -125,12 +125,12 @@ static void extract(void *state, const char *conf, const char *field, const char
         char path[PATH_MAX], base64[PATH_MAX], *text = NULL, *at, out[OUTPUT];
         size_t n;
 
-        assert_int_equal(pki_file_read(tmp_path(state, conf, path), OUTPUT, &text, &n), 0);
+        assert_int_equal(file_read(tmp_path(state, conf, path), OUTPUT, &text, &n), 0);
         at = strstr(text, field);
         assert_non_null(at);
         at += strlen(field);
         tmp_path(state, "base64", base64);
-        assert_int_equal(pki_file_write(base64, 0600, (gid_t)-1, at, strcspn(at, "\n"), 0), 0);
+        assert_int_equal(file_write(base64, 0600, (gid_t)-1, at, strcspn(at, "\n"), 0), 0);
         assert_int_equal(RUN(out, "base64", "-d", "-A", "-in", base64, "-out", to), 0);
         free(text);
 }
@@ -157,8 +157,8 @@ static void check_sa(void *state, enum pki_alg alg) {
         path_of(state, "sa", ".pub", pub);
         check_key(key, alg);
         assert_int_equal(RUN(out, "pkey", "-in", key, "-pubout", "-out", tmp_path(state, "pub", made)), 0);
-        assert_int_equal(pki_file_read(pub, OUTPUT, &a, &na), 0);
-        assert_int_equal(pki_file_read(made, OUTPUT, &b, &nb), 0);
+        assert_int_equal(file_read(pub, OUTPUT, &a, &na), 0);
+        assert_int_equal(file_read(made, OUTPUT, &b, &nb), 0);
         assert_string_equal(a, b);
         free(a);
         free(b);

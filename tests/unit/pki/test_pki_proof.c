@@ -1,9 +1,9 @@
 /* The cryptography of enrolment: vectors of the bytes in pki/proof.h (computed by another implementation),
  * and that nothing that was tampered with is taken. */
 #include "agent/util/file.h"
+#include "agent/util/macros.h"
 #include "pki/proof.h"
 #include "pki/transcript.h"
-#include "agent/util/macros.h"
 #include "pki/x25519.h"
 #include "tests/unit/tmpdir.h"
 #include <ctype.h>
@@ -89,7 +89,7 @@ static struct pki_transcript transcript(void) {
 
 static char *ca_key(void *state, const char *pem, char path[PATH_MAX]) {
         tmp_path(state, "ca.key", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, pem, strlen(pem), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, pem, strlen(pem), 0), 0);
         return path;
 }
 

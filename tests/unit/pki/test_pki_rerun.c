@@ -1,8 +1,8 @@
 /* A second run keeps every file; a deleted file is made again, alone, or its loss is refused; what a
  * power cut leaves is completed. */
 #include "agent/util/file.h"
-#include "pki/table.h"
 #include "agent/util/macros.h"
+#include "pki/table.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 
@@ -297,8 +297,8 @@ static void test_stale_temporary_files(void **state) {
 
                 snprintf(temp, sizeof temp, "%.*s/.%s.triarch", (int)(slash - path), path, slash + 1);
                 *slash = '\0';
-                assert_int_equal(pki_mkdir_p(path, 0755), 0);
-                assert_int_equal(pki_file_write(temp, 0644, (gid_t)-1, "-----BEGIN", 10, 0), 0);
+                assert_int_equal(file_mkdir_p(path, 0755), 0);
+                assert_int_equal(file_write(temp, 0644, (gid_t)-1, "-----BEGIN", 10, 0), 0);
         }
         assert_int_equal(fixture_all(&p, &log, &e), 0);
         assert_int_equal(log.made, SET);

@@ -1,7 +1,7 @@
 /* Streams sealed to a public key: of every length, cut short, altered, with another key; and one that an
  * earlier release has made. */
-#include "pki/seal.h"
 #include "agent/util/macros.h"
+#include "pki/seal.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

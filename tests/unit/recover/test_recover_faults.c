@@ -38,7 +38,7 @@ static void write_old_data(void *root) {
         CLEANUP(closep) int fd = -1;
         char path[PATH_MAX];
 
-        assert_int_equal(pki_mkdir_p(tmp_path(root, KUBE_ETCD_DIR "/member/snap", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(root, KUBE_ETCD_DIR "/member/snap", path), 0700), 0);
         fd = creat(tmp_path(root, KUBE_ETCD_DIR "/member/snap/db", path), 0600);
         assert_int_equal(bolt_out_new(fd, &o), 0);
         bolt_out_put(o, (struct span){ revision, sizeof revision }, span_of("\x0a\x02/k\x2a\x01v"));
@@ -62,7 +62,7 @@ static void make_master(void *root) {
         char path[PATH_MAX];
 
         assert_int_equal(run(cmd_init, words, fault), 0);
-        assert_int_equal(pki_mkdir_p(tmp_path(root, TRIARCH_TOKEN_DIR "/old", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(root, TRIARCH_TOKEN_DIR "/old", path), 0700), 0);
         write_old_data(root);
 }
 
@@ -86,7 +86,7 @@ static uint64_t revision_of(void *root, const char *pattern) {
         char path[PATH_MAX];
 
         assert_int_equal(count(root, pattern, path), 1);
-        fd = pki_file_open(path);
+        fd = file_open(path);
         assert_int_equal(database_read(fd, &d), 0);
         assert_true(d.n_keys == 1 && database_each(&d, has_other_value, NULL) == 0);
         return d.revision;

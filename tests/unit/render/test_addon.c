@@ -368,9 +368,9 @@ static void test_flannel_where_containerd_looks(void **state) {
 
         runtime_cni_bin_dir(&ctx, dir);
         assert_string_equal(dir, "/opt/cni/bin");
-        assert_int_equal(pki_mkdir_p(tmp_path(f.root, "etc/containerd", path), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(f.root, "etc/containerd", path), 0755), 0);
         tmp_path(f.root, RUNTIME_CONFIG, path);
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, config, sizeof config - 1, 0), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, config, sizeof config - 1, 0), 0);
         runtime_cni_bin_dir(&ctx, dir);
         assert_string_equal(dir, "/usr/lib/cni");
         CLEANUP(freep) char *text = render_here(&f, "flannel", "flannel-daemonset", dir);

@@ -77,7 +77,7 @@ static int judge(void *state, char *cluster, char *kubelet, struct config **ret,
 
         server_start(&s, state, (const char *const *)replies);
         assert_int_equal(kube_open(tmp_path(state, KUBE_DIR "/admin.conf", path), s.url, &k, e), 0);
-        r = in_force_by(c, state, k, ret, e);
+        r = live_config_by(c, state, k, ret, e);
         kube_free(k);
         server_stop(&s);
         config_free(c);
@@ -164,9 +164,9 @@ static void put_pod(void *state, const char *name, const char *image) {
         snprintf(text, sizeof text, "spec:\n  containers:\n  - command: [%s]\n    image: %s\n", name, image);
         tmp_path(state, file, path);
         *strrchr(path, '/') = '\0';
-        assert_int_equal(pki_mkdir_p(path, 0755), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), 0);
         path[strlen(path)] = '/';
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 /* The API server does not answer, or is not asked: then the static pods say what runs. */
@@ -178,41 +178,41 @@ static void test_static_pods(void **state) {
 
         put_pod(*state, "kube-apiserver", "registry.k8s.io/kube-apiserver:v1.35.1");
         put_pod(*state, "etcd", "registry.k8s.io/etcd:3.6.6-0");
-        assert_int_equal(in_force(c, *state, true, &now, &e), 0);
-        assert_int_equal(in_force_upgraded(&ctx, &c, &e), 0);
+        assert_int_equal(live_config(c, *state, true, &now, &e), 0);
+        assert_int_equal(live_config_upgraded(&ctx, &c, &e), 0);
         assert_false(ctx.upgraded);
 
         put_pod(*state, "etcd", "mirror.example:5000/k8s/etcd:3.7.0-0@sha256:00");
-        assert_int_equal(in_force(c, *state, true, &now, &e), 1);
+        assert_int_equal(live_config(c, *state, true, &now, &e), 1);
         assert_string_equal(now->kubernetes_version, "v1.35.1");
         assert_string_equal(now->etcd_image_repository, "mirror.example:5000/k8s");
         assert_string_equal(now->etcd_image_tag, "3.7.0-0");
 
         put_pod(*state, "kube-scheduler", "registry.k8s.io/kube-scheduler:v1.36.2"); /* any of them will do */
-        assert_int_equal(in_force_upgraded(&ctx, &c, &e), 0);
+        assert_int_equal(live_config_upgraded(&ctx, &c, &e), 0);
         assert_true(ctx.upgraded);
         assert_ptr_equal(ctx.config, c);
         assert_string_equal(c->kubernetes_version, "v1.36.2");
         assert_int_equal(c->bootstrap_tokens.n, 1); /* which no file has */
 
         put_pod(*state, "kube-apiserver", "registry.k8s.io/kube-apiserver:v2.0.0");
-        assert_true(in_force_upgraded(&ctx, &c, &e) < 0);
+        assert_true(live_config_upgraded(&ctx, &c, &e) < 0);
         assert_non_null(strstr(e.message, "v2.0.0"));
         assert_string_equal(c->kubernetes_version, "v1.36.2");
 }
 
 static void test_compare(void **state) {
         (void)state;
-        assert_true(in_force_compare("v1.36.2", "v1.35.10") > 0);
-        assert_true(in_force_compare("v1.35.9", "v1.35.10") < 0);
-        assert_int_equal(in_force_compare("v3.6.8-0", "3.6.8-0"), 0);
-        assert_true(in_force_compare("3.6.8-1", "3.6.8-0") > 0);
-        assert_true(in_force_compare("3.6.8-0", "3.6.8") > 0);
-        assert_true(in_force_compare("", "3.6") < 0);
+        assert_true(live_config_compare("v1.36.2", "v1.35.10") > 0);
+        assert_true(live_config_compare("v1.35.9", "v1.35.10") < 0);
+        assert_int_equal(live_config_compare("v3.6.8-0", "3.6.8-0"), 0);
+        assert_true(live_config_compare("3.6.8-1", "3.6.8-0") > 0);
+        assert_true(live_config_compare("3.6.8-0", "3.6.8") > 0);
+        assert_true(live_config_compare("", "3.6") < 0);
 }
 
 static bool same(const char *a, const char *b) {
-        return in_force_same(a, strlen(a), b, strlen(b));
+        return live_config_same(a, strlen(a), b, strlen(b));
 }
 
 static void test_zero_is_absent(void **state) {

@@ -32,7 +32,7 @@ static void test_only_plain_pods_run_without_a_kubelet(void **state) {
                          "spec: {hostNetwork: true, containers: [{command: [etcd], %s}], %s}",
                          cases[i].container, cases[i].spec);
                 assert_int_equal(static_pod_parse(text, strlen(text), "pod", &pod, &e), 0);
-                lacks = run_lacks(&pod);
+                lacks = run_missing(&pod);
                 assert_string_equal(lacks ? lacks : "", cases[i].lacks);
         }
 }

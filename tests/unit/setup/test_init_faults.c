@@ -78,9 +78,9 @@ static void make_host(const struct tree *t) {
         for (size_t i = 0; i < ARRAY_SIZE(owned); i++) {
                 snprintf(path, sizeof path, "%s%s", t->dir, owned[i].path);
                 snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
-                assert_int_equal(pki_mkdir_p(dir, 0755), 0);
-                assert_int_equal(
-                        pki_file_write(path, 0644, (gid_t)-1, owned[i].text, strlen(owned[i].text), 0), 0);
+                assert_int_equal(file_mkdir_p(dir, 0755), 0);
+                assert_int_equal(file_write(path, 0644, (gid_t)-1, owned[i].text, strlen(owned[i].text), 0),
+                                 0);
         }
 }
 
@@ -97,7 +97,7 @@ static void expect_host(const struct tree *t, const struct listing *before) {
                 size_t size;
 
                 snprintf(path, sizeof path, "%s%s", t->dir, owned[i].path);
-                assert_int_equal(pki_file_read(path, 4096, &text, &size), 0);
+                assert_int_equal(file_read(path, 4096, &text, &size), 0);
                 if (strcmp(text, owned[i].text) != 0)
                         fail_msg("point %zu: %s is now: %s", t->point, owned[i].path, text);
                 assert_int_equal(find(&after, path)->st.st_mode, find(before, path)->st.st_mode);

@@ -183,9 +183,9 @@ static void test_the_configuration_of_an_agent_alone_is_none_for_a_phase(void **
         char path[128];
 
         snprintf(path, sizeof path, "%s/etc/triarch", t->dir);
-        assert_int_equal(pki_mkdir_p(path, 0755), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), 0);
         snprintf(path, sizeof path, "%s/etc/triarch/config.yaml", t->dir);
-        assert_int_equal(pki_file_write(path, 0644, (gid_t)-1, alone, strlen(alone), 0), 0);
+        assert_int_equal(file_write(path, 0644, (gid_t)-1, alone, strlen(alone), 0), 0);
         expect_exit(t, run(t, NULL, cmd_init, "init", "phase", "certs", "apiserver", (char *)NULL), 3);
         expect_output(t, "give --vip ADDR/PREFIX");
 }
@@ -222,9 +222,9 @@ static void test_reset_takes_it_back(void **state) {
 
         expect_exit(t, INIT(t, NULL), 0);
         snprintf(path, sizeof path, "%s/etc/kubernetes/mine", t->dir);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         snprintf(path, sizeof path, "%s/var/lib/etcd/member", t->dir);
-        assert_int_equal(pki_mkdir_p(path, 0700), 0);
+        assert_int_equal(file_mkdir_p(path, 0700), 0);
         expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), 0);
         list(t, &l);
         for (size_t i = 0; i < l.n; i++)
@@ -241,9 +241,9 @@ static void test_the_last_snapshots_outlive_a_reset(void **state) {
 
         expect_exit(t, INIT(t, NULL), 0);
         snprintf(dir, sizeof dir, "%s/var/lib/triarch/snapshots", t->dir);
-        assert_int_equal(pki_mkdir_p(dir, 0700), 0);
+        assert_int_equal(file_mkdir_p(dir, 0700), 0);
         snprintf(path, sizeof path, "%s/one", dir);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), 0);
         expect_output(t, "snapshots stay in ");
         assert_int_equal(access(path, F_OK), 0);

@@ -15,7 +15,7 @@ static char *read_text(void *state, const char *dir, const char *name) {
         size_t size;
 
         snprintf(file, sizeof file, "%s" MANIFESTS "%s", dir, name);
-        if (pki_file_read(tmp_path(state, file, path), 1 << 20, &text, &size) < 0)
+        if (file_read(tmp_path(state, file, path), 1 << 20, &text, &size) < 0)
                 fail_msg("there is no %s", file);
         return text;
 }
@@ -24,8 +24,7 @@ static void copy(void *state, const char *name) {
         char path[PATH_MAX], file[256], *text = read_text(state, "/new", name);
 
         snprintf(file, sizeof file, "/old" MANIFESTS "%s", name);
-        assert_int_equal(pki_file_write(tmp_path(state, file, path), 0600, (gid_t)-1, text, strlen(text), 0),
-                         0);
+        assert_int_equal(file_write(tmp_path(state, file, path), 0600, (gid_t)-1, text, strlen(text), 0), 0);
         free(text);
 }
 

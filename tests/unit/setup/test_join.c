@@ -68,11 +68,11 @@ static void test_foreign_ca_is_found_before_the_token_is_used(void **state) {
         size_t size;
 
         world_path(&f->service->w, "/etc/kubernetes/pki/etcd/ca.crt", there);
-        assert_int_equal(pki_file_read(there, 65536, &text, &size), 0);
+        assert_int_equal(file_read(there, 65536, &text, &size), 0);
         file_under(f, "/etc/kubernetes/pki", here);
-        assert_int_equal(pki_mkdir_p(here, 0755), 0);
+        assert_int_equal(file_mkdir_p(here, 0755), 0);
         file_under(f, "/etc/kubernetes/pki/ca.crt", here);
-        assert_int_equal(pki_file_write(here, 0644, (gid_t)-1, text, size, 0), 0);
+        assert_int_equal(file_write(here, 0644, (gid_t)-1, text, size, 0), 0);
         free(text);
         assert_true(join_run(&f->join, &e) < 0);
         assert_non_null(strstr(e.message, "another cluster"));
@@ -176,9 +176,9 @@ static pid_t join_with_file(const struct fixture *f, const struct way_in *w) {
         int said;
 
         file_under(f, "/run", path);
-        assert_int_equal(pki_mkdir_p(path, 0755), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), 0);
         file_under(f, file, path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, text, (size_t)n, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, text, (size_t)n, 0), 0);
         file_under(f, "/said", path);
         assert_true((said = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) >= 0);
         fflush(NULL);
@@ -199,7 +199,7 @@ static void expect_no_way_in(const struct fixture *f, const struct way_in *w, co
 
         assert_true(waitpid(join_with_file(f, w), &status, 0) > 0);
         file_under(f, "/said", path);
-        assert_int_equal(pki_file_read(path, 65536, &said, &size), 0);
+        assert_int_equal(file_read(path, 65536, &said, &size), 0);
         if (!WIFEXITED(status) || WEXITSTATUS(status) != EXIT_FAILED || !strstr(said, words))
                 fail_msg("status %d, wanted \"%s\" in: %s", status, words, said);
         free(said);

@@ -29,7 +29,7 @@ static char *run(struct fixture *f, int *ret, struct error *e) {
         dup2(saved, 1);
         close(saved);
         close(fd);
-        assert_int_equal(pki_file_read(out, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(out, 1 << 20, &text, &size), 0);
         return text;
 }
 

@@ -9,8 +9,8 @@ static void expect_same_file(const struct fixture *f, const char *file, mode_t m
 
         file_under(f, file, here);
         world_path(&f->service->w, file, there);
-        assert_int_equal(pki_file_read(here, 65536, &a, &n), 0);
-        assert_int_equal(pki_file_read(there, 65536, &b, &n), 0);
+        assert_int_equal(file_read(here, 65536, &a, &n), 0);
+        assert_int_equal(file_read(there, 65536, &b, &n), 0);
         assert_string_equal(a, b);
         assert_int_equal(stat(here, &st), 0);
         assert_int_equal(st.st_mode & 07777, mode);
@@ -54,7 +54,7 @@ static void test_enrolled_machine_has_the_keys_and_its_own_certificates(void **s
         assert_int_equal(s.n_endpoints, 1);
         assert_string_equal(s.endpoints[0], "https://" SERVER_ADDRESS ":2379");
         file_under(f, "/var/lib/triarch/join/config.yaml", path);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         assert_int_equal(config_parse(text, size, "x", NULL, &c, &e), 0);
         assert_int_equal(c->vips.items[0].priority, 230);
         assert_string_equal(c->node_name, "n2");
@@ -164,7 +164,7 @@ static void finish(struct fixture *f) {
         run_until(f, STEP_ETCD);
         assert_int_equal(join_file_get(f->root, JOIN_CONFIG, &text, &size, NULL), 0);
         file_under(f, TRIARCH_CONFIG_FILE, path);
-        assert_int_equal(pki_file_write(path, 0640, (gid_t)-1, text, size, 0), 0);
+        assert_int_equal(file_write(path, 0640, (gid_t)-1, text, size, 0), 0);
         free(text);
         assert_int_equal(join_state_load(f->root, &s, NULL), 0);
         s.finished = true;
@@ -230,7 +230,7 @@ static void test_undo_keeps_what_was_there(void **state) {
         char path[PATH_MAX], key[PATH_MAX];
 
         file_under(f, "/var/lib/etcd/lost+found", path);
-        assert_int_equal(pki_mkdir_p(path, 0700), 0);
+        assert_int_equal(file_mkdir_p(path, 0700), 0);
         run_until(f, STEP_ETCD);
         file_under(f, "/etc/kubernetes/pki/ca.key", key);
         assert_int_equal(access(key, F_OK), 0);

@@ -3,8 +3,8 @@
 
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
-#include "agent/runtime/images.h"
 #include "agent/preflight/checks.h"
+#include "agent/runtime/images.h"
 #include <sys/sysinfo.h>
 
 static unsigned long memory_mb = 4096;
@@ -38,7 +38,7 @@ static bool file_has(const struct fixture *f, const char *file, const char *what
         size_t size;
 
         file_under(f, file, path);
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         return strstr(text, what);
 }
 

@@ -31,7 +31,7 @@ static int look_for_keys(const char *path, const struct stat *st, int type, stru
         (void)ftw;
         if (type != FTW_F)
                 return 0;
-        assert_int_equal(pki_file_read(path, 1 << 20, &text, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         if (strstr(text, "PRIVATE KEY")) {
                 assert_int_equal(st->st_mode & 0077, 0);
                 keys_found++;
@@ -147,7 +147,7 @@ static void store_bundle(struct fixture *f, enum enroll_role role) {
 
         assert_true(snprintf(path, sizeof path, "%s/etc/kubernetes/pki/ca.crt", f->service->w.root) <
                     PATH_MAX);
-        assert_int_equal(pki_file_read(path, 65536, &b.entries[ENROLL_CA_CRT], &size), 0);
+        assert_int_equal(file_read(path, 65536, &b.entries[ENROLL_CA_CRT], &size), 0);
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++)
                 if (!b.entries[i])
                         b.entries[i] = strdup("x");
@@ -185,7 +185,7 @@ static void test_reset_of_a_worker(void **state) {
         tmp_path(*state, "joiner/var/lib/etcd", etcd);
         assert_int_equal(mkdir(etcd, 0700), 0);
         tmp_path(*state, "joiner/var/lib/etcd/data", etcd);
-        assert_int_equal(pki_file_write(etcd, 0600, (gid_t)-1, "", 0, 0), 0);
+        assert_int_equal(file_write(etcd, 0600, (gid_t)-1, "", 0, 0), 0);
         assert_int_equal(reset_load(f->root, NULL, &r, &e), 0);
         assert_non_null(r.config);
         assert_true(r.worker);

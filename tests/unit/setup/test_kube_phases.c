@@ -184,8 +184,7 @@ static void run_dry(void *root, const char *phase, const char *sub, const char *
                                       path,      "phase", phase,       sub,      NULL };
 
         assert_int_equal(
-                pki_file_write(tmp_path(root, "config.yaml", path), 0600, (gid_t)-1, text, strlen(text), 0),
-                0);
+                file_write(tmp_path(root, "config.yaml", path), 0600, (gid_t)-1, text, strlen(text), 0), 0);
         if (program_run(words, out, size) != 0)
                 fail_msg("%s: %s", phase, out);
 }

@@ -67,11 +67,11 @@ static void test_last_words(void **state) {
                 { LINE("{\"level\":\"panic\",\"msg\":\"no WAL\",\"error\":\"full\"}") LINE("panic: no WAL"),
                   "no WAL: full" },
         };
-        char out[LAST_WORDS_SIZE];
+        char out[LOG_TAIL_SIZE];
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                last_words_pick(cases[i][0], strlen(cases[i][0]), out);
+                log_tail_pick(cases[i][0], strlen(cases[i][0]), out);
                 assert_string_equal(out, cases[i][1]);
         }
 }

@@ -140,7 +140,7 @@ static void test_a_file_that_differs_is_never_overwritten(void **state) {
         assert_non_null(strstr(e.message, "line 3 is ``, would be `three`"));
         assert_int_equal(put(f, "one\ntwo", false, &e), -EEXIST);
         phase_path(&f->ctx, "/etc/kubernetes/manifests/x.yaml", path);
-        assert_int_equal(pki_file_read(path, 100, &text, &size), 0);
+        assert_int_equal(file_read(path, 100, &text, &size), 0);
         assert_string_equal(text, "one\ntwo\n");
 }
 
@@ -183,10 +183,10 @@ static void test_sweep_removes_temporary_files_alone(void **state) {
         char path[PATH_MAX];
 
         phase_path(&f->ctx, "/etc/kubernetes/pki", path);
-        assert_int_equal(pki_mkdir_p(path, 0755), 0);
+        assert_int_equal(file_mkdir_p(path, 0755), 0);
         for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
                 phase_path(&f->ctx, names[i], path);
-                assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+                assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         }
         phase_sweep(f->dir, "/etc/kubernetes/pki");
         for (size_t i = 0; i < ARRAY_SIZE(names); i++) {

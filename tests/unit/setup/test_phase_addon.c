@@ -54,7 +54,7 @@ static char *dry(void *state, const char *text) {
         }
         assert_int_equal(waitpid(pid, &status, 0), pid);
         assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
-        assert_int_equal(pki_file_read(path, 1 << 20, &out, &size), 0);
+        assert_int_equal(file_read(path, 1 << 20, &out, &size), 0);
         return out;
 }
 

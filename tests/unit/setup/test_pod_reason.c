@@ -50,7 +50,7 @@ static void test_lines(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                char shown[LAST_WORDS_SIZE] = "";
+                char shown[LOG_TAIL_SIZE] = "";
 
                 assert_int_equal(pod_reason_of_line("etcd", cases[i].line, strlen(cases[i].line), shown),
                                  cases[i].reason);

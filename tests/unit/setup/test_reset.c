@@ -98,15 +98,15 @@ static void put_kubelet_conf(void *state, const char *url) {
 
         tmp_path(state, KUBE_DIR "/admin.conf", admin);
         tmp_path(state, KUBE_DIR "/kubelet.conf", kubelet);
-        assert_int_equal(pki_file_read(admin, 65536, &text, &size), 0);
+        assert_int_equal(file_read(admin, 65536, &text, &size), 0);
         assert_non_null(at = strstr(text, "server: "));
         snprintf(command, sizeof command, "server: \"%s\" #", url);
         assert_true(strcspn(at, "\n") + 1 >= strlen(command) || size < 60000);
         char *whole = malloc(size + sizeof command);
         int n = snprintf(whole, size + sizeof command, "%.*s%s%s", (int)(at - text), text, command,
                          at + strcspn(at, "\n"));
-        pki_file_remove(kubelet);
-        assert_int_equal(pki_file_write(kubelet, 0600, (gid_t)-1, whole, (size_t)n, 0), 0);
+        file_remove(kubelet);
+        assert_int_equal(file_write(kubelet, 0600, (gid_t)-1, whole, (size_t)n, 0), 0);
         free(whole);
         free(text);
 }
@@ -155,7 +155,7 @@ static char *told(void *state) {
         dup2(saved, STDOUT_FILENO);
         close(saved);
         close(fd);
-        assert_int_equal(pki_file_read(path, 65536, &text, &size), 0);
+        assert_int_equal(file_read(path, 65536, &text, &size), 0);
         return text;
 }
 
@@ -166,7 +166,7 @@ static void test_keepalived_is_named_after_an_adoption(void **state) {
 
         assert_string_equal(text, "");
         free(text);
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "var/lib/triarch", dir), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "var/lib/triarch", dir), 0755), 0);
         assert_int_equal(adopt_state_save(*state, &s, &e), 0);
         text = told(*state);
         assert_string_equal(text, "");
@@ -193,9 +193,9 @@ static void test_snapshots_go_where_the_cluster_lives_on(void **state) {
         char path[PATH_MAX];
         struct error e;
 
-        assert_int_equal(pki_mkdir_p(tmp_path(*state, "var/lib/triarch/snapshots", path), 0700), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "var/lib/triarch/snapshots", path), 0700), 0);
         tmp_path(*state, "var/lib/triarch/snapshots/one", path);
-        assert_int_equal(pki_file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
+        assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         assert_int_equal(reset_files(&r, &e), 0);
         assert_int_equal(access(tmp_path(*state, "var/lib/triarch/snapshots", path), F_OK), -1);
 }

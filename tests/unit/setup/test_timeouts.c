@@ -1,8 +1,8 @@
 /* Each of kubeadm's `timeouts` reaches the wait it names: it alone is a second, the others are an hour, and
  * what is waited for never comes. Of `discovery` see test_join.c, for its wait needs a master that is busy.
  */
-#include "agent/join/run.h"
 #include "agent/init/phase_kube.h"
+#include "agent/join/run.h"
 #include "tests/unit/enroll_service.h"
 #include "tests/unit/kube_server.h"
 #include <sys/mman.h>
@@ -121,9 +121,9 @@ static void make_tree(void *state) {
         tmp_path(state, KUBE_DIR "/admin.conf", from);
         tmp_path(state, KUBE_DIR "/kubelet.conf", to);
         (void)unlink(to);
-        assert_int_equal(pki_file_read(from, 65536, &text, &size), 0);
-        assert_int_equal(pki_file_write(to, 0600, (gid_t)-1, text, size, 0), 0);
-        pki_wipe_free(text);
+        assert_int_equal(file_read(from, 65536, &text, &size), 0);
+        assert_int_equal(file_write(to, 0600, (gid_t)-1, text, size, 0), 0);
+        secret_free(text);
 }
 
 static void test_each_reaches_its_wait(void **state) {

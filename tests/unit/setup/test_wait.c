@@ -60,9 +60,9 @@ static void put_pod(void *state, const char *name, const char *flags, const char
                  name, flags, path);
         tmp_path(state, file, real);
         *strrchr(real, '/') = '\0';
-        assert_int_equal(pki_mkdir_p(real, 0755), 0);
+        assert_int_equal(file_mkdir_p(real, 0755), 0);
         real[strlen(real)] = '/';
-        assert_int_equal(pki_file_write(real, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_write(real, 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static void test_all_are_waited_for(void **state) {

@@ -9,15 +9,15 @@
 
 #define DAY INT64_C(86400)
 
-static struct turn_journal journal(enum turn_phase phase, enum turn_outcome outcome) {
-        return (struct turn_journal){ .phase = phase,
+static struct lock_journal journal(enum lock_phase phase, enum lock_outcome outcome) {
+        return (struct lock_journal){ .phase = phase,
                                       .outcome = outcome,
-                                      .due = { .step = TURN_STEP_COMMAND, .change = "command reboot" } };
+                                      .due = { .step = LOCK_STEP_COMMAND, .change = "command reboot" } };
 }
 
-static void step(struct node_state *s, enum turn_phase from, enum turn_phase to, enum turn_outcome outcome,
+static void step(struct node_state *s, enum lock_phase from, enum lock_phase to, enum lock_outcome outcome,
                  int64_t now_s) {
-        const struct turn_journal a = journal(from, outcome), b = journal(to, TURN_OPEN);
+        const struct lock_journal a = journal(from, outcome), b = journal(to, LOCK_OPEN);
 
         node_state_step(s, &a, &b, now_s);
 }
@@ -26,17 +26,17 @@ static void test_follows_the_journal(void **state) {
         struct node_state s = { .gap_us = -1 };
 
         (void)state;
-        step(&s, TURN_IDLE, TURN_ASKING, TURN_OPEN, 100);
+        step(&s, LOCK_IDLE, LOCK_ASKING, LOCK_OPEN, 100);
         assert_string_equal(s.change, "command reboot");
-        step(&s, TURN_ASKING, TURN_IDLE, TURN_OPEN, 101); /* given back: nothing was done */
+        step(&s, LOCK_ASKING, LOCK_IDLE, LOCK_OPEN, 101); /* given back: nothing was done */
         assert_int_equal(s.n_done, 0);
         assert_string_equal(s.change, "");
         for (int64_t i = 1; i <= NODE_STATE_DONE + 2; i++) {
                 s.gap_us = i;
-                step(&s, TURN_READY, TURN_BEGUN, TURN_OPEN, 1000 * i);
-                step(&s, TURN_BEGUN, TURN_PROVING, TURN_OPEN, 1000 * i + 1);
+                step(&s, LOCK_READY, LOCK_BEGUN, LOCK_OPEN, 1000 * i);
+                step(&s, LOCK_BEGUN, LOCK_VERIFYING, LOCK_OPEN, 1000 * i + 1);
                 assert_int_equal(s.began_s, 1000 * i);
-                step(&s, TURN_ENDING, TURN_IDLE, TURN_PROVEN, 1000 * i + 2);
+                step(&s, LOCK_ENDING, LOCK_IDLE, LOCK_VERIFIED, 1000 * i + 2);
                 assert_int_equal(s.began_s, 0);
         }
         assert_int_equal(s.n_done, NODE_STATE_DONE);
@@ -74,13 +74,13 @@ static void test_as_text_and_back(void **state) {
 
 static void test_restarts(void **state) {
         struct restart list[RESTARTS] = {
-                { TURN_STEP_CONTROLLER_MANAGER, "kube-controller-manager", 1000 * DAY, INT64_MAX, INT64_MAX },
-                { TURN_STEP_SCHEDULER, "kube-scheduler", 1000 * DAY, 1100 * DAY, INT64_MAX },
-                { TURN_STEP_APISERVER, "kube-apiserver", 1000 * DAY, restart_api_due("host1", 1000 * DAY),
+                { LOCK_STEP_CONTROLLER_MANAGER, "kube-controller-manager", 1000 * DAY, INT64_MAX, INT64_MAX },
+                { LOCK_STEP_SCHEDULER, "kube-scheduler", 1000 * DAY, 1100 * DAY, INT64_MAX },
+                { LOCK_STEP_APISERVER, "kube-apiserver", 1000 * DAY, restart_api_due("host1", 1000 * DAY),
                   1365 * DAY },
-                { TURN_STEP_ETCD, "etcd", 1000 * DAY, INT64_MAX, INT64_MAX },
+                { LOCK_STEP_ETCD, "etcd", 1000 * DAY, INT64_MAX, INT64_MAX },
         };
-        struct turn_due due;
+        struct lock_due due;
 
         (void)state;
         for (char name[] = "host1"; name[4] <= '9';
@@ -89,13 +89,13 @@ static void test_restarts(void **state) {
                 assert_true(restart_api_due(name, 0) < 315 * DAY);
         }
         restart_plan(list, 1099 * DAY, &due);
-        assert_int_equal(due.step, TURN_STEP_NONE);
+        assert_int_equal(due.step, LOCK_STEP_NONE);
         restart_plan(list, 1101 * DAY, &due);
-        assert_int_equal(due.step, TURN_STEP_SCHEDULER);
+        assert_int_equal(due.step, LOCK_STEP_SCHEDULER);
         assert_string_equal(due.change, "kube-scheduler of 1973-01-05");
         list[1].due_s = INT64_MAX;
         restart_plan(list, 1320 * DAY, &due);
-        assert_int_equal(due.step, TURN_STEP_APISERVER);
+        assert_int_equal(due.step, LOCK_STEP_APISERVER);
         assert_false(due.last_week);
         restart_plan(list, 1359 * DAY, &due);
         assert_true(due.last_week);

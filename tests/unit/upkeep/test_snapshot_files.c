@@ -9,8 +9,8 @@ static void put(void *root, const char *path, const char *text) {
 
         tmp_path(root, path, real);
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(real, '/') - real), real);
-        assert_int_equal(pki_mkdir_p(dir, 0755), 0);
-        assert_int_equal(pki_file_write(real, 0600, (gid_t)-1, text, strlen(text), 0), 0);
+        assert_int_equal(file_mkdir_p(dir, 0755), 0);
+        assert_int_equal(file_write(real, 0600, (gid_t)-1, text, strlen(text), 0), 0);
 }
 
 static unsigned warnings;

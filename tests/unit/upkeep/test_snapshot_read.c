@@ -12,7 +12,7 @@ struct bytes {
 static struct bytes read_file(const char *path) {
         struct bytes b;
 
-        assert_int_equal(pki_file_read(path, 1 << 24, &b.data, &b.size), 0);
+        assert_int_equal(file_read(path, 1 << 24, &b.data, &b.size), 0);
         return b;
 }
 

@@ -13,7 +13,7 @@ static void put(void *dir, const char *name, size_t size) {
         CLEANUP(freep) char *data = calloc(1, size + 1);
         char path[PATH_MAX];
 
-        assert_int_equal(pki_file_write(tmp_path(dir, name, path), 0600, (gid_t)-1, data, size, 0), 0);
+        assert_int_equal(file_write(tmp_path(dir, name, path), 0600, (gid_t)-1, data, size, 0), 0);
 }
 
 static void put_day(const struct snapshot_store *s, int day, size_t size) {
@@ -97,18 +97,18 @@ static void test_room(void **state) {
 
 static void test_sweep(void **state) {
         const struct snapshot_store s = { .dir = *state, .prefix = "host1" };
-        struct pki_file_part part = PKI_FILE_PART;
+        struct file_part part = FILE_PART;
         char path[PATH_MAX];
 
         put(*state, ".host1-20261223T041320Z.tar.zst.triarch", 5);
         put(*state, ".other.triarch", 5);
         assert_int_equal(snapshot_store_name(&s, T0, path), 0);
-        assert_int_equal(pki_file_begin(&part, path, 0600, 0), 0);
+        assert_int_equal(file_begin(&part, path, 0600, 0), 0);
         assert_int_equal(tmp_count(*state), 3);
         snapshot_store_sweep(&s);
         assert_int_equal(tmp_count(*state), 2); /* a living writer's stays */
-        assert_int_equal(pki_file_end(&part), 0);
-        pki_file_part_done(&part);
+        assert_int_equal(file_end(&part), 0);
+        file_part_done(&part);
         assert_int_equal(access(path, F_OK), 0);
 }
 

@@ -1,8 +1,8 @@
 /* The trial of a new certificate, with real files and a TLS server that the test starts: taken, refused, and
  * killed or out of disk at each write. */
-#include "agent/maintenance/state.h"
 #include "agent/certs/verify.h"
 #include "agent/certs/verify_file.h"
+#include "agent/maintenance/state.h"
 #include "pki/renew.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/kube_server.h"
@@ -19,7 +19,7 @@ struct master {
         struct pki_params p;
         struct pki_leaf old;
         struct served_port port;
-        struct taken t;
+        struct serving t;
         pid_t server;
 };
 
@@ -65,13 +65,13 @@ static void begin_run(struct master *m) {
         static const struct due due;
         struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
 
-        m->t = (struct taken){ .p = &m->p, .due = &due };
-        taken_add(&m->t, &leaf, &m->port);
+        m->t = (struct serving){ .p = &m->p, .due = &due };
+        serving_add(&m->t, &leaf, &m->port);
 }
 
 static const char *end_run(struct master *m) {
-        taken_wait(&m->t, 0);
-        taken_judge(&m->t);
+        serving_wait(&m->t, 0);
+        serving_evaluate(&m->t);
         return m->t.v[0].refusal;
 }
 
@@ -81,22 +81,22 @@ static const char *run(struct master *m) {
 
         begin_run(m);
         if (has_old(m))
-                taken_renew(&m->t, NAME, &e);
+                serving_renew(&m->t, NAME, &e);
         return end_run(m);
 }
 
 static bool others_wait(const struct master *m) {
-        struct trial t = trial_load(m->p.root, NAME);
+        struct verification t = verify_load(m->p.root, NAME);
         struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
 
-        return trial_holds_others(&t, &leaf);
+        return verify_holds_others(&t, &leaf);
 }
 
 static bool wants_restart(const struct master *m) {
-        struct trial t = trial_load(m->p.root, NAME);
+        struct verification t = verify_load(m->p.root, NAME);
         struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
 
-        return trial_wants_restart(&t, &leaf, &m->t.v[0].served, m->p.now);
+        return verify_wants_restart(&t, &leaf, &m->t.v[0].served, m->p.now);
 }
 
 static void test_taken(void **state) {
@@ -105,7 +105,7 @@ static void test_taken(void **state) {
         start(&m, *state, TAKES, 100 * DAY_S);
         assert_string_equal(run(&m), "");
         assert_false(has_old(&m) || others_wait(&m) || wants_restart(&m));
-        assert_null(upkeep_json_load(*state, "trial-" NAME ".json"));
+        assert_null(state_file_load(*state, "trial-" NAME ".json"));
         stop(&m);
 }
 
@@ -120,7 +120,7 @@ static void test_kept_until_the_last_weeks(void **state) {
         assert_true(!has_old(&m) && wants_restart(&m));
         stop(&m); /* and it does not start with it */
         begin_run(&m);
-        assert_true(taken_is_starting(&m.t));
+        assert_true(serving_is_starting(&m.t));
         assert_non_null(
                 strstr(run(&m), "is closed since. The one before is back in its place, but is not served"));
         assert_true(has_old(&m));
@@ -167,7 +167,7 @@ static void test_what_another_wrote_meanwhile_stays(void **state) {
 
         start(&m, *state, KEEPS, 10 * DAY_S);
         begin_run(&m);
-        assert_int_equal(taken_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
+        assert_int_equal(serving_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
         assert_true(others_wait(&m) && !wants_restart(&m));
         m.p.now += 60;
         assert_int_equal(pki_renew(&m.p, NAME, &e), PKI_RENEW_DONE);
@@ -184,7 +184,7 @@ static void test_renewed_again_in_the_middle_of_a_trial(void **state) {
         start(&m, *state, BREAKS, 100 * DAY_S);
         for (int i = 0; i < 2; i++, m.p.now += 60) {
                 begin_run(&m);
-                assert_int_equal(taken_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
+                assert_int_equal(serving_renew(&m.t, NAME, &e), PKI_RENEW_DONE);
         }
         end_run(&m);
         assert_true(has_old(&m));
@@ -215,7 +215,7 @@ static void stop_everywhere(void *state, bool full) {
                 run(&m);
                 if (!has_old(&m) || !others_wait(&m))
                         fail_msg("after point %ld the next run does not end the trial", point);
-                trial_remove(state, NAME);
+                verify_remove(state, NAME);
         }
         print_message("%ld points\n", point - 1);
         assert_uint_in_range(point, 20, 199);

@@ -12,30 +12,30 @@
 
 /* A master whose caller does everything at once, and whose world answers as it should. */
 struct host {
-        struct turn turn;
-        struct turn_facts facts;
+        struct lock_state lock_state;
+        struct lock_facts facts;
         bool back_fails;
         char story[4096];
         size_t n;
 };
 
-static void host_init(struct host *h, enum turn_step step) {
-        static const struct turn_journal none;
+static void host_init(struct host *h, enum lock_step step) {
+        static const struct lock_journal none;
 
         *h = (struct host){
-                .facts = { .now_us = S(1000), .looked_us = S(1000), .read = TURN_READ, .well = true }
+                .facts = { .now_us = S(1000), .looked_us = S(1000), .read = LOCK_RECORD_READ, .well = true }
         };
         snprintf(h->facts.node, sizeof h->facts.node, "%s", "master-0");
         snprintf(h->facts.boot, sizeof h->facts.boot, "%s", "first");
         for (unsigned n = 0; n < 3; n++) {
-                h->facts.masters[n] = (struct turn_master){
-                        .self = n == 0, .voter = true, .in_step = true, .answers = true, .heard = true
+                h->facts.masters[n] = (struct lock_master){
+                        .self = n == 0, .voter = true, .in_sync = true, .answers = true, .heard = true
                 };
-                snprintf(h->facts.masters[n].name, TURN_NODE, "master-%u", n);
+                snprintf(h->facts.masters[n].name, NODE_NAME_SIZE, "master-%u", n);
         }
         h->facts.n_masters = 3;
-        h->facts.due = (struct turn_due){ .step = step, .change = "loopback 2027" };
-        turn_init(&h->turn, &none);
+        h->facts.due = (struct lock_due){ .step = step, .change = "loopback 2027" };
+        lock_init(&h->lock_state, &none);
 }
 
 static void tell(struct host *h, const char *what, const char *more) {
@@ -43,69 +43,70 @@ static void tell(struct host *h, const char *what, const char *more) {
         assert_true(h->n < sizeof h->story);
 }
 
-static void perform(struct host *h, const struct turn_action *a) {
-        struct turn_facts *f = &h->facts;
+static void perform(struct host *h, const struct lock_action *a) {
+        struct lock_facts *f = &h->facts;
 
         switch (a->what) {
-        case TURN_WAIT:
+        case LOCK_WAIT:
                 f->now_us = a->until_us;
                 return;
-        case TURN_LOOK:
+        case LOCK_PROBE:
                 return;
-        case TURN_KEEP:
-                tell(h, "journal ", turn_phase_word(a->journal.phase));
+        case LOCK_WRITE_JOURNAL:
+                tell(h, "journal ", lock_phase_word(a->journal.phase));
                 return;
-        case TURN_PUT:
+        case LOCK_PUT:
                 assert_int_equal(a->revision, f->revision);
                 tell(h, "turn ", *a->record.node ? a->record.node : "free");
                 f->record = a->record;
                 f->revision++;
                 return;
-        case TURN_STANDBY_ON:
-        case TURN_STANDBY_OFF:
-                f->standby = a->what == TURN_STANDBY_ON;
+        case LOCK_STANDBY_ON:
+        case LOCK_STANDBY_OFF:
+                f->standby = a->what == LOCK_STANDBY_ON;
                 tell(h, "standby ", f->standby ? "on" : "off");
                 return;
-        case TURN_ACT:
+        case LOCK_ACT:
                 tell(h, "ACT", "");
-                f->effect = TURN_DONE;
+                f->effect = LOCK_DONE;
                 return;
-        case TURN_MAKE_ROOM:
+        case LOCK_FREE_SPACE:
                 tell(h, "MAKE ROOM", "");
                 f->masters[0].room = true;
                 return;
-        case TURN_END_ALARM:
+        case LOCK_DISARM_ALARM:
                 tell(h, "END ALARM", "");
                 f->full = false;
                 return;
-        case TURN_TAKE_BACK:
+        case LOCK_ROLL_BACK:
                 if (h->back_fails) { /* and nothing is worth the story but how it ends */
                         f->now_us += S(60);
                         h->n = 0;
                         return;
                 }
                 tell(h, "TAKE BACK", "");
-                f->effect = TURN_DONE;
-                f->proof = TURN_IS_PROVEN;
+                f->effect = LOCK_DONE;
+                f->proof = LOCK_CHECK_PASSED;
                 return;
         }
 }
 
 /* Until it waits for more than the next look. */
-static void run(struct host *h, enum turn_why until) {
-        struct turn_action a;
+static void run(struct host *h, enum lock_why until) {
+        struct lock_action a;
 
         for (unsigned k = 0; k < 500; k++) {
                 h->facts.random++;
-                turn_next(&h->turn, &h->facts, &a);
-                if (a.what == TURN_WAIT && a.why == until)
+                lock_next(&h->lock_state, &h->facts, &a);
+                if (a.what == LOCK_WAIT && a.why == until)
                         return;
                 perform(h, &a);
-                turn_answer(&h->turn, &a, TURN_WENT, h->facts.now_us);
-                if (a.what == TURN_KEEP && a.journal.phase == TURN_TAKING_BACK)
-                        h->facts.effect = TURN_NOT_DONE;
-                if (a.what == TURN_KEEP && a.journal.phase == TURN_ENDING && a.journal.outcome == TURN_PROVEN)
-                        h->facts.due = (struct turn_due){ 0 };
+                lock_answer(&h->lock_state, &a, LOCK_OK, h->facts.now_us);
+                if (a.what == LOCK_WRITE_JOURNAL && a.journal.phase == LOCK_ROLLING_BACK)
+                        h->facts.effect = LOCK_NOT_DONE;
+                if (a.what == LOCK_WRITE_JOURNAL && a.journal.phase == LOCK_ENDING &&
+                    a.journal.outcome == LOCK_VERIFIED)
+                        h->facts.due = (struct lock_due){ 0 };
                 h->facts.looked_us = h->facts.now_us;
         }
         fail_msg("it never waits for %u:\n%s", until, h->story);
@@ -115,9 +116,9 @@ static void test_restart_of_an_api_server(void **state) {
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_APISERVER);
-        h.facts.proof = TURN_IS_PROVEN;
-        run(&h, TURN_WHY_NOTHING);
+        host_init(&h, LOCK_STEP_APISERVER);
+        h.facts.proof = LOCK_CHECK_PASSED;
+        run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "journal asking\nturn master-0\njournal ready\njournal ready\nstandby on\n"
                             "journal begun\nACT\njournal proving\nturn master-0\njournal ending\n"
@@ -129,16 +130,16 @@ static void test_a_full_etcd_heals_without_a_put(void **state) {
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_NONE);
+        host_init(&h, LOCK_STEP_NONE);
         h.facts.n_masters = 2;
-        h.facts.record = (struct turn_record){ .node = "master-1", .stops = TURN_STOPS_ETCD };
+        h.facts.record = (struct lock_record){ .node = "master-1", .stops = LOCK_STOPS_ETCD };
         h.facts.full = h.facts.paused = h.facts.masters[1].room = true;
-        run(&h, TURN_WHY_PAUSED);
-        h.facts.paused = h.facts.masters[1].in_step = false;
-        run(&h, TURN_WHY_FULL_SILENT);
+        run(&h, LOCK_WHY_PAUSED);
+        h.facts.paused = h.facts.masters[1].in_sync = false;
+        run(&h, LOCK_WHY_FULL_SILENT);
         assert_string_equal(h.story, "");
-        h.facts.masters[1].in_step = true;
-        run(&h, TURN_WHY_NOTHING);
+        h.facts.masters[1].in_sync = true;
+        run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "journal idle\nstandby on\nMAKE ROOM\nstandby off\njournal idle\nEND ALARM\n");
 }
@@ -147,17 +148,17 @@ static void test_two_voters_are_defragmented_by_command(void **state) {
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_DEFRAGMENT);
+        host_init(&h, LOCK_STEP_DEFRAGMENT);
         h.facts.n_masters = 2;
-        run(&h, TURN_WHY_COMMAND);
+        run(&h, LOCK_WHY_COMMAND);
         h.facts.due.by_command = h.facts.no_disk = true;
-        run(&h, TURN_WHY_DISK);
+        run(&h, LOCK_WHY_DISK);
         h.facts.no_disk = false;
         h.facts.sending = true;
-        run(&h, TURN_WHY_SNAPSHOT);
+        run(&h, LOCK_WHY_SNAPSHOT);
         assert_string_equal(h.story, "");
         h.facts.sending = false;
-        run(&h, TURN_WHY_PROOF);
+        run(&h, LOCK_WHY_VERIFYING);
         assert_non_null(strstr(h.story, "standby on\njournal begun\nACT\n"));
 }
 
@@ -165,27 +166,27 @@ static void test_what_is_refuted_is_taken_back_and_told(void **state) {
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_SCHEDULER);
-        h.facts.due.can_take_back = true;
-        h.facts.proof = TURN_IS_REFUTED;
-        run(&h, TURN_WHY_REFUTED);
+        host_init(&h, LOCK_STEP_SCHEDULER);
+        h.facts.due.can_roll_back = true;
+        h.facts.proof = LOCK_CHECK_FAILED;
+        run(&h, LOCK_WHY_FAILED);
         assert_string_equal(h.story, "journal asking\nturn master-0\njournal ready\njournal begun\nACT\n"
                                      "journal proving\njournal taking-back\nturn master-0\nTAKE BACK\n"
                                      "turn master-0\njournal ending\nturn free\njournal later\n");
-        assert_string_equal(turn_record_refuted(&h.facts.record, "loopback 2027"), "master-0");
+        assert_string_equal(lock_record_failure(&h.facts.record, "loopback 2027"), "master-0");
 }
 
 static void test_a_way_back_that_fails_waits_for_a_person(void **state) {
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_NEW_HOST);
-        h.facts.due.can_take_back = h.back_fails = true;
-        h.facts.proof = TURN_IS_REFUTED;
-        run(&h, TURN_WHY_LOOKED_AT);
-        assert_int_equal(h.turn.journal.phase, TURN_HELD);
+        host_init(&h, LOCK_STEP_NEW_HOST);
+        h.facts.due.can_roll_back = h.back_fails = true;
+        h.facts.proof = LOCK_CHECK_FAILED;
+        run(&h, LOCK_WHY_HALTED);
+        assert_int_equal(h.lock_state.journal.phase, LOCK_HALTED);
         h.facts.ended = true;
-        run(&h, TURN_WHY_REFUTED);
+        run(&h, LOCK_WHY_FAILED);
         assert_string_equal(h.facts.record.node, "");
 }
 
@@ -194,165 +195,165 @@ static void test_files_that_a_person_has_mended_stay(void **state) {
         for (int back = 0; back < 2; back++) {
                 struct host h;
 
-                host_init(&h, TURN_STEP_NEW_SCHEDULER);
-                h.facts.due.can_take_back = true;
-                run(&h, TURN_WHY_PROOF);
+                host_init(&h, LOCK_STEP_NEW_SCHEDULER);
+                h.facts.due.can_roll_back = true;
+                run(&h, LOCK_WHY_VERIFYING);
                 if (back) {
-                        h.turn.journal.phase = TURN_TAKING_BACK;
-                        h.turn.journal.outcome = TURN_REFUTED_HERE;
+                        h.lock_state.journal.phase = LOCK_ROLLING_BACK;
+                        h.lock_state.journal.outcome = LOCK_FAILED_HERE;
                 }
-                h.facts.effect = TURN_NOT_DONE;
+                h.facts.effect = LOCK_NOT_DONE;
                 h.facts.foreign = true;
-                run(&h, TURN_WHY_FOREIGN);
+                run(&h, LOCK_WHY_DRIFT);
                 h.facts.ended = true;
-                run(&h, back ? TURN_WHY_REFUTED : TURN_WHY_NOTHING);
+                run(&h, back ? LOCK_WHY_FAILED : LOCK_WHY_NOTHING);
                 assert_string_equal(h.facts.record.node, "");
                 assert_null(strstr(h.story, "TAKE BACK"));
         }
 }
 
 static void test_killed_after_the_stop_it_goes_on_with_the_proof(void **state) {
-        struct turn_journal disk;
+        struct lock_journal disk;
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_SCHEDULER);
-        run(&h, TURN_WHY_PROOF);
-        disk = h.turn.journal;
-        assert_int_equal(disk.phase, TURN_PROVING);
+        host_init(&h, LOCK_STEP_SCHEDULER);
+        run(&h, LOCK_WHY_VERIFYING);
+        disk = h.lock_state.journal;
+        assert_int_equal(disk.phase, LOCK_VERIFYING);
         h.n = 0;
-        turn_init(&h.turn, &disk);
-        h.facts.proof = TURN_IS_PROVEN;
-        run(&h, TURN_WHY_NOTHING);
+        lock_init(&h.lock_state, &disk);
+        h.facts.proof = LOCK_CHECK_PASSED;
+        run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "turn master-0\nturn master-0\njournal ending\nturn free\njournal idle\n");
 }
 
 static void test_a_dead_machine_keeps_its_turn_until_a_person_takes_it(void **state) {
-        struct turn_action a;
+        struct lock_action a;
         char text[400];
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_SCHEDULER);
+        host_init(&h, LOCK_STEP_SCHEDULER);
         h.facts.record =
-                (struct turn_record){ .number = 1, .node = "master-2", .id = 9, .stops = TURN_STOPS_MACHINE };
+                (struct lock_record){ .number = 1, .node = "master-2", .id = 9, .stops = LOCK_STOPS_MACHINE };
         h.facts.revision = 5;
-        h.facts.masters[2].heard = h.facts.masters[2].answers = h.facts.masters[2].in_step = false;
-        run(&h, TURN_WHY_DEAD);
-        turn_next(&h.turn, &h.facts, &a);
-        assert_true(turn_why_person(a.why));
-        turn_why_text(&a, text, sizeof text);
+        h.facts.masters[2].heard = h.facts.masters[2].answers = h.facts.masters[2].in_sync = false;
+        run(&h, LOCK_WHY_DEAD);
+        lock_next(&h.lock_state, &h.facts, &a);
+        assert_true(lock_why_needs_operator(a.why));
+        lock_why_text(&a, text, sizeof text);
         assert_string_equal(
                 text, "master-2 has the turn for a step that may stop the machine, and is not heard: start "
                       "master-2, or take its turn away: triarch maintenance end --node master-2");
-        turn_why_text(&a, text, 12);
+        lock_why_text(&a, text, 12);
         assert_string_equal(text, "master-2 ha");
 
-        assert_int_not_equal(turn_record_clear(&h.facts.record, "master-1", 0), 0);
-        assert_int_equal(turn_record_clear(&h.facts.record, "master-2", h.turn.journal.seen), 0);
+        assert_int_not_equal(lock_record_clear(&h.facts.record, "master-1", 0), 0);
+        assert_int_equal(lock_record_clear(&h.facts.record, "master-2", h.lock_state.journal.seen), 0);
         h.facts.revision++;
         h.n = 0;
-        run(&h, TURN_WHY_PROOF);
+        run(&h, LOCK_WHY_VERIFYING);
         assert_string_equal(h.story,
                             "journal idle\njournal asking\nturn master-0\njournal ready\njournal begun\nACT\n"
                             "journal proving\n");
 }
 
 static void test_a_record_of_a_later_release_is_left_alone(void **state) {
-        struct turn_action a;
+        struct lock_action a;
         char text[200];
         struct host h;
 
         (void)state;
-        host_init(&h, TURN_STEP_APISERVER);
-        h.facts.read = TURN_NEWER;
-        run(&h, TURN_WHY_STRANGE);
+        host_init(&h, LOCK_STEP_APISERVER);
+        h.facts.read = LOCK_RECORD_NEWER;
+        run(&h, LOCK_WHY_UNRECOGNIZED);
         assert_string_equal(h.story, "");
-        turn_next(&h.turn, &h.facts, &a);
-        turn_why_text(&a, text, sizeof text);
-        assert_non_null(strstr(text, TURN_KEY));
+        lock_next(&h.lock_state, &h.facts, &a);
+        lock_why_text(&a, text, sizeof text);
+        assert_non_null(strstr(text, LOCK_KEY));
 }
 
 static void test_budgets(void **state) {
         static const struct {
-                unsigned masters, answer, in_step; /* the others that do */
-                enum turn_step step;
+                unsigned masters, answer, in_sync; /* the others that do */
+                enum lock_step step;
                 bool command, week;
-                enum turn_why why;
+                enum lock_why why;
         } t[] = {
-                { 3, 0, 0, TURN_STEP_FILES, false, false, TURN_WHY_NOTHING },
-                { 3, 0, 0, TURN_STEP_CONTROLLER_MANAGER, false, false, TURN_WHY_NOTHING },
-                { 3, 0, 2, TURN_STEP_APISERVER, false, false, TURN_WHY_APISERVER },
-                { 3, 1, 0, TURN_STEP_APISERVER, false, false, TURN_WHY_NOTHING },
-                { 1, 0, 0, TURN_STEP_APISERVER, false, false, TURN_WHY_COMMAND },
-                { 1, 0, 0, TURN_STEP_APISERVER, true, false, TURN_WHY_NOTHING },
-                { 1, 0, 0, TURN_STEP_APISERVER, false, true, TURN_WHY_NOTHING },
-                { 1, 0, 0, TURN_STEP_ETCD, false, true, TURN_WHY_COMMAND },
-                { 3, 2, 1, TURN_STEP_ETCD, true, false, TURN_WHY_VOTERS },
-                { 3, 2, 2, TURN_STEP_ETCD, false, false, TURN_WHY_NOTHING },
-                { 3, 0, 2, TURN_STEP_COMMAND, true, false, TURN_WHY_APISERVER },
-                { 5, 4, 2, TURN_STEP_COMMAND, true, false, TURN_WHY_VOTERS },
-                { 5, 4, 3, TURN_STEP_COMMAND, true, false, TURN_WHY_NOTHING },
-                { 2, 1, 1, TURN_STEP_ETCD, false, false, TURN_WHY_COMMAND },
-                { 2, 1, 1, TURN_STEP_ETCD, true, false, TURN_WHY_NOTHING },
-                { 2, 1, 0, TURN_STEP_ETCD, true, false, TURN_WHY_VOTERS },
-                { 0, 0, 0, TURN_STEP_APISERVER, true, true, TURN_WHY_ETCD }, /* the list is not known */
+                { 3, 0, 0, LOCK_STEP_FILES, false, false, LOCK_WHY_NOTHING },
+                { 3, 0, 0, LOCK_STEP_CONTROLLER_MANAGER, false, false, LOCK_WHY_NOTHING },
+                { 3, 0, 2, LOCK_STEP_APISERVER, false, false, LOCK_WHY_APISERVER },
+                { 3, 1, 0, LOCK_STEP_APISERVER, false, false, LOCK_WHY_NOTHING },
+                { 1, 0, 0, LOCK_STEP_APISERVER, false, false, LOCK_WHY_COMMAND },
+                { 1, 0, 0, LOCK_STEP_APISERVER, true, false, LOCK_WHY_NOTHING },
+                { 1, 0, 0, LOCK_STEP_APISERVER, false, true, LOCK_WHY_NOTHING },
+                { 1, 0, 0, LOCK_STEP_ETCD, false, true, LOCK_WHY_COMMAND },
+                { 3, 2, 1, LOCK_STEP_ETCD, true, false, LOCK_WHY_VOTERS },
+                { 3, 2, 2, LOCK_STEP_ETCD, false, false, LOCK_WHY_NOTHING },
+                { 3, 0, 2, LOCK_STEP_COMMAND, true, false, LOCK_WHY_APISERVER },
+                { 5, 4, 2, LOCK_STEP_COMMAND, true, false, LOCK_WHY_VOTERS },
+                { 5, 4, 3, LOCK_STEP_COMMAND, true, false, LOCK_WHY_NOTHING },
+                { 2, 1, 1, LOCK_STEP_ETCD, false, false, LOCK_WHY_COMMAND },
+                { 2, 1, 1, LOCK_STEP_ETCD, true, false, LOCK_WHY_NOTHING },
+                { 2, 1, 0, LOCK_STEP_ETCD, true, false, LOCK_WHY_VOTERS },
+                { 0, 0, 0, LOCK_STEP_APISERVER, true, true, LOCK_WHY_ETCD }, /* the list is not known */
         };
 
         (void)state;
         for (unsigned k = 0; k < sizeof t / sizeof t[0]; k++) {
-                struct turn_due due = { .step = t[k].step,
+                struct lock_due due = { .step = t[k].step,
                                         .by_command = t[k].command,
                                         .last_week = t[k].week };
-                struct turn_facts f = { .n_masters = t[k].masters };
+                struct lock_facts f = { .n_masters = t[k].masters };
                 const char *whom;
 
                 for (unsigned n = 0; n < t[k].masters; n++) {
-                        struct turn_master *m = &f.masters[n];
+                        struct lock_master *m = &f.masters[n];
 
-                        *m = (struct turn_master){ .self = n == 0, .voter = true };
+                        *m = (struct lock_master){ .self = n == 0, .voter = true };
                         m->answers = n > 0 && n <= t[k].answer;
-                        m->in_step = n > 0 && n <= t[k].in_step;
+                        m->in_sync = n > 0 && n <= t[k].in_sync;
                         snprintf(m->name, sizeof m->name, "master-%u", n);
                 }
-                if (turn_budget(&f, &due, &whom) != t[k].why)
-                        fail_msg("row %u: %u", k, turn_budget(&f, &due, NULL));
-                if (t[k].why == TURN_WHY_VOTERS || t[k].why == TURN_WHY_APISERVER)
+                if (lock_budget(&f, &due, &whom) != t[k].why)
+                        fail_msg("row %u: %u", k, lock_budget(&f, &due, NULL));
+                if (t[k].why == LOCK_WHY_VOTERS || t[k].why == LOCK_WHY_APISERVER)
                         assert_string_not_equal(whom, "");
         }
 }
 
 static void test_a_witness_votes_and_is_no_other_api_server(void **state) {
-        struct turn_due api = { .step = TURN_STEP_APISERVER },
-                        machine = { .step = TURN_STEP_COMMAND, .by_command = true };
+        struct lock_due api = { .step = LOCK_STEP_APISERVER },
+                        machine = { .step = LOCK_STEP_COMMAND, .by_command = true };
         struct host h;
-        struct turn_master *m = h.facts.masters;
+        struct lock_master *m = h.facts.masters;
         const char *whom;
 
         (void)state;
-        host_init(&h, TURN_STEP_APISERVER);
+        host_init(&h, LOCK_STEP_APISERVER);
         m[2].witness = true;
         m[2].answers = false;
-        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_NOTHING);
+        assert_int_equal(lock_budget(&h.facts, &machine, NULL), LOCK_WHY_NOTHING);
         m[1].answers = false;
-        assert_int_equal(turn_budget(&h.facts, &api, &whom), TURN_WHY_APISERVER);
+        assert_int_equal(lock_budget(&h.facts, &api, &whom), LOCK_WHY_APISERVER);
         assert_string_equal(whom, "master-1");
 
         /* The only API server must not wait for another for ever. The votes still count. */
         m[1].witness = true;
-        assert_int_equal(turn_budget(&h.facts, &api, NULL), TURN_WHY_COMMAND);
+        assert_int_equal(lock_budget(&h.facts, &api, NULL), LOCK_WHY_COMMAND);
         api.last_week = true;
-        assert_int_equal(turn_budget(&h.facts, &api, NULL), TURN_WHY_NOTHING);
-        m[2].in_step = false;
-        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_VOTERS);
+        assert_int_equal(lock_budget(&h.facts, &api, NULL), LOCK_WHY_NOTHING);
+        m[2].in_sync = false;
+        assert_int_equal(lock_budget(&h.facts, &machine, NULL), LOCK_WHY_VOTERS);
 
         /* The witness itself stops no API server. */
         m[0].witness = true;
         m[1].witness = m[2].witness = false;
-        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_VOTERS);
-        m[2].in_step = true;
-        assert_int_equal(turn_budget(&h.facts, &machine, NULL), TURN_WHY_NOTHING);
+        assert_int_equal(lock_budget(&h.facts, &machine, NULL), LOCK_WHY_VOTERS);
+        m[2].in_sync = true;
+        assert_int_equal(lock_budget(&h.facts, &machine, NULL), LOCK_WHY_NOTHING);
 }
 
 int main(void) {

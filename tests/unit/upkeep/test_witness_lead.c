@@ -7,14 +7,14 @@
 
 /* A letter for each member. w: a witness; M: a master; m: without its API server; d: dead; l: a learner. */
 static long successor(const char *members) {
-        const struct look_master *to;
-        struct look l = { 0 };
+        const struct master_probe *to;
+        struct cluster_probe l = { 0 };
 
         for (const char *k = members; *k; k++)
-                l.v[l.n++] = (struct look_master){ .witness = *k == 'w',
-                                                   .votes = *k != 'l',
-                                                   .in_step = !strchr("dl", *k),
-                                                   .serves = *k == 'M' };
+                l.v[l.n++] = (struct master_probe){ .witness = *k == 'w',
+                                                    .votes = *k != 'l',
+                                                    .in_sync = !strchr("dl", *k),
+                                                    .serves = *k == 'M' };
         to = witness_successor(&l);
         return to ? to - l.v : -1;
 }

@@ -184,9 +184,13 @@ static int recover(struct recover *x, struct error *e) {
                 print_loss(x);
                 fflush(stdout);
         }
-        if ((r = recover_run(x, e)) == 0)
-                print_rest(x->config);
-        return r;
+        if ((r = recover_run(x, e)) < 0)
+                return r;
+        print_rest(x->config);
+        if (recover_in_standby(x))
+                clean_line(stderr, "triarch: warning: this master is in standby, so no node holds the VIP. "
+                                   "Run `triarch vip standby off`");
+        return 0;
 }
 
 static int refuse_options(const struct recover *x, const struct common *common, bool only_check,

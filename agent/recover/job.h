@@ -40,4 +40,7 @@ int recover_check(struct recover *x, struct error *e);
 int recover_plan(struct recover *x, struct error *e);
 int recover_run(struct recover *x, struct error *e);
 
+/* Tells whether the operator has put this master in standby, so that no node holds the VIP. */
+bool recover_in_standby(const struct recover *x);
+
 #endif

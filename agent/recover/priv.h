@@ -35,6 +35,9 @@ int recover_data_make(struct recover *x, struct error *e);
 int recover_data_swap(struct recover *x, struct error *e);
 bool recover_data_in_use(const struct recover *x);
 
+/* lock.c: ends a maintenance step that the loss of the other masters interrupted, and its standby. */
+int recover_lock_reset(const struct recover *x, struct error *e);
+
 /* pods.c: meanwhile the manifests lie below RECOVER_DIR, by their own paths. */
 bool recover_pod_is_stopped(const char *file); /* "etcd.yaml" is */
 int recover_pods_stop(struct recover *x, struct error *e);

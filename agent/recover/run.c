@@ -2,7 +2,6 @@
 #include "agent/base/clean.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
-#include "agent/maintenance/lock_journal.h"
 #include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
 #include "agent/recover/priv.h"
@@ -71,33 +70,11 @@ static int give_up(struct recover *x, struct error *e) {
         return remove_all(x, TRIARCH_TOKEN_DIR, e);
 }
 
-/* The new etcd has no record of the maintenance lock. If this master remembered the old record's number, it
- * would take that for an unnoticed restore and wait ten minutes for masters that no longer exist. */
-static int forget_lock_number(const struct recover *x, struct error *e) {
-        CLEANUP(freep) char *before = NULL;
-        char path[PATH_MAX], after[LOCK_JOURNAL_MAX];
-        struct lock_journal j;
-        size_t size;
-        int r;
-
-        if ((r = root_path(path, x->root, LOCK_JOURNAL)) < 0 ||
-            (r = file_read(path, LOCK_JOURNAL_MAX, &before, &size)) < 0)
-                return r == -ENOENT ? 0 : error_errno(e, r, path, "cannot be read");
-        lock_journal_parse(before, size, &j);
-        if (j.phase == LOCK_UNRECOGNIZED)
-                return 0;
-        j.seen = 0;
-        if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
-            (r = file_write(path, 0600, (gid_t)-1, after, strlen(after), 0)) < 0)
-                return error_errno(e, r, path, "cannot be written");
-        return 0;
-}
-
 /* One step, for a manifest may be put back between two runs. */
 static int change_data(struct recover *x, struct error *e) {
         int r = recover_pods_stop(x, e);
 
-        return r < 0 || (r = recover_data_swap(x, e)) < 0 ? r : forget_lock_number(x, e);
+        return r < 0 || (r = recover_data_swap(x, e)) < 0 ? r : recover_lock_reset(x, e);
 }
 
 static int publish(struct recover *x, struct error *e) {

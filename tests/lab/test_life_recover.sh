@@ -1,5 +1,6 @@
 #!/bin/bash
-# Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third, and a new master joins.
+# Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
+# which is in standby for a maintenance at that moment, and a new master joins.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -8,30 +9,45 @@ pods() {
         k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place
 }
 
+in_standby() {
+        local name
+
+        for name in "${machines[@]}"; do
+                if metrics "$name" | grep '^triarch_vip_standby.* 1$' >/dev/null; then
+                        echo "$name"
+                fi
+        done
+}
+
 advises_recovery() {
-        timed on host3 triarch status
-        said '^quorum +lost' 'triarch recover --lost host1,host2'
+        timed on "$survivor" triarch status
+        said '^quorum +lost' "triarch recover --lost ($first,$second|$second,$first)"
 }
 
 workload_ensure
-masters='' kubectl_on=host3 cluster_ca=${cluster_ca/host1/host3}
+# The reboot in test_life_maintenance.sh leaves a master in standby for two minutes.
+survivor=$(in_standby)
+[ -n "$survivor" ] || { survivor=host3 && run host3 maintenance begin; }
+expect "$survivor is in standby" [ "$(in_standby)" = "$survivor" ]
+read -r first second < <(printf '%s\n' "${machines[@]}" | grep -vx "$survivor" | xargs)
+masters='' kubectl_on=$survivor cluster_ca=${cluster_ca/host1/$survivor}
 before=$(pods)
 k create configmap before-snapshot >/dev/null
-run host3 snapshot save /root/snapshot --force
-expect "the snapshot is complete" on host3 triarch snapshot check /root/snapshot
+run "$survivor" snapshot save /root/snapshot --force
+expect "the snapshot is complete" on "$survivor" triarch snapshot check /root/snapshot
 k create configmap after-snapshot >/dev/null
 
 mark
-machine_wipe host1
-machine_wipe host2
+machine_wipe "$first"
+machine_wipe "$second"
 expect "status says that the quorum is lost, and names recover" poll 30 advises_recovery
-shown=12 run host3 recover --from /root/snapshot --lost host1,host2
+shown=12 run "$survivor" recover --from /root/snapshot --lost "$first,$second"
 expect "recover succeeds" exited 0
-cluster_settle 120 host3
+cluster_settle 120 "$survivor"
 expect "the cluster has the snapshot's objects, and no later ones" \
         [ "$(k get configmaps -o name | grep -- -snapshot)" = configmap/before-snapshot ]
 on "$worker" systemctl restart kubelet # as the manual says
-expect "the lost Nodes are deleted, and the worker is Ready" poll 90 nodes_ready host3 "$worker"
+expect "the lost Nodes are deleted, and the worker is Ready" poll 90 nodes_ready "$survivor" "$worker"
 expect "the application's containers kept running" [ "$(pods)" = "$before" ]
 expect "CoreDNS runs on both remaining nodes" poll 120 dns_is_spread
 expect "the clients in the pod are served" wait_until 120 clients_served
@@ -40,14 +56,14 @@ experienced application
 expect "no request to the application failed" [ "$failed" = 0 ]
 expect "a new pod starts and resolves a name" new_pod_works
 
-on host3 triarch upkeep resume
-edit host3 'argument("scheduler", "v", "1")'
-timed on host3 timeout 180 triarch config apply -f /root/F "${quickly[@]}"
+on "$survivor" triarch upkeep resume
+edit "$survivor" 'argument("scheduler", "v", "1")'
+timed on "$survivor" timeout 180 triarch config apply -f /root/F "${quickly[@]}"
 expect "the first change does not wait for the lost masters: $seconds s" exited 0
 
-machine_boot host1
-wait_clocks host1
-cluster_join host1 host3
-cluster_settle 120 host1 host3
-expect "a new master joins, and reaches the pods" poll 30 reaches_pods host1
+machine_boot "$first"
+wait_clocks "$first"
+cluster_join "$first" "$survivor"
+cluster_settle 120 "$first" "$survivor"
+expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"
 finish

@@ -18,21 +18,23 @@ static bool ends_with(const char *path, const char *name) {
         return n >= m && !strcmp(path + n - m, name);
 }
 
-/* A socket on the command line is in no file, though this version would have it there. */
-static bool is_socket_alone(const struct adopt *a, const char *lines) {
+/* Tells whether the difference is the CRI socket. If the kubelet gets it as a flag, it is absent from the
+ * file where this version would put it. */
+static bool is_only_socket(const struct adopt *a, const char *lines) {
         static const char key[] = "\n\t\tcontainerRuntimeEndpoint: ";
 
         return a->node.socket_by_flag && !strncmp(lines, key, sizeof key - 1);
 }
 
-/* Kubelets from 1.35 on do not start with it, and an upgrade by other hands than kubeadm's leaves it. */
+/* Warns about a flag with which kubelet 1.35 and later do not start. Upgrades done without kubeadm leave
+ * it in place. */
 static void check_pause_flag(struct adopt *a, const char *runs, const char *text) {
         static const char flag[] = "--pod-infra-container-image";
 
         if (strstr(runs, flag) && !strstr(text, flag))
                 preflight_add(&a->found, PREFLIGHT_WARNING, "KubeletFlags",
-                              "/var/lib/kubelet/kubeadm-flags.env has %s, with which a kubelet from 1.35 on "
-                              "does not start: take it away before the kubelet is upgraded",
+                              "/var/lib/kubelet/kubeadm-flags.env contains %s, with which kubelet 1.35 and "
+                              "later do not start. Remove the flag before you upgrade the kubelet",
                               flag);
 }
 
@@ -46,11 +48,12 @@ static void add_differs(struct adopt *a, const struct phase_file *f, const char 
                 check_pause_flag(a, runs, f->text);
         } else
                 found = file_differences(runs, n, f->text, f->size, lines, sizeof lines);
-        if (found == 0 || (found == 1 && is_socket_alone(a, lines)))
+        if (found == 0 || (found == 1 && is_only_socket(a, lines)))
                 return;
         preflight_path_name(name, "FileContent", f->path);
-        preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s is not what this configuration gives:%s%s",
-                      f->path, *lines ? "" : " ", *lines ? lines : otherwise);
+        preflight_add(&a->found, PREFLIGHT_ERROR, name,
+                      "%s differs from the file that this configuration would generate:%s%s", f->path,
+                      *lines ? "" : " ", *lines ? lines : otherwise);
 }
 
 static int check_file(struct adopt *a, const char *path, const char *text, size_t size, struct error *e) {
@@ -66,10 +69,10 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
         if (r == 1)
                 return 0;
         if (r == 0 && a->node.socket_by_flag && ends_with(path, "/instance-config.yaml"))
-                return 0; /* the next `kubeadm upgrade` makes it from the flag */
+                return 0; /* the next `kubeadm upgrade` creates it from the flag */
         preflight_path_name(name, "FileExisting", path);
         if (r == 0) {
-                preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s is not there", path);
+                preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s does not exist", path);
                 return 0;
         }
         if (r != -EEXIST || root_path(real, a->root, path) < 0 || file_read(real, FILE_MAX, &runs, &n) < 0) {
@@ -88,14 +91,14 @@ static int check_template(struct adopt *a, const struct tmpl_values *values, con
         int r = tmpl_render(name, values, &text, &size, &why);
 
         if (r < 0)
-                return error_set(e, EXIT_INPUT, "cannot render %s: %s", name,
+                return error_set(e, EXIT_INPUT, "failed to render %s: %s", name,
                                  *why.what ? why.what : strerror(-r)),
                        r;
         return check_file(a, tmpl_path(name, NULL), text, size, e);
 }
 
 static int check_files(struct adopt *a, struct error *e) {
-        /* The unit's drop-in is of kubelet's package, and stays as it is. */
+        /* The unit's drop-in belongs to the kubelet's package, and is left as it is. */
         static const char *const names[] = { "etcd",           "kube-apiserver", "kube-controller-manager",
                                              "kube-scheduler", "kubelet-config", "kubelet-instance-config",
                                              "kubelet-flags" };
@@ -108,7 +111,7 @@ static int check_files(struct adopt *a, struct error *e) {
         if ((r = phase_values_new(&a->ctx, &v, e)) < 0 ||
             (r = static_pod_load(a->root, "kube-apiserver", &api, e)) < 0)
                 return r;
-        /* The proxy that counts is the one that kubeadm ran with, not the one of this shell. */
+        /* Use the proxy settings that kubeadm ran with, not those of this shell. */
         values = *phase_values_get(v);
         values.proxy_envs = proxies;
         values.n_proxy_envs = phase_pod_proxies(&api, a->config, proxies, MAX_PROXIES);
@@ -129,14 +132,14 @@ static void check_notes(struct adopt *a) {
 
                 if (!n->refusal) {
                         clean_line(stdout, "[keepalived] %s:%u: %s%s", n->file, n->line,
-                                   n->read_as ? "" : "not taken over: ", n->text);
+                                   n->read_as ? "" : "not imported: ", n->text);
                         continue;
                 }
                 snprintf(name, sizeof name, "Keepalived-%s", n->refusal);
                 preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s:%u: %s", n->file, n->line, n->text);
         }
         if (k->n_notes_more > 0)
-                printf("[keepalived] and %zu statements more that are not taken over\n", k->n_notes_more);
+                printf("[keepalived] %zu more statements are not imported\n", k->n_notes_more);
 }
 
 static bool in_own_network(const struct ifaddrs *all, const struct keepalived_address *a) {
@@ -152,7 +155,8 @@ static bool in_own_network(const struct ifaddrs *all, const struct keepalived_ad
         return false;
 }
 
-/* An address of keepalived's brings its network with it; one of triarch's does not. */
+/* Checks that the machine has its own address in each VIP's network. keepalived adds a VIP with a route to
+ * its network, but triarch does not. */
 static void check_networks(struct adopt *a) {
         struct ifaddrs *all = NULL;
 
@@ -164,15 +168,15 @@ static void check_networks(struct adopt *a) {
 
                         if (v->prefix < vrrp_ip_bits(&v->ip) && !in_own_network(all, v))
                                 preflight_add(&a->found, PREFLIGHT_ERROR, "Keepalived-Network",
-                                              "%s/%u is this machine's only address in that network; "
-                                              "triarch's addresses bring no network: give the interface an "
-                                              "address of its own there",
+                                              "%s/%u is this machine's only address in that network, and "
+                                              "triarch adds no network route for a VIP. Give the interface "
+                                              "its own address in that network",
                                               vrrp_ip_text(&v->ip).v, v->prefix);
                 }
         freeifaddrs(all);
 }
 
-/* Under a root nothing runs, and only the manifests tell. */
+/* Checks the static pods. With --root nothing is running, so only the manifests are checked. */
 static void check_pods(struct adopt *a) {
         const struct adopt_pods *p = &a->pods;
         char state[32] = "";
@@ -180,19 +184,19 @@ static void check_pods(struct adopt *a) {
         if (*p->kube_vip)
                 preflight_add(&a->found, PREFLIGHT_ERROR, "StaticPod-kube-vip",
                               KUBE_MANIFESTS_DIR
-                              "/%s would have the address, too: move it out of the folder first",
+                              "/%s would also claim the VIP. Move the manifest out of that directory first",
                               p->kube_vip);
         if (*p->balancer)
                 clean_line(stdout,
-                           "[adopt] " KUBE_MANIFESTS_DIR "/%s stays: the address leads to it as before",
+                           "[adopt] " KUBE_MANIFESTS_DIR
+                           "/%s stays in place and continues to receive the VIP's traffic",
                            p->balancer);
         if (adopt_is_pod(a->unit) && a->found.bus &&
             unit_state(a->found.bus, "keepalived.service", state, NULL) == 0 && !strcmp(state, "active"))
-                preflight_add(
-                        &a->found, PREFLIGHT_ERROR, "Service-keepalived",
-                        "keepalived runs twice: as keepalived.service, and from %s; end the one that is not "
-                        "meant",
-                        a->unit);
+                preflight_add(&a->found, PREFLIGHT_ERROR, "Service-keepalived",
+                              "keepalived is running twice: as keepalived.service and from %s. Stop the one "
+                              "that you do not use",
+                              a->unit);
 }
 
 static void check_unit(struct adopt *a) {
@@ -208,21 +212,22 @@ static void check_unit(struct adopt *a) {
                 if (!active && !a->found.rerun && vrrp_address_is_here(&k->addresses[0].ip))
                         preflight_add(
                                 &a->found, PREFLIGHT_ERROR, "Service-keepalived",
-                                "%s is here, and %s is %s: who has put it here? --keepalived-unit names "
-                                "another unit",
+                                "VIP %s is on this machine, but %s is %s, so something else has added it. If "
+                                "keepalived runs in another unit, specify it with --keepalived-unit",
                                 vrrp_ip_text(&k->addresses[0].ip).v, a->unit, state);
                 if (active && k->use_vmac)
                         preflight_add(&a->found, PREFLIGHT_ERROR, "Keepalived-use_vmac",
-                                      "%s: two programs cannot have the virtual MAC at a time: stop %s "
-                                      "first (another machine takes the address over), then run this again",
+                                      "%s: keepalived and triarch cannot use the virtual MAC at the same "
+                                      "time. Stop %s first (another machine takes over the VIP), then run "
+                                      "this command again",
                                       k->name, a->unit);
         }
         if (!active && !a->found.rerun)
                 preflight_add(&a->found, PREFLIGHT_WARNING, "Service-keepalived",
-                              "%s is %s: the agent is started as one more backup", a->unit, state);
+                              "%s is %s, so the agent will start as an additional backup", a->unit, state);
 }
 
-/* ---- all of it ---- */
+/* ---- all checks ---- */
 
 static void check_host(struct adopt *a) {
         static const struct preflight_check checks[] = {
@@ -235,7 +240,8 @@ static void check_host(struct adopt *a) {
 
         if (root_has(a->root, TRIARCH_CONFIG_FILE) && !a->found.rerun)
                 preflight_add(&a->found, PREFLIGHT_ERROR, "FileAvailable--etc-triarch-config.yaml",
-                              "%s is there: this machine is one of triarch's already", TRIARCH_CONFIG_FILE);
+                              "%s already exists: this machine is already managed by triarch",
+                              TRIARCH_CONFIG_FILE);
         if (*a->root) {
                 check_pods(a);
                 return;
@@ -265,7 +271,8 @@ int adopt_check(struct adopt *a, struct error *e) {
         if (!(errors = preflight_verdict(a->config, a->found.v, a->found.n, stderr)))
                 return 0;
         error_set(e, EXIT_PREFLIGHT,
-                  "%u %s; nothing was changed. --ignore-preflight-errors=NAME,... makes one a warning",
-                  errors, errors == 1 ? "thing is not as it must be" : "things are not as they must be");
+                  "%u %s; nothing was changed. To turn an error into a warning, use "
+                  "--ignore-preflight-errors=NAME,...",
+                  errors, errors == 1 ? "preflight check failed" : "preflight checks failed");
         return -EPERM;
 }

@@ -1,4 +1,4 @@
-/* keepalived's routers as an AgentConfiguration. */
+/* The conversion of keepalived's virtual routers into an AgentConfiguration. */
 #include "agent/adopt/master.h"
 #include "agent/base/duration.h"
 #include "templates/yaml_out.h"
@@ -8,7 +8,7 @@ enum {
         ADDRESS_TEXT = INET6_ADDRSTRLEN + 4,
         PRIORITY_MAX = 254,
         V2_INTERVAL_MAX_US = 40000000,
-        LEAST_PREFIX = 8
+        MIN_PREFIX = 8
 };
 
 static void pair(struct yaml_out *o, const char *key, const char *value) {
@@ -35,8 +35,9 @@ static void duration(struct yaml_out *o, const char *key, uint32_t us) {
         pair(o, key, value);
 }
 
-/* The smallest network that both are in, of the length that networks commonly have, or larger. Where there is
- * none the address is routed here: another address of the router is what finds the interface. */
+/* Returns the longest prefix, at most the usual /24 or /64, that contains both addresses. If there is
+ * none, the VIP is routed to this machine, and another address of the virtual router identifies the
+ * interface. */
 static uint8_t common_prefix(const struct vrrp_ip *ip, const char *self) {
         uint8_t usual = ip->family == AF_INET ? 24 : 64, n = usual;
         struct vrrp_ip own;
@@ -45,11 +46,12 @@ static uint8_t common_prefix(const struct vrrp_ip *ip, const char *self) {
                 return usual;
         while (n > 0 && !vrrp_ip_same_network(ip, &own, n))
                 n--;
-        return n < LEAST_PREFIX ? usual : n;
+        return n < MIN_PREFIX ? usual : n;
 }
 
-/* keepalived puts an address without a prefix length on the interface as a host's alone (/32), and so does
- * triarch with every address. Its configuration has the network's length, by which it knows the interface. */
+/* Returns the prefix length for the configuration. keepalived adds an address that has no prefix length as
+ * a host address (/32), and triarch does that with every VIP. But triarch's configuration needs the
+ * network's prefix length to find the interface. */
 static uint8_t network_prefix(const struct adopt_vip *v, const struct keepalived_address *a) {
         uint8_t known;
 
@@ -72,8 +74,8 @@ static void address(struct yaml_out *o, const struct adopt_vip *v, const struct 
         yaml_out_text(o, value);
 }
 
-/* The endpoint's is the first; keepalived has a link-local one there in IPv6. Their order is no matter to it.
- */
+/* Writes the addresses with the endpoint's address first. In IPv6, keepalived has a link-local address
+ * first, but the order does not matter to it. */
 static void addresses(struct yaml_out *o, const struct adopt_vip *v, const struct keepalived_instance *i) {
         yaml_out_plain(o, "address");
         yaml_out_list(o);
@@ -93,7 +95,8 @@ static void member(struct yaml_out *o, const char *name, const char *address) {
         yaml_out_map_end(o);
 }
 
-/* Many give all machines the same list, this one's own address in it. */
+/* Tells whether peer k is this machine or a duplicate. Many operators give all machines the same list,
+ * which includes the machine's own address. */
 static bool is_listed(const struct keepalived_instance *i, size_t k, const char *self) {
         if (!strcmp(vrrp_ip_text(&i->peers[k]).v, self))
                 return true;
@@ -103,7 +106,8 @@ static bool is_listed(const struct keepalived_instance *i, size_t k, const char 
         return false;
 }
 
-/* keepalived knows its peers by address alone: that is their name until the list is another one. */
+/* Writes the member list. keepalived knows its peers only by address, so their names are derived from it
+ * until the list is replaced. */
 static void members(struct yaml_out *o, const struct adopt_vip *v, const struct keepalived_instance *i) {
         struct vrrp_ip_text source = vrrp_ip_text(&i->source);
         const char *self = vrrp_ip_none(&i->source) ? v->self : source.v;
@@ -133,7 +137,8 @@ static bool has_endpoint(const char *host, const struct keepalived_instance *i) 
         return false;
 }
 
-/* What cannot be taken as it is has a refusal, and is here the nearest that can. */
+/* Writes one group. An unsupported setting has already produced a preflight error, and is written as the
+ * nearest supported value. */
 static void group(struct yaml_out *o, const struct adopt_vip *v, const struct keepalived_instance *i) {
         yaml_out_map(o);
         addresses(o, v, i);
@@ -151,7 +156,8 @@ static void group(struct yaml_out *o, const struct adopt_vip *v, const struct ke
         number(o, "version", i->version);
         if (i->use_vmac)
                 pair(o, "virtualMAC", "true");
-        /* A cluster whose endpoint answers nobody does not exist: strict mode has had no firewall here. */
+        /* A running cluster's endpoint does answer, so strict mode cannot have installed its firewall
+         * rules here. */
         if (i->no_accept && !(i->strict && has_endpoint(v->endpoint, i)))
                 pair(o, "accept", "false");
         number(o, "priority", i->priority < PRIORITY_MAX ? i->priority : PRIORITY_MAX);
@@ -182,7 +188,7 @@ int adopt_vip_text(const struct adopt_vip *v, char **ret, size_t *ret_size) {
         yaml_out_map(&o);
         pair(&o, "apiVersion", "triarch.dev/v1alpha1");
         pair(&o, "kind", "AgentConfiguration");
-        pair(&o, "cni", "none"); /* the cluster has its network already */
+        pair(&o, "cni", "none"); /* the cluster already has a pod network */
         yaml_out_plain(&o, "vip");
         yaml_out_list(&o);
         for (size_t i = 0; i < v->keepalived->n_instances; i++)

@@ -1,5 +1,5 @@
-/* `triarch drill`: the virtual address walks over all masters and back while this machine asks the API
- * through it. What decides is pure: the agent's report and etcd's members in, the way or a refusal out. */
+/* The plan for `triarch drill`, which moves the VIP to each master and back while this machine sends API
+ * requests through it. Planning is a pure function of the agent's status report and etcd's members. */
 #ifndef AGENT_ADOPT_DRILL_H
 #define AGENT_ADOPT_DRILL_H
 
@@ -10,15 +10,15 @@
 struct drill_plan {
         char address[46];
         unsigned vrid;
-        char owner[256];                  /* who has it before */
-        char to[CONFIG_MAX_MEMBERS][256]; /* one after the other; the last is the owner of before */
+        char owner[256];                  /* the VIP owner before the drill */
+        char to[CONFIG_MAX_MEMBERS][256]; /* in order; the last is the original owner */
         size_t n;
 };
-enum { DRILL_FRESH_MS = 1000 }; /* members report ten times as often by default */
+enum { DRILL_FRESH_MS = 1000 }; /* by default, members report ten times within this period */
 
-/* From the report of daemon/status.h, the group of this virtualRouterID (0: the only one). etcd NULL: none is
- * asked. -EPERM with *e (EXIT_PREFLIGHT) names everything that is not as healthy as a drill needs, -EINVAL
- * (EXIT_INPUT) that there is no such group. */
+/* Plans a drill from the report of daemon/status.h, for the group with this virtualRouterID (0: the only
+ * group). If `etcd` is NULL, etcd is not checked. Returns -EPERM with *e (EXIT_PREFLIGHT), which lists
+ * every health problem that blocks the drill, or -EINVAL (EXIT_INPUT) if there is no such group. */
 int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned vrid, struct drill_plan *ret,
                struct error *e);
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdarg.h>
 
-/* All that is wrong in one message, so that one run tells everything. */
+/* Collects all problems into one message, so that a single run reports them all. */
 struct faults {
         char text[900];
         size_t used;
@@ -45,11 +45,13 @@ static const json_t *find_group(const json_t *report, unsigned vrid, size_t *ret
 
 static void check_group(const json_t *vip, struct faults *f) {
         if (strcmp(json_text(vip, "transport"), "sealed") != 0)
-                fault(f, "with transport ip nobody can say who follows: the highest priority does");
+                fault(f, "with transport ip, the next VIP owner cannot be chosen because the highest "
+                         "priority wins");
         if (*json_text(vip, "problem"))
-                fault(f, "%s does not run here: %s", json_text(vip, "address"), json_text(vip, "problem"));
+                fault(f, "VIP %s is not running on this node: %s", json_text(vip, "address"),
+                      json_text(vip, "problem"));
         else if (!*json_text(vip, "ownerName"))
-                fault(f, "nobody is known to have %s", json_text(vip, "address"));
+                fault(f, "VIP %s has no known owner", json_text(vip, "address"));
 }
 
 static void check_member(const json_t *m, struct faults *f) {
@@ -58,16 +60,17 @@ static void check_member(const json_t *m, struct faults *f) {
 
         if (!yes(m, "self") &&
             (!yes(m, "session") || !json_is_integer(age) || json_integer_value(age) >= DRILL_FRESH_MS))
-                fault(f, "%s is not heard", name);
+                fault(f, "%s is unreachable", name);
         else if (yes(m, "standby"))
-                fault(f, "%s stands by (triarch vip standby off, there)", name);
+                fault(f, "%s is in standby (run `triarch vip standby off` there)", name);
         else if (!yes(m, "witness") && strcmp(json_text(m, "class"), "healthy") != 0)
                 fault(f, "%s is %s%s%s", name,
-                      *json_text(m, "class") ? json_text(m, "class") : "of unknown health",
+                      *json_text(m, "class") ? json_text(m, "class") : "in an unknown state",
                       *json_text(m, "reason") ? ": " : "", json_text(m, "reason"));
 }
 
-/* Its own list of members may be on the way from one generation to the next. */
+/* Checks that all members use the same generation of the member list, which may be in the middle of a
+ * change. */
 static void check_generations(const json_t *members, const char *interface, struct faults *f) {
         json_int_t seen = -1;
         const json_t *m;
@@ -79,7 +82,7 @@ static void check_generations(const json_t *members, const char *interface, stru
                 if (strcmp(json_text(m, "interface"), interface) != 0)
                         continue;
                 if (seen >= 0 && g != seen) {
-                        fault(f, "the members' lists differ; wait until they are one");
+                        fault(f, "the nodes have different member lists (wait until they are in sync)");
                         return;
                 }
                 seen = g;
@@ -91,9 +94,9 @@ static void check_etcd(const struct etcd_members *etcd, struct faults *f) {
                 const struct etcd_member *m = &etcd->v[i];
 
                 if (!*m->name)
-                        fault(f, "etcd's member at %s has not started", m->peer_url);
+                        fault(f, "the etcd member at %s has not started", m->peer_url);
                 else if (m->learner)
-                        fault(f, "etcd's member %s is a learner yet", m->name);
+                        fault(f, "etcd member %s is still a learner", m->name);
         }
 }
 
@@ -116,7 +119,7 @@ static void check_members(const json_t *report, const json_t *vip, struct drill_
         }
         check_generations(members, json_text(vip, "interface"), f);
         if (p->n == 0)
-                fault(f, "there is no other master to walk to");
+                fault(f, "there is no other master to move the VIP to");
 }
 
 int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned vrid, struct drill_plan *ret,
@@ -128,13 +131,13 @@ int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned v
         *ret = (struct drill_plan){ 0 };
         if (!(vip = find_group(report, vrid, &n)))
                 return error_set(e, EXIT_INPUT,
-                                 vrid ? "--group: no virtual address here has the virtualRouterID %u"
-                                      : "the agent here has no virtual address",
+                                 vrid ? "--group: no VIP on this node has virtualRouterID %u"
+                                      : "the agent on this node has no VIP",
                                  vrid);
         if (n > 1)
                 return error_set(e, EXIT_INPUT,
-                                 "there are %zu virtual addresses; --group N names one by its "
-                                 "virtualRouterID (triarch vip status lists them)",
+                                 "there are %zu VIPs. Select one by its virtualRouterID with --group N; "
+                                 "`triarch vip status` lists them",
                                  n);
         snprintf(ret->address, sizeof ret->address, "%s", json_text(vip, "address"));
         snprintf(ret->owner, sizeof ret->owner, "%s", json_text(vip, "ownerName"));
@@ -145,6 +148,6 @@ int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned v
         add_step(ret, ret->owner);
         if (!f.used)
                 return 0;
-        error_set(e, EXIT_PREFLIGHT, "not healthy enough for a drill: %s", f.text);
+        error_set(e, EXIT_PREFLIGHT, "the cluster is not healthy enough for a drill: %s", f.text);
         return -EPERM;
 }

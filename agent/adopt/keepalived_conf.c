@@ -1,4 +1,4 @@
-/* keepalived's file as a whole: its definitions for all, and what stands beside them. */
+/* The top level of keepalived.conf: global_defs and the blocks next to it. */
 #include "agent/adopt/keepalived_conf_priv.h"
 #include "agent/base/decimal.h"
 #include <errno.h>
@@ -51,12 +51,12 @@ int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement
 
         if (s->n_words > 1 && decimal_parse(s->words[1], min, max, ret))
                 return 0;
-        snprintf(text, sizeof text, "must be a whole number, %llu to %llu", (unsigned long long)min,
+        snprintf(text, sizeof text, "must be an integer from %llu to %llu", (unsigned long long)min,
                  (unsigned long long)max);
         return keepalived_wrong(p, s, text);
 }
 
-/* "1", "0.25": seconds. The digits behind the sixth tell nothing more. */
+/* Parses seconds such as "1" or "0.25". Digits after the sixth decimal place are ignored. */
 bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us) {
         const char *dot = strchr(text, '.');
         uint64_t s, us = 0, digit = KEEPALIVED_SECOND_US / 10;
@@ -74,7 +74,7 @@ bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us) {
         return true;
 }
 
-/* on|off|true|false|yes|no, and nothing for on. -1: none of these. */
+/* Parses on|off|true|false|yes|no; a missing value means on. Returns -1 for anything else. */
 int keepalived_truth(const struct kstatement *s) {
         static const char *const on[] = { "on", "true", "yes" }, *const off[] = { "off", "false", "no" };
 
@@ -91,7 +91,7 @@ int keepalived_truth(const struct kstatement *s) {
 
 int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]) {
         if (s->n_words < 2 || !*s->words[1] || strlen(s->words[1]) > 15)
-                return keepalived_wrong(p, s, "must be the name of an interface, at most 15 bytes");
+                return keepalived_wrong(p, s, "must be an interface name of at most 15 bytes");
         snprintf(out, 16, "%s", s->words[1]);
         return 0;
 }
@@ -102,7 +102,7 @@ unsigned keepalived_version(struct keepalived_parsing *p, const struct kstatemen
         uint64_t v = 0;
 
         if (s->n_words < 2 || !decimal_parse(s->words[1], 2, 3, &v))
-                keepalived_read_as(p, s, "%s \"%.20s\" is neither 2 nor 3: keepalived passes over it",
+                keepalived_read_as(p, s, "%s \"%.20s\" is neither 2 nor 3, so keepalived ignores it",
                                    s->words[0], s->n_words > 1 ? s->words[1] : "");
         return (unsigned)v;
 }
@@ -129,9 +129,9 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_version", TAKEN, NULL, take_version },
         { "vrrp_strict", TAKEN, NULL, take_global_strict },
         { "default_interface", TAKEN, NULL, take_default_interface },
-        { "vrrp_mcast_group4", REFUSED, "triarch uses the group of the RFC, 224.0.0.18", NULL },
-        { "vrrp_mcast_group6", REFUSED, "triarch uses the group of the RFC, ff02::12", NULL },
-        { "net_namespace", REFUSED, "triarch works in the network namespace it is started in", NULL },
+        { "vrrp_mcast_group4", REFUSED, "triarch uses the standard multicast group, 224.0.0.18", NULL },
+        { "vrrp_mcast_group6", REFUSED, "triarch uses the standard multicast group, ff02::12", NULL },
+        { "net_namespace", REFUSED, "triarch runs in the network namespace in which it is started", NULL },
         { "router_id", NO_MATTER, NULL, NULL },
         { "process_names", NO_MATTER, NULL, NULL },
         { "script_user", NO_MATTER, NULL, NULL },
@@ -147,9 +147,9 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_garp_master_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_garp_master_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_garp_master_refresh", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
-        { "notification_email", LEFT, "triarch sends no mail", NULL },
-        { "notification_email_from", LEFT, "triarch sends no mail", NULL },
-        { "smtp_server", LEFT, "triarch sends no mail", NULL },
+        { "notification_email", LEFT, "triarch does not send email", NULL },
+        { "notification_email_from", LEFT, "triarch does not send email", NULL },
+        { "smtp_server", LEFT, "triarch does not send email", NULL },
         { "smtp_connect_timeout", NO_MATTER, NULL, NULL },
         { "vrrp_garp_lower_prio_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_garp_lower_prio_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
@@ -157,7 +157,7 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_garp_extra_if", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_min_garp", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_down_timer_adverts", LEFT, KEEPALIVED_THREE_INTERVALS, NULL },
-        { "vrrp_startup_delay", LEFT, "triarch begins when this machine is healthy", NULL },
+        { "vrrp_startup_delay", LEFT, "triarch joins the election when this machine is healthy", NULL },
         { "vmac_prefix", NO_MATTER, NULL, NULL },
         { "vmac_addr_prefix", NO_MATTER, NULL, NULL },
         { "vrrp_iptables", NO_MATTER, NULL, NULL },
@@ -166,12 +166,13 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_check_unicast_src", NO_MATTER, NULL, NULL },
         { "vrrp_lower_prio_no_advert", NO_MATTER, NULL, NULL },
         { "vrrp_higher_prio_send_advert", NO_MATTER, NULL, NULL },
-        { "lvs_sync_daemon", LEFT, "triarch balances no load by IPVS", NULL },
+        { "lvs_sync_daemon", LEFT, "triarch does not provide IPVS load balancing", NULL },
         { "checker_priority", NO_MATTER, NULL, NULL },
-        { "enable_snmp_vrrp", LEFT, "triarch has metrics instead of SNMP (docs/operating.md)", NULL },
+        { "enable_snmp_vrrp", LEFT, "triarch provides Prometheus metrics instead of SNMP (docs/operating.md)",
+          NULL },
 };
 
-/* ---- the whole ---- */
+/* ---- the whole file ---- */
 
 static const struct keepalived_keyword *find_keyword(const struct keepalived_keyword *table, size_t n,
                                                      const char *word) {
@@ -186,7 +187,7 @@ static int read_one(struct keepalived_parsing *p, const struct kstatement *s,
         const struct keepalived_keyword *k = find_keyword(table, n, s->words[0]);
 
         if (!k) {
-                keepalived_say(p, s, NULL, "%.60s: not known to triarch", s->words[0]);
+                keepalived_say(p, s, NULL, "%.60s: unknown to triarch", s->words[0]);
                 return 0;
         }
         if (k->meaning == LEFT)
@@ -216,14 +217,14 @@ static int read_instance(struct keepalived_parsing *p, const struct kstatement *
         int r = 0;
 
         if (s->n_words < 2)
-                return error_at(p->e, s->file, s->line, 0, "vrrp_instance needs a name");
+                return error_at(p->e, s->file, s->line, 0, "vrrp_instance requires a name");
         if (is_known(c, s->words[1])) {
-                keepalived_read_as(p, s, "a second vrrp_instance %.60s: keepalived passes over it",
+                keepalived_read_as(p, s, "vrrp_instance %.60s is a duplicate, so keepalived ignores it",
                                    s->words[1]);
                 return 0;
         }
         if (c->n_instances == KEEPALIVED_INSTANCES)
-                return error_at(p->e, s->file, s->line, 0, "more than %d vrrp_instances",
+                return error_at(p->e, s->file, s->line, 0, "too many vrrp_instance blocks: the limit is %d",
                                 KEEPALIVED_INSTANCES);
         p->instance = &c->instances[c->n_instances++];
         *p->instance = (struct keepalived_instance){ .name = s->words[1],
@@ -239,7 +240,7 @@ static int read_instance(struct keepalived_parsing *p, const struct kstatement *
         return r < 0 ? r : keepalived_finish_instance(p, s);
 }
 
-/* Many have one with a single router, for its notifications. */
+/* Accepts a sync group with a single instance, which many configurations use only for notifications. */
 static int read_sync_group(struct keepalived_parsing *p, const struct kstatement *s) {
         size_t n = 0;
 
@@ -247,46 +248,48 @@ static int read_sync_group(struct keepalived_parsing *p, const struct kstatement
                 if (!strcmp(s->block[i]->words[0], "group"))
                         n += s->block[i]->n_block;
         keepalived_say(p, s, n > 1 ? "vrrp_sync_group" : NULL,
-                       "vrrp_sync_group: in transport ip each router of triarch's is elected for itself");
+                       "vrrp_sync_group: with transport ip, triarch elects the owner of each virtual router "
+                       "independently");
         return 0;
 }
 
 static const struct keepalived_keyword top_keywords[] = {
-        { "global_defs", NO_MATTER, NULL, NULL }, /* has been read */
+        { "global_defs", NO_MATTER, NULL, NULL }, /* read in an earlier pass */
         { "vrrp_instance", TAKEN, NULL, read_instance },
-        { "vrrp_script", LEFT, "triarch has its own checks (docs/health.md)", NULL },
-        { "vrrp_track_process", LEFT, "triarch has its own checks (docs/health.md)", NULL },
-        { "track_file", LEFT, "triarch has its own checks (docs/health.md)", NULL },
-        { "vrrp_track_file", LEFT, "triarch has its own checks (docs/health.md)", NULL },
-        { "bfd_instance", LEFT, "triarch has its own checks (docs/health.md)", NULL },
+        { "vrrp_script", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
+        { "vrrp_track_process", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
+        { "track_file", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
+        { "vrrp_track_file", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
+        { "bfd_instance", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
         { "garp_group", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_sync_group", TAKEN, NULL, read_sync_group },
-        { "virtual_server", REFUSED, "triarch balances no load by IPVS; it would end with keepalived", NULL },
-        { "virtual_server_group", REFUSED, "triarch balances no load by IPVS", NULL },
+        { "virtual_server", REFUSED,
+          "triarch does not provide IPVS load balancing, so it would stop with keepalived", NULL },
+        { "virtual_server_group", REFUSED, "triarch does not provide IPVS load balancing", NULL },
         { "static_ipaddress", REFUSED,
-          "the address would be gone with keepalived: make it one of the "
-          "system's own network configuration",
+          "the address would be lost without keepalived. Move it to the system's network configuration",
           NULL },
-        { "static_routes", REFUSED, "the routes would be gone with keepalived", NULL },
-        { "static_rules", REFUSED, "the rules would be gone with keepalived", NULL },
+        { "static_routes", REFUSED, "the routes would be lost without keepalived", NULL },
+        { "static_rules", REFUSED, "the rules would be lost without keepalived", NULL },
 };
 
-/* The id is not seen in the file, and may be another one for who starts keepalived by hand. */
-static void tell_condition(struct keepalived_parsing *p) {
+/* Reports which ID the conditions were matched against. The ID is not in the file, and may differ if
+ * keepalived is started manually. */
+static void note_condition(struct keepalived_parsing *p) {
         const char *id;
         struct kstatement s = { 0 };
 
         if ((s.line = ktree_condition(p->conf->tree, &s.file, &id)))
-                keepalived_read_as(p, &s, "conditions (@ID) are read for the id \"%.60s\", this keepalived's",
-                                   id);
+                keepalived_read_as(p, &s,
+                                   "conditions (@ID) are evaluated with this keepalived's ID, \"%.60s\"", id);
 }
 
-/* Global definitions count wherever they stand. */
+/* Reads global_defs first, because it applies wherever it appears in the file. */
 static int read_tree(struct keepalived_parsing *p) {
         const struct ktree *t = p->conf->tree;
         int r = 0;
 
-        tell_condition(p);
+        note_condition(p);
         for (size_t i = 0; r == 0 && i < ktree_count(t); i++)
                 if (!strcmp(ktree_at(t, i)->words[0], "global_defs"))
                         r = read_global(p, ktree_at(t, i));
@@ -302,11 +305,11 @@ static int read_conf(struct keepalived_conf *c, const char *name, struct error *
         if (r < 0 || c->n_instances > 0)
                 return r;
         if (!p.no_address)
-                return error_at(e, name, 0, 0, "there is no vrrp_instance");
+                return error_at(e, name, 0, 0, "no vrrp_instance found");
         return error_at(e, p.no_address->file, p.no_address->line, 0,
-                        p.no_address->opens
-                                ? "%.100s has no virtual_ipaddress"
-                                : "virtual_ipaddress: \"%.100s\" is not an address, and there is no other",
+                        p.no_address->opens ? "%.100s has no virtual_ipaddress"
+                                            : "virtual_ipaddress: \"%.100s\" is not a valid IP address, and "
+                                              "no other address is configured",
                         p.no_address->words[p.no_address->opens]);
 }
 

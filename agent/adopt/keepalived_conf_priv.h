@@ -1,4 +1,5 @@
-/* What keepalived_conf.c (the file as a whole) and keepalived_instance.c (a vrrp_instance) share. */
+/* Internal definitions shared by keepalived_conf.c (the whole file) and keepalived_instance.c (one
+ * vrrp_instance). */
 #ifndef AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
 #define AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
 
@@ -7,8 +8,8 @@
 
 enum { KEEPALIVED_OWNER = 255 };
 #define KEEPALIVED_SECOND_US         UINT64_C(1000000)
-#define KEEPALIVED_THREE_INTERVALS   "triarch takes over after three intervals and its skew time"
-#define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the address in its own rhythm"
+#define KEEPALIVED_THREE_INTERVALS   "triarch takes over after three intervals plus the skew time"
+#define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the VIP on its own schedule"
 
 struct keepalived_global {
         unsigned version;
@@ -19,22 +20,21 @@ struct keepalived_parsing {
         struct keepalived_conf *conf;
         struct keepalived_global global;
         struct error *e;
-        const struct kstatement *no_address; /* the first that should be one, or the first instance without */
-        /* Of the instance that is read; a statement that is not there, or that keepalived passes over, is
-         * NULL. */
+        const struct kstatement *no_address; /* the first invalid address, or instance without addresses */
+        /* The state of the current instance. A statement is NULL if it is absent or keepalived ignores it. */
         struct keepalived_instance *instance;
         const struct kstatement *state, *priority_at, *nopreempt, *preempt_delay, *interval, *authentication,
                 *source;
         unsigned priority;
         bool master, strict, vrid_given, version_given, unicast;
-        int weights; /* sum of the positive ones */
+        int weights; /* sum of the positive weights */
 };
 
-/* What a keyword means to us. */
+/* How triarch treats a keyword. */
 enum keepalived_meaning {
-        NO_MATTER, /* for keepalived's own working, or triarch has its own way for the same */
-        LEFT,      /* not taken over: said */
-        REFUSED,   /* cannot be left out without a loss: said, and refused by its name */
+        NO_MATTER, /* internal to keepalived, or triarch has an equivalent */
+        LEFT,      /* not imported; produces a note */
+        REFUSED,   /* cannot be dropped safely; an error named after the keyword */
         TAKEN,
 };
 struct keepalived_keyword {
@@ -44,32 +44,34 @@ struct keepalived_keyword {
         int (*take)(struct keepalived_parsing *p, const struct kstatement *s);
 };
 
-/* A note for the user; with `refusal`, the name by which it can be ignored. */
+/* Adds a note for the operator. With `refusal`, the note is a preflight error that can be ignored by this
+ * name. */
 void keepalived_say(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
                     const char *fmt, ...) PRINTF_LIKE(4, 5);
-/* A note of what keepalived makes of a statement, where that is not what stands there: it is taken like that.
- */
+/* Adds a note that keepalived interprets a statement differently from how it is written. triarch uses
+ * keepalived's interpretation. */
 void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s, const char *fmt, ...)
         PRINTF_LIKE(3, 4);
-/* Errors of a statement: -EINVAL with *p->e. */
+/* Reports an invalid statement. Returns -EINVAL with *p->e. */
 int keepalived_wrong(const struct keepalived_parsing *p, const struct kstatement *s, const char *what);
 
-/* Values: of the second word, or of a text. */
+/* Parse a value from the statement's second word, or from a string. */
 int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement *s, uint64_t min,
                      uint64_t max, uint64_t *ret);
 bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us);
 int keepalived_truth(const struct kstatement *s);
 int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]);
 
-/* 2 or 3; 0 with a note: neither, which keepalived passes over. */
+/* Returns the VRRP version, 2 or 3. For any other value, which keepalived ignores, adds a note and returns
+ * 0. */
 unsigned keepalived_version(struct keepalived_parsing *p, const struct kstatement *s);
 
-/* The words of a vrrp_instance. */
+/* The keywords of a vrrp_instance. */
 extern const struct keepalived_keyword keepalived_words[];
 extern const size_t keepalived_n_words;
 
-/* When all of the instance s is read: what depends on other statements. One without addresses is taken back.
- */
+/* Resolves the settings that depend on other statements, after the whole instance `s` has been read. Drops
+ * an instance that has no addresses. */
 int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstatement *s);
 
 /* keepalived_address.c, keepalived_priority.c */

@@ -1,11 +1,11 @@
-/* Which id a keepalived compares its conditions with. */
+/* The configuration ID that keepalived matches its conditions against. */
 #include "agent/adopt/keepalived_lines.h"
 #include "agent/base/rootpath.h"
 #include "agent/util/file.h"
 
 enum { FILE_MAX = 1 << 16 };
 
-/* The value of -i or --config-id in the options of the service, as Debian and Red Hat have them. */
+/* Finds the value of -i or --config-id in the service's options file, as used by Debian and Red Hat. */
 static bool find_option(const char *text, char out[KLINES_ID_SIZE]) {
         static const char *const options[] = { "--config-id=", "--config-id ", "-i " };
 

@@ -1,8 +1,8 @@
-/* What stands in a vrrp_instance: the words, and what each means to us. */
+/* The keywords of a vrrp_instance, and how triarch treats each of them. */
 #include "agent/adopt/keepalived_conf_priv.h"
 #include "agent/base/decimal.h"
 
-enum { V2_INTERVAL_MAX_S = 255, LEAST_INTERVAL_US = 10000 };
+enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };
 #define INTERVAL_MAX_US  UINT64_C(40950000)
 #define INTERVAL_STEP_US UINT64_C(10000)
 
@@ -30,17 +30,16 @@ static int take_version(struct keepalived_parsing *p, const struct kstatement *s
         return 0;
 }
 
-/* Its limits and steps depend on the version: finish_interval(). */
+/* Reads advert_int. finish_interval() applies the limits and rounding, which depend on the version. */
 static int take_interval(struct keepalived_parsing *p, const struct kstatement *s) {
         uint64_t us = 0;
 
         if (s->n_words < 2 || !keepalived_seconds(s->words[1], V2_INTERVAL_MAX_S, &us) ||
-            us < LEAST_INTERVAL_US || us > V2_INTERVAL_MAX_S * KEEPALIVED_SECOND_US) {
-                keepalived_read_as(
-                        p, s,
-                        "advert_int \"%.20s\" is no number of seconds from 0.01 to 255: keepalived "
-                        "passes over it",
-                        s->n_words > 1 ? s->words[1] : "");
+            us < INTERVAL_MIN_US || us > V2_INTERVAL_MAX_S * KEEPALIVED_SECOND_US) {
+                keepalived_read_as(p, s,
+                                   "advert_int \"%.20s\" is not a number of seconds from 0.01 to 255, so "
+                                   "keepalived ignores it",
+                                   s->n_words > 1 ? s->words[1] : "");
                 return 0;
         }
         p->interval = s;
@@ -72,13 +71,15 @@ static int take_strict(struct keepalived_parsing *p, const struct kstatement *s)
 static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
         p->instance->use_vmac = true;
         if (s->n_words > 2)
-                keepalived_say(p, s, "VirtualMAC", "a virtual MAC of one's own; triarch uses the RFC's");
+                keepalived_say(
+                        p, s, "VirtualMAC",
+                        "a custom virtual MAC is not supported; triarch uses the standard VRRP MAC address");
         return 0;
 }
 
 static int take_source(struct keepalived_parsing *p, const struct kstatement *s) {
         if (s->n_words < 2 || vrrp_ip_parse(s->words[1], &p->instance->source) < 0)
-                return keepalived_wrong(p, s, "must be an address");
+                return keepalived_wrong(p, s, "must be an IP address");
         p->source = s;
         return 0;
 }
@@ -88,16 +89,17 @@ static int take_peer(struct keepalived_parsing *p, const struct kstatement *s) {
         struct vrrp_ip ip;
 
         if (i->n_peers == KEEPALIVED_PEERS)
-                return error_at(p->e, s->file, s->line, 0, "more than %d unicast peers", KEEPALIVED_PEERS);
+                return error_at(p->e, s->file, s->line, 0, "too many unicast peers: the limit is %d",
+                                KEEPALIVED_PEERS);
         if (vrrp_ip_parse(s->words[0], &ip) < 0)
-                keepalived_read_as(p, s, "unicast_peer %.64s is not an address: keepalived passes over it",
+                keepalived_read_as(p, s,
+                                   "unicast_peer %.64s is not a valid IP address, so keepalived ignores it",
                                    s->words[0]);
         else if (i->n_peers > 0 && ip.family != i->peers[0].family)
-                keepalived_read_as(
-                        p, s,
-                        "unicast_peer %.64s is of another family than the first: keepalived passes "
-                        "over it",
-                        s->words[0]);
+                keepalived_read_as(p, s,
+                                   "unicast_peer %.64s is not in the same address family as the first peer, "
+                                   "so keepalived ignores it",
+                                   s->words[0]);
         else
                 i->peers[i->n_peers++] = ip;
         return 0;
@@ -112,7 +114,8 @@ static int take_peers(struct keepalived_parsing *p, const struct kstatement *s) 
         return r;
 }
 
-/* Whether there is any depends on the version and the mode: finish_authentication(). */
+/* Records the block. finish_authentication() decides whether it applies, which depends on the version and
+ * strict mode. */
 static int take_authentication(struct keepalived_parsing *p, const struct kstatement *s) {
         p->authentication = s;
         return 0;
@@ -141,10 +144,10 @@ const struct keepalived_keyword keepalived_words[] = {
         { "track_interface", TAKEN, NULL, keepalived_take_tracked },
         { "track_process", TAKEN, NULL, keepalived_take_tracked },
         { "track_file", LEFT,
-          "triarch has its own checks (docs/health.md); what the file adds to the priority is not in "
-          "vip.priority",
+          "triarch has its own health checks (docs/health.md); vip.priority does not include the file's "
+          "contribution to the priority",
           NULL },
-        { "track_bfd", LEFT, "triarch has its own checks (docs/health.md)", NULL },
+        { "track_bfd", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
         { "native_ipv6", NO_MATTER, NULL, NULL },
         { "skip_check_adv_addr", NO_MATTER, NULL, NULL },
         { "debug", NO_MATTER, NULL, NULL },
@@ -156,40 +159,43 @@ const struct keepalived_keyword keepalived_words[] = {
         { "garp_master_refresh_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "garp_lower_prio_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "garp_lower_prio_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
-        { "notify", LEFT, "triarch runs no programs when the state changes", NULL },
-        { "notify_master", LEFT, "triarch runs no programs when the state changes", NULL },
-        { "notify_backup", LEFT, "triarch runs no programs when the state changes", NULL },
-        { "notify_fault", LEFT, "triarch runs no programs when the state changes", NULL },
-        { "notify_stop", LEFT, "triarch runs no programs when the state changes", NULL },
-        { "smtp_alert", LEFT, "triarch sends no mail", NULL },
-        { "dont_track_primary", LEFT, "triarch gives the address up when the link is down", NULL },
-        { "virtual_ipaddress_excluded", REFUSED, "every address of triarch's is in its advertisements",
+        { "notify", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_master", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_backup", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_fault", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_stop", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "smtp_alert", LEFT, "triarch does not send email", NULL },
+        { "dont_track_primary", LEFT, "triarch releases the VIP when the link is down", NULL },
+        { "virtual_ipaddress_excluded", REFUSED, "triarch includes every VIP in its advertisements", NULL },
+        { "virtual_routes", REFUSED, "triarch moves only addresses, not routes", NULL },
+        { "virtual_rules", REFUSED, "triarch moves only addresses, not routing rules", NULL },
+        { "use_ipvlan", REFUSED, "triarch supports only the interface itself or a virtual MAC", NULL },
+        { "use_vmac_addr", REFUSED, "triarch uses one virtual MAC per virtual router", NULL },
+        { "vmac_xmit_base", REFUSED, "triarch sends advertisements from the virtual MAC", NULL },
+        { "vrf", REFUSED, "triarch does not support VRFs", NULL },
+        { "old_unicast_checksum", REFUSED,
+          "triarch does not support the checksum of old keepalived versions. Remove this option on all "
+          "routers",
           NULL },
-        { "virtual_routes", REFUSED, "triarch moves addresses, no routes", NULL },
-        { "virtual_rules", REFUSED, "triarch moves addresses, no rules", NULL },
-        { "use_ipvlan", REFUSED, "triarch knows the interface itself, or a virtual MAC", NULL },
-        { "use_vmac_addr", REFUSED, "triarch has one virtual MAC for a router", NULL },
-        { "vmac_xmit_base", REFUSED, "triarch sends from the virtual MAC", NULL },
-        { "vrf", REFUSED, "triarch knows no VRF", NULL },
-        { "old_unicast_checksum", REFUSED, "the checksum of an old keepalived; take it away on all routers",
+        { "mcast_dst_ip", REFUSED, "triarch uses the standard multicast groups, 224.0.0.18 and ff02::12",
           NULL },
-        { "mcast_dst_ip", REFUSED, "triarch uses the groups of the RFC, 224.0.0.18 and ff02::12", NULL },
         { "down_timer_adverts", LEFT, KEEPALIVED_THREE_INTERVALS, NULL },
         { "garp_extra_if", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
-        { "notify_master_rx_lower_pri", LEFT, "triarch runs no programs when the state changes", NULL },
+        { "notify_master_rx_lower_pri", LEFT, "triarch does not run scripts on state changes", NULL },
         { "lower_prio_no_advert", NO_MATTER, NULL, NULL },
         { "higher_prio_send_advert", NO_MATTER, NULL, NULL },
         { "promote_secondaries", NO_MATTER, NULL, NULL },
         { "track_src_ip", NO_MATTER, NULL, NULL },
         { "unicast_fault_no_peer", NO_MATTER, NULL, NULL },
         { "kernel_rx_buf_size", NO_MATTER, NULL, NULL },
-        { "linkbeat_use_polling", LEFT, "triarch hears of the link from the kernel", NULL },
+        { "linkbeat_use_polling", LEFT, "triarch gets link state changes from the kernel", NULL },
 };
 const size_t keepalived_n_words = ARRAY_SIZE(keepalived_words);
 
-/* ---- when all of it is read ---- */
+/* ---- after the whole instance has been read ---- */
 
-/* Version 2 has whole seconds, version 3 hundredths up to 40.95 s: keepalived rounds. */
+/* Rounds the interval like keepalived: to whole seconds in version 2, and to centiseconds up to 40.95 s in
+ * version 3. */
 static void finish_interval(struct keepalived_parsing *p) {
         struct keepalived_instance *i = p->instance;
         uint64_t step = i->version == 2 ? KEEPALIVED_SECOND_US : INTERVAL_STEP_US;
@@ -199,18 +205,18 @@ static void finish_interval(struct keepalived_parsing *p) {
         if (i->version == 3 && us > INTERVAL_MAX_US)
                 us = INTERVAL_MAX_US;
         if (us != i->interval_us)
-                keepalived_read_as(p, p->interval, "advert_int %.20s: keepalived takes %g s in version %u",
+                keepalived_read_as(p, p->interval,
+                                   "advert_int %.20s: keepalived uses %g s in VRRP version %u",
                                    p->interval->words[1], (double)us / KEEPALIVED_SECOND_US, i->version);
         i->interval_us = (uint32_t)us;
         if (us > INTERVAL_MAX_US)
-                keepalived_say(
-                        p, p->interval, "AdvertisementInterval",
-                        "advert_int %.20s: triarch has 40.95 s at most; give less on all routers of this "
-                        "VRID first",
-                        p->interval->words[1]);
+                keepalived_say(p, p->interval, "AdvertisementInterval",
+                               "advert_int %.20s: triarch supports at most 40.95 s. Reduce it on all routers "
+                               "of this VRID first",
+                               p->interval->words[1]);
 }
 
-/* keepalived has authentication in version 2 alone, not in strict mode, and only with both words. */
+/* keepalived authenticates only in version 2, outside strict mode, and with both auth_type and auth_pass. */
 static void finish_authentication(struct keepalived_parsing *p) {
         const struct kstatement *s = p->authentication;
         const char *type = "", *why = NULL;
@@ -226,36 +232,35 @@ static void finish_authentication(struct keepalived_parsing *p) {
         if (!s)
                 return;
         if (p->instance->version == 3)
-                why = "VRRP version 3 has none";
+                why = "VRRP version 3 does not support it";
         else if (p->strict)
-                why = "strict mode has none";
+                why = "strict mode does not allow it";
         else if (strcmp(type, "PASS") != 0 && strcmp(type, "AH") != 0)
-                why = "there is no auth_type PASS or AH";
+                why = "auth_type is neither PASS nor AH";
         else if (!password)
-                why = "there is no auth_pass";
+                why = "auth_pass is missing";
         if (why)
-                keepalived_read_as(p, s, "authentication: %s; keepalived does none either", why);
+                keepalived_read_as(p, s, "authentication: %s, so keepalived does not authenticate either",
+                                   why);
         else
-                keepalived_say(
-                        p, s, "Authentication",
-                        "authentication %.20s: triarch speaks version 2 without it (it protected nobody: "
-                        "the password was on the wire); take it away on all routers of this VRID first, "
-                        "or change to version 3",
-                        type);
+                keepalived_say(p, s, "Authentication",
+                               "authentication %.20s: triarch does not support VRRP version 2 authentication "
+                               "(a password sent in clear text gives no protection). Remove it on all "
+                               "routers of this VRID first, or switch to version 3",
+                               type);
 }
 
-/* The owner accepts in strict mode, too. */
+/* Applies strict mode, which implies no_accept except for the VRRP address owner. */
 static void finish_accept(struct keepalived_parsing *p, const struct kstatement *s) {
         struct keepalived_instance *i = p->instance;
 
         i->strict = p->strict && !i->no_accept && i->priority != KEEPALIVED_OWNER;
         i->no_accept |= i->strict;
         if (i->strict)
-                keepalived_read_as(
-                        p, s,
-                        "%.60s: in strict mode keepalived drops what is sent to the address, where it "
-                        "finds a firewall to do so; the API's endpoint answers all the same",
-                        i->name);
+                keepalived_read_as(p, s,
+                                   "%.60s: in strict mode, keepalived drops packets sent to the VIP if a "
+                                   "firewall is available. The API endpoint continues to accept connections",
+                                   i->name);
 }
 
 int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstatement *s) {
@@ -271,9 +276,11 @@ int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstate
                 return 0;
         }
         if (p->unicast && i->n_peers == 0)
-                keepalived_read_as(p, s, "%.60s: unicast_peer is empty: keepalived uses multicast", i->name);
+                keepalived_read_as(p, s, "%.60s: unicast_peer is empty, so keepalived uses multicast",
+                                   i->name);
         if (i->n_peers == 0 && !vrrp_ip_none(&i->source))
-                keepalived_say(p, p->source, NULL, "%s: triarch sends from the interface's own address",
+                keepalived_say(p, p->source, NULL,
+                               "%s: triarch sends advertisements from the interface's own address",
                                p->source->words[0]);
         if (!*i->interface)
                 snprintf(i->interface, sizeof i->interface, "%s", p->global.interface);

@@ -20,15 +20,16 @@ static size_t name_size(const char *s) {
         return strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
 }
 
-static int alone(const struct expansion *x, const char *what) {
+static int unsupported(const struct expansion *x, const char *what) {
         return error_at(x->e, x->file, x->line, 0,
-                        "what stands behind \"%s\" is known to keepalived alone; give a file without it "
-                        "(--keepalived-conf)",
+                        "only keepalived can expand the expression after \"%s\". Specify a file without it "
+                        "with --keepalived-conf",
                         what);
 }
 
-static int too_much(const struct expansion *x) {
-        return error_at(x->e, x->file, x->line, 0, "the parameters make too much of this line");
+static int expansion_too_large(const struct expansion *x) {
+        return error_at(x->e, x->file, x->line, 0,
+                        "parameter expansion on this line is too large or too deeply nested");
 }
 
 static int no_memory(const struct expansion *x) {
@@ -46,7 +47,8 @@ static int define(struct expansion *x, const char *name, size_t n, const char *v
         while (i < k->n && (strncmp(k->names[i], name, n) != 0 || k->names[i][n]))
                 i++;
         if (i == KLINES_MAX_PARAMETERS)
-                return error_at(x->e, x->file, x->line, 0, "more than %d parameters", KLINES_MAX_PARAMETERS);
+                return error_at(x->e, x->file, x->line, 0, "too many parameters: the limit is %d",
+                                KLINES_MAX_PARAMETERS);
         if (i == k->n) {
                 if (!(k->names[i] = strndup(name, n)))
                         return no_memory(x);
@@ -57,8 +59,8 @@ static int define(struct expansion *x, const char *name, size_t n, const char *v
         return k->values[i] ? 0 : no_memory(x);
 }
 
-/* What "$NAME" or "${NAME}" at s stands for, and its size; NULL: nothing, and it stays. *own: for a value
- * that is made here. */
+/* Returns the value of the "$NAME" or "${NAME}" at s, with the length of that reference in *ret_size.
+ * Returns NULL if it is undefined and must be left as it is. `own` is the buffer for a computed value. */
 static const char *value_of(const struct expansion *x, const char *s, size_t *ret_size, char own[PATH_MAX]) {
         bool braces = s[1] == '{';
         const char *name = s + 1 + braces, *slash = strrchr(x->file, '/');
@@ -78,7 +80,7 @@ static const char *value_of(const struct expansion *x, const char *s, size_t *re
         return own;
 }
 
-/* The line with its first parameter replaced; *ret NULL: it has none. */
+/* Replaces the first parameter in the line. *ret is NULL if there is none. */
 static int substitute(struct expansion *x, const char *line, char **ret) {
         char own[PATH_MAX];
 
@@ -88,11 +90,11 @@ static int substitute(struct expansion *x, const char *line, char **ret) {
                 const char *value = value_of(x, s, &size, own);
 
                 if (!strncmp(s, "${_RANDOM", 9))
-                        return alone(x, "$");
+                        return unsupported(x, "$");
                 if (!value)
                         continue;
                 if (strlen(line) + strlen(value) > MAX_LINE)
-                        return too_much(x);
+                        return expansion_too_large(x);
                 return asprintf(ret, "%.*s%s%s", (int)(s - line), line, value, s + size) < 0 ? no_memory(x)
                                                                                              : 0;
         }
@@ -101,7 +103,7 @@ static int substitute(struct expansion *x, const char *line, char **ret) {
 
 /* ---- lines ---- */
 
-/* Behind "@ID" where it holds, else NULL. */
+/* Returns the text after "@ID" if the condition is true, or else NULL. */
 static const char *condition(struct expansion *x, const char *s) {
         bool not = s[1] == '^';
         const char *id = s + 1 + not ;
@@ -117,7 +119,7 @@ static const char *condition(struct expansion *x, const char *s) {
 
 static int put_line(struct expansion *x, const char *line, unsigned depth);
 
-/* A value of several lines: each has its own conditions, definitions and parameters. */
+/* Expands a multi-line value. Each line has its own conditions, definitions and parameters. */
 static int put_lines(struct expansion *x, char *lines, unsigned depth) {
         char *next = lines;
         int r = 0;
@@ -141,13 +143,13 @@ static int put_line(struct expansion *x, const char *line, unsigned depth) {
         if (depth > 0)
                 x->k->steps += 1 + (unsigned)(strlen(line) / STEP_BYTES);
         if (depth > MAX_DEPTH || x->k->steps > MAX_STEPS)
-                return too_much(x);
+                return expansion_too_large(x);
         while (is_blank(*s))
                 s++;
         if (*s == '@')
                 return (s = condition(x, s)) ? put_line(x, s, depth + 1) : 0;
         if (*s == '~' && !strncmp(s, "~SEQ", 4))
-                return alone(x, "~");
+                return unsupported(x, "~");
         n = *s == '$' ? name_size(s + 1) : 0;
         if (n > 0 && s[1 + n] == '=')
                 return define(x, s + 1, n, s + 2 + n);
@@ -160,8 +162,8 @@ static int put_line(struct expansion *x, const char *line, unsigned depth) {
         return fputs(s, x->out) < 0 ? no_memory(x) : 0;
 }
 
-/* Cuts the next line off the text, without its line break. A definition goes on behind a backslash at the end
- * of its line: *ret_breaks is 1 and more then, and 0 where the text ends without one. */
+/* Cuts the next line from the text, without its line break. A definition continues after a trailing
+ * backslash. *ret_breaks is the number of line breaks consumed, which is 0 if the text ends without one. */
 static char *cut_line(struct klines_source *s, unsigned *ret_breaks) {
         char *line = s->text, *at = line;
         bool defines = strchr("$@", line[strspn(line, " \t")]) != NULL;
@@ -184,7 +186,7 @@ static char *cut_line(struct klines_source *s, unsigned *ret_breaks) {
         }
 }
 
-/* Most lines are as they are. */
+/* Tells whether a line needs no expansion, which is the common case. */
 static bool is_plain(const char *line, size_t n) {
         return !memchr(line, '$', n) && !strchr("@~", line[strspn(line, " \t\r")]);
 }

@@ -1,7 +1,7 @@
-/* What keepalived does with the lines of its files before it reads them as statements: conditions ("@ID ...",
- * "@^ID ...") and parameters ("$NAME=VALUE", "$NAME", "${NAME}"), as keepalived.conf(5) has them.
+/* The line preprocessor of keepalived.conf(5), which runs before statements are parsed. It resolves
+ * conditions ("@ID ...", "@^ID ...") and parameters ("$NAME=VALUE", "$NAME", "${NAME}").
  *
- * Refused with file and line: repetitions (~SEQ) and random numbers. */
+ * Repetitions (~SEQ) and random numbers are rejected, with file and line. */
 #ifndef AGENT_ADOPT_KEEPALIVED_LINES_H
 #define AGENT_ADOPT_KEEPALIVED_LINES_H
 
@@ -10,34 +10,36 @@
 
 enum { KLINES_MAX_PARAMETERS = 64, KLINES_ID_SIZE = 256 };
 
-/* Ends a statement without beginning a line: between the lines that came out of one. */
+/* Separates the lines that one source line expands to. It ends a statement without advancing the line
+ * number. */
 #define KLINES_BREAK '\v'
 
-/* Parameters go on from file to file. */
+/* The preprocessor's state. Parameters carry over from file to file. */
 struct klines {
-        char id[KLINES_ID_SIZE]; /* what conditions compare with; "" from memory */
+        char id[KLINES_ID_SIZE]; /* the ID that conditions match; "" when parsing from memory */
         char *names[KLINES_MAX_PARAMETERS], *values[KLINES_MAX_PARAMETERS];
         size_t n;
-        unsigned steps; /* of work done: parameters can make much of little */
-        unsigned line;  /* the first condition; 0: there is none */
+        unsigned steps; /* work done, to limit the expansion of parameters */
+        unsigned line;  /* of the first condition; 0: there is none */
         char *file;     /* of that line */
 };
 
-/* The id of the keepalived of this host, or of the one below `root`: what its service's options say, or the
- * host name up to its first dot. */
+/* Determines the configuration ID of keepalived on this host, or under `root`: the ID in its service's
+ * options, or else the hostname up to the first dot. */
 void klines_id(const char *root, char out[KLINES_ID_SIZE]);
 
-/* A text on its way. The definitions of a file that is included count for the lines behind the include: so a
- * line is made when it is asked for. */
+/* A text that is being read. Lines are expanded on demand, because the definitions in an included file
+ * apply to the lines after the include. */
 struct klines_source {
-        char *text; /* NUL-terminated, is written to */
+        char *text; /* NUL-terminated; modified in place */
         const char *file;
-        unsigned line; /* 0 at first */
-        char *made;    /* the last line, where it is not in text */
+        unsigned line; /* initially 0 */
+        char *made;    /* the last line, if it was expanded */
 };
 
-/* The next line with its line break, or several where parameters have made them; valid until the next call.
- * Line breaks are as many as in the text. 1; 0: there is none; -EINVAL with *e, -ENOMEM. */
+/* Reads the next line with its line break, or several lines if parameters expand to them. The result is
+ * valid until the next call, and has as many line breaks as the source text. Returns 1, 0 at the end of
+ * the text, -EINVAL with *e, or -ENOMEM. */
 int klines_next(struct klines *k, struct klines_source *s, const char **ret, size_t *ret_size,
                 struct error *e);
 void klines_done(struct klines *k);

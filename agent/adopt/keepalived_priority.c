@@ -1,6 +1,6 @@
-/* Who a router of keepalived's is in the election: state, priority, what adds to it, and preemption. They
- * depend on each other, in whatever order they stand, so that they are judged when all of the instance is
- * read. Measured with keepalived 2.2.7. */
+/* The election settings of a keepalived instance: state, priority, weights and preemption. They depend on
+ * each other and may appear in any order, so they are evaluated after the whole instance has been read.
+ * The behavior was measured with keepalived 2.2.7. */
 #include "agent/adopt/keepalived_conf_priv.h"
 #include "agent/base/decimal.h"
 
@@ -13,7 +13,7 @@ int keepalived_take_state(struct keepalived_parsing *p, const struct kstatement 
         p->state = s;
         p->master = !strcmp(state, "MASTER");
         if (!p->master && strcmp(state, "BACKUP") != 0)
-                keepalived_read_as(p, s, "state \"%.20s\": keepalived takes it for BACKUP", state);
+                keepalived_read_as(p, s, "state \"%.20s\" is unknown, so keepalived uses BACKUP", state);
         return 0;
 }
 
@@ -21,7 +21,8 @@ int keepalived_take_priority(struct keepalived_parsing *p, const struct kstateme
         uint64_t v = PRIORITY_DEFAULT;
 
         if (s->n_words < 2 || !decimal_parse(s->words[1], 1, KEEPALIVED_OWNER, &v))
-                keepalived_read_as(p, s, "priority \"%.20s\" is no number from 1 to 255: keepalived takes %d",
+                keepalived_read_as(p, s,
+                                   "priority \"%.20s\" is not a number from 1 to 255, so keepalived uses %d",
                                    s->n_words > 1 ? s->words[1] : "", PRIORITY_DEFAULT);
         p->priority_at = s;
         p->priority = (unsigned)v;
@@ -44,11 +45,10 @@ int keepalived_take_preempt_delay(struct keepalived_parsing *p, const struct kst
 
         if (s->n_words < 2 || !keepalived_seconds(s->words[1], PREEMPT_DELAY_MAX, &us) ||
             us > PREEMPT_DELAY_MAX * KEEPALIVED_SECOND_US) {
-                keepalived_read_as(
-                        p, s,
-                        "preempt_delay \"%.20s\" is no number of seconds from 0 to 1000: keepalived "
-                        "passes over it",
-                        s->n_words > 1 ? s->words[1] : "");
+                keepalived_read_as(p, s,
+                                   "preempt_delay \"%.20s\" is not a number of seconds from 0 to 1000, so "
+                                   "keepalived ignores it",
+                                   s->n_words > 1 ? s->words[1] : "");
                 return 0;
         }
         p->preempt_delay = s;
@@ -56,9 +56,9 @@ int keepalived_take_preempt_delay(struct keepalived_parsing *p, const struct kst
         return 0;
 }
 
-/* ---- what adds to the priority ---- */
+/* ---- weights that add to the priority ---- */
 
-/* What is tracked by a name that stands elsewhere: the first definition counts. */
+/* The tracking lists, and the blocks that define their names. The first definition of a name wins. */
 static const struct tracked {
         const char *list, *definition;
 } tracked[] = {
@@ -80,19 +80,19 @@ static const struct kstatement *find_definition(const struct keepalived_parsing 
         return NULL;
 }
 
-/* "weight N [reverse]" from the i-th word on. What is beyond keepalived's 253 ends at priority 254 all the
- * same. */
+/* Parses "weight N [reverse]", starting at the i-th word. A weight above keepalived's limit of 253 results
+ * in priority 254 anyway. */
 static int add_weight(struct keepalived_parsing *p, const struct kstatement *s, size_t i) {
         const char *text = i + 1 < s->n_words ? s->words[i + 1] : "";
         bool negative = *text == '-';
         uint64_t v = 0;
 
         if (!decimal_parse(text + negative, 0, UINT32_MAX, &v))
-                return error_at(p->e, s->file, s->line, 0, "weight \"%.20s\" must be a number, -253 to 253",
-                                text);
+                return error_at(p->e, s->file, s->line, 0,
+                                "weight \"%.20s\" must be a number from -253 to 253", text);
         if (i + 2 < s->n_words && !strcmp(s->words[i + 2], "reverse") && v > 0)
                 keepalived_say(p, s, "ReverseWeight",
-                               "a reversed weight: which priority counts is not known here");
+                               "triarch cannot determine the effective priority with a reverse weight");
         else if (!negative)
                 p->weights += (int)(v < WEIGHT_MAX ? v : WEIGHT_MAX);
         return 0;
@@ -118,11 +118,11 @@ static int take_one_tracked(struct keepalived_parsing *p, const struct tracked *
                 k->definition ? find_definition(p, k->definition, t->words[0]) : NULL;
 
         if (k->definition && !definition) {
-                keepalived_read_as(p, t, "%s %.60s: there is no such %s; keepalived passes over it", k->list,
+                keepalived_read_as(p, t, "%s %.60s: no such %s is defined, so keepalived ignores it", k->list,
                                    t->words[0], k->definition);
                 return 0;
         }
-        keepalived_say(p, t, NULL, "%s %.60s: triarch has its own checks (docs/health.md)", k->list,
+        keepalived_say(p, t, NULL, "%s %.60s: triarch has its own health checks (docs/health.md)", k->list,
                        t->words[0]);
         if (t->n_words > 1 && !strcmp(t->words[1], "weight"))
                 return add_weight(p, t, 1);
@@ -141,9 +141,9 @@ int keepalived_take_tracked(struct keepalived_parsing *p, const struct kstatemen
         return r;
 }
 
-/* ---- all of it together ---- */
+/* ---- combining the settings ---- */
 
-/* A master that is given no priority is the owner of the address. */
+/* Computes the effective priority. State MASTER without a priority means the VRRP address owner (255). */
 static void finish_priority(struct keepalived_parsing *p, const struct kstatement *s) {
         int effective;
 
@@ -151,15 +151,16 @@ static void finish_priority(struct keepalived_parsing *p, const struct kstatemen
                 p->priority = p->master ? KEEPALIVED_OWNER : PRIORITY_DEFAULT;
         effective = (int)p->priority + p->weights;
         if (p->priority == KEEPALIVED_OWNER)
-                keepalived_say(
-                        p,
-                        p->priority_at ? p->priority_at
-                        : p->state     ? p->state
-                                       : s,
-                        "AddressOwner",
-                        "%s is the address owner's: it takes the address back whatever its health; give a "
-                        "priority of 254 at most (ignored: 254 is taken)",
-                        p->priority_at ? "priority 255" : "state MASTER without a priority, so 255,");
+                keepalived_say(p,
+                               p->priority_at ? p->priority_at
+                               : p->state     ? p->state
+                                              : s,
+                               "AddressOwner",
+                               "%s makes this router the VRRP address owner, which reclaims the VIP "
+                               "regardless of its health. Set a priority of at most 254. If you ignore this "
+                               "error, triarch uses 254",
+                               p->priority_at ? "priority 255"
+                                              : "state MASTER without a priority (which means 255)");
         else if (p->weights > 0)
                 p->priority = (unsigned)(effective < PRIORITY_MAX ? effective : PRIORITY_MAX);
         p->instance->priority = (uint8_t)p->priority;
@@ -171,14 +172,16 @@ void keepalived_finish_election(struct keepalived_parsing *p, const struct kstat
 
         finish_priority(p, s);
         owner = i->priority == KEEPALIVED_OWNER;
-        /* In strict mode only the owner begins as master; without a state the owner does. */
+        /* In strict mode only the address owner starts as master. Without a state, the address owner does
+         * too. */
         master = p->state ? p->master && (owner || !p->strict) : owner;
         i->nopreempt = p->nopreempt && !master && !owner;
         if (p->nopreempt && !i->nopreempt)
-                keepalived_read_as(p, p->nopreempt, "nopreempt has no effect with %s: keepalived preempts",
+                keepalived_read_as(p, p->nopreempt, "nopreempt has no effect with %s, so keepalived preempts",
                                    master ? "state MASTER" : "priority 255");
         if (p->preempt_delay && (master || p->strict)) {
-                keepalived_read_as(p, p->preempt_delay, "preempt_delay has no effect %s: keepalived takes 0",
+                keepalived_read_as(p, p->preempt_delay,
+                                   "preempt_delay has no effect %s, so keepalived uses 0",
                                    master ? "with state MASTER" : "in strict mode");
                 i->preempt_delay_us = 0;
         }

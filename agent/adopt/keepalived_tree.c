@@ -8,7 +8,7 @@
 enum { WORD_MAX = 1024, MAX_FILES = 64 };
 
 struct ktree {
-        struct kstatement top; /* its block is the file */
+        struct kstatement top; /* its block holds the top-level statements */
         char *files[MAX_FILES];
         size_t n_files, n_statements;
         struct klines lines;
@@ -19,12 +19,12 @@ enum token { T_WORD, T_LINE, T_OPEN, T_CLOSE, T_END };
 struct reader {
         struct ktree *tree;
         struct klines_source source;
-        const char *text, *end, *file; /* the line that is read */
-        const char *root;              /* NULL: includes are refused */
+        const char *text, *end, *file; /* the current line */
+        const char *root;              /* NULL: includes are rejected */
         unsigned line, depth;
         char word[WORD_MAX];
         size_t n_word;
-        bool again; /* the token is to be given once more */
+        bool again; /* return the same token again */
         enum token token;
         struct error *e;
 };
@@ -35,9 +35,9 @@ static int read_block(struct reader *r, struct kstatement *into, unsigned opened
 
 static int put(struct reader *r, char c) {
         if (c == '\0')
-                return error_at(r->e, r->file, r->line, 0, "a NUL byte; is this a text file?");
+                return error_at(r->e, r->file, r->line, 0, "unexpected NUL byte: expected a text file");
         if (r->n_word + 1 >= sizeof r->word)
-                return error_at(r->e, r->file, r->line, 0, "a word of more than %d bytes", WORD_MAX - 1);
+                return error_at(r->e, r->file, r->line, 0, "a word is longer than %d bytes", WORD_MAX - 1);
         r->word[r->n_word++] = c;
         r->word[r->n_word] = '\0';
         return 0;
@@ -57,7 +57,7 @@ static int read_quoted(struct reader *r) {
                         return k;
         }
         if (r->text == r->end || *r->text != quote)
-                return error_at(r->e, r->file, line, 0, "the quote %c is not closed on its line", quote);
+                return error_at(r->e, r->file, line, 0, "missing closing quote %c on this line", quote);
         r->text++;
         return 0;
 }
@@ -142,7 +142,7 @@ static int no_memory(struct reader *r) {
 
 static int append_word(struct reader *r, struct kstatement *s) {
         if (s->n_words == KTREE_MAX_WORDS)
-                return error_at(r->e, r->file, r->line, 0, "more than %d words in one statement",
+                return error_at(r->e, r->file, r->line, 0, "too many words in one statement: the limit is %d",
                                 KTREE_MAX_WORDS);
         if (!s->words && !(s->words = calloc(KTREE_MAX_WORDS, sizeof *s->words)))
                 return no_memory(r);
@@ -156,7 +156,8 @@ static int append(struct reader *r, struct kstatement *into, struct kstatement *
         struct kstatement **more;
 
         if (r->tree->n_statements++ == KTREE_MAX_STATEMENTS)
-                return error_at(r->e, r->file, r->line, 0, "more than %d statements", KTREE_MAX_STATEMENTS);
+                return error_at(r->e, r->file, r->line, 0, "too many statements: the limit is %d",
+                                KTREE_MAX_STATEMENTS);
         if (!(more = realloc(into->block, (into->n_block + 1) * sizeof *more)))
                 return no_memory(r);
         into->block = more;
@@ -164,7 +165,7 @@ static int append(struct reader *r, struct kstatement *into, struct kstatement *
         return 0;
 }
 
-/* The brace may stand on a line of its own. */
+/* Reads the statement's block, if any. The opening brace may be on a line of its own. */
 static int read_brace(struct reader *r, struct kstatement *s) {
         int k;
 
@@ -197,12 +198,12 @@ static int include_all(struct reader *r, const char *pattern, struct kstatement 
         int k = glob(pattern, GLOB_BRACE, NULL, &found);
 
         if (k != 0 && k != GLOB_NOMATCH)
-                return error_at(r->e, r->file, r->line, 0, "include: \"%s\" cannot be read", pattern + skip);
+                return error_at(r->e, r->file, r->line, 0, "include: failed to read \"%s\"", pattern + skip);
         for (size_t i = 0; k == 0 && i < found.gl_pathc; i++)
                 if (load_into(r, found.gl_pathv[i] + skip, into) < 0)
                         k = -EINVAL;
         globfree(&found);
-        return k == GLOB_NOMATCH ? 0 : k; /* as keepalived: none is no error */
+        return k == GLOB_NOMATCH ? 0 : k; /* as in keepalived, no match is not an error */
 }
 
 static int include(struct reader *r, const struct kstatement *s, struct kstatement *into) {
@@ -211,9 +212,9 @@ static int include(struct reader *r, const struct kstatement *s, struct kstateme
         int n;
 
         if (!r->root)
-                return error_at(r->e, s->file, s->line, 0, "an include cannot be followed from here");
+                return error_at(r->e, s->file, s->line, 0, "include is not supported in this input");
         if (s->n_words != 2 || r->token == T_OPEN)
-                return error_at(r->e, s->file, s->line, 0, "%s needs one file name", s->words[0]);
+                return error_at(r->e, s->file, s->line, 0, "%s requires exactly one file name", s->words[0]);
         n = snprintf(pattern, sizeof pattern, "%s%.*s%s", r->root,
                      *s->words[1] == '/' || !slash ? 0 : (int)(slash - r->file + 1), r->file, s->words[1]);
         if (n < 0 || (size_t)n >= sizeof pattern)
@@ -234,8 +235,7 @@ static int read_statement(struct reader *r, struct kstatement *into) {
                         return k;
         while (r->token == T_WORD);
         if (is_include(s->words[0])) {
-                r->again =
-                        r->token != T_LINE; /* and no look at the next line: what is included may define it */
+                r->again = r->token != T_LINE; /* no read-ahead: the include may define parameters */
                 return include(r, s, into);
         }
         return (k = read_brace(r, s)) < 0 ? k : append(r, into, &s);
@@ -245,8 +245,8 @@ static int read_block(struct reader *r, struct kstatement *into, unsigned opened
         int k;
 
         if (++r->depth > KTREE_MAX_DEPTH)
-                return error_at(r->e, r->file, r->line, 0, "blocks or files more than %d deep",
-                                KTREE_MAX_DEPTH);
+                return error_at(r->e, r->file, r->line, 0,
+                                "blocks or includes are nested more than %d levels deep", KTREE_MAX_DEPTH);
         for (;;) {
                 if ((k = next(r)) < 0)
                         return k;
@@ -258,16 +258,17 @@ static int read_block(struct reader *r, struct kstatement *into, unsigned opened
                                 return k;
                         break;
                 case T_OPEN:
-                        return error_at(r->e, r->file, r->line, 0, "a { that belongs to nothing");
+                        return error_at(r->e, r->file, r->line, 0, "unexpected { without a keyword");
                 case T_CLOSE:
                         if (!opened)
-                                return error_at(r->e, r->file, r->line, 0, "a } that closes nothing");
+                                return error_at(r->e, r->file, r->line, 0,
+                                                "unexpected } without a matching {");
                         r->depth--;
                         return 0;
                 case T_END:
                         if (opened)
                                 return error_at(r->e, r->file, opened, 0,
-                                                "the block that is opened here is not closed");
+                                                "missing } for the block that starts here");
                         r->depth--;
                         return 0;
                 }
@@ -283,20 +284,19 @@ static int read_text(struct reader *r, const char *text, size_t size, const char
         int k;
 
         if (size > KTREE_MAX_SIZE)
-                return error_at(r->e, name, 0, 0, "larger than %d bytes", KTREE_MAX_SIZE);
+                return error_at(r->e, name, 0, 0, "the file is larger than %d bytes", KTREE_MAX_SIZE);
         if (r->tree->n_files == MAX_FILES)
-                return error_at(r->e, name, 0, 0, "more than %d files are included", MAX_FILES);
+                return error_at(r->e, name, 0, 0, "too many included files: the limit is %d", MAX_FILES);
         if (!(r->file = r->tree->files[r->tree->n_files] = strdup(name)))
                 return no_memory(r);
         r->tree->n_files++;
         if (size >= 3 && !memcmp(text, mark, 3))
-                return error_at(
-                        r->e, name, 1, 0,
-                        "begins with a byte-order mark, for which keepalived does not know the first word "
-                        "and passes over its block; take the mark away, reload keepalived and see that it "
-                        "does what is meant");
+                return error_at(r->e, name, 1, 0,
+                                "the file begins with a byte order mark, so keepalived does not recognize "
+                                "the first keyword and ignores its block. Remove the mark, reload "
+                                "keepalived, and check that it behaves as intended");
         if (memchr(text, '\0', size))
-                return error_at(r->e, name, 0, 0, "has a NUL byte; is this a text file?");
+                return error_at(r->e, name, 0, 0, "unexpected NUL byte: expected a text file");
         if (!(copy = strndup(text, size)))
                 return no_memory(r);
         r->source = (struct klines_source){ .text = copy, .file = r->file };
@@ -307,7 +307,8 @@ static int read_text(struct reader *r, const char *text, size_t size, const char
         return k;
 }
 
-/* A reader of its own: the one that includes goes on behind its statement. */
+/* Reads a file with a separate reader, so that the including reader can continue after its include
+ * statement. */
 static int load_into(struct reader *from, const char *file, struct kstatement *into) {
         struct reader r = { .tree = from->tree, .root = from->root, .depth = from->depth, .e = from->e };
         CLEANUP(freep) char *text = NULL;
@@ -316,7 +317,7 @@ static int load_into(struct reader *from, const char *file, struct kstatement *i
         int k = root_path(real, from->root, file);
 
         if (k < 0 || (k = file_read(real, KTREE_MAX_SIZE, &text, &size)) < 0)
-                return error_at(from->e, file, 0, 0, "cannot be read: %s", strerror(-k));
+                return error_at(from->e, file, 0, 0, "failed to read: %s", strerror(-k));
         return read_text(&r, text, size, file, into);
 }
 

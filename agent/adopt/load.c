@@ -1,4 +1,5 @@
-/* keepalived's file, the node and kubeadm's configuration as one configuration of triarch's. */
+/* The loader that combines keepalived's file, the node's settings and kubeadm's configuration into one
+ * triarch configuration. */
 #include "agent/adopt/master.h"
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
@@ -33,7 +34,7 @@ static int config_map(struct kube *k, const char *name, const char *key, char **
         *ret = value ? strdup(value) : NULL;
         json_decref(o);
         if (!*ret)
-                return error_set(e, EXIT_FAILED, "the ConfigMap kube-system/%s has no %s", name, key),
+                return error_set(e, EXIT_FAILED, "the ConfigMap kube-system/%s has no key %s", name, key),
                        -ENOENT;
         return 0;
 }
@@ -81,8 +82,8 @@ static int kubeadm_text(struct adopt *a, char **ret, struct error *e) {
                 return config_read_file(a->in->kubeadm_config, ret, &size, e);
         if (*a->root)
                 return error_set(e, EXIT_INPUT,
-                                 "under --root no cluster can be asked: --kubeadm-config gives its "
-                                 "configuration"),
+                                 "cannot query the cluster with --root. Specify its configuration with "
+                                 "--kubeadm-config"),
                        -EINVAL;
         return from_cluster(a, ret, e);
 }
@@ -103,11 +104,11 @@ static bool is_given(const char *kubeadm, const char *field) {
 }
 
 struct endpoint {
-        char host[256]; /* "": not to be seen */
+        char host[256]; /* "": not found */
         unsigned port;  /* 0: none is given */
 };
 
-/* controlPlaneEndpoint; mistakes are found by who parses it all. */
+/* Extracts controlPlaneEndpoint. Errors are reported later, when the whole configuration is parsed. */
 static void find_endpoint(const char *kubeadm, struct endpoint *ret) {
         CLEANUP(ydocs_done) struct ydocs d = { 0 };
         struct error unused;
@@ -140,7 +141,7 @@ static uint8_t bits_of(const struct sockaddr *mask) {
         return n;
 }
 
-/* Of the network of this host that holds it. */
+/* Returns the prefix length of the local network that contains `ip`, or 0. */
 static uint8_t own_prefix(const struct vrrp_ip *ip) {
         struct ifaddrs *all = NULL;
         uint8_t found = 0;
@@ -160,7 +161,7 @@ static uint8_t own_prefix(const struct vrrp_ip *ip) {
         return found;
 }
 
-/* The command line's values win over what the files say. */
+/* Values from the command line take precedence over those from the files. */
 static struct config_flags flags_of(const struct adopt *a) {
         const struct adopt_node *n = &a->node;
         struct config_flags f = a->in->flags;
@@ -177,9 +178,9 @@ static struct config_flags flags_of(const struct adopt *a) {
         return f;
 }
 
-/* ---- who is to blame ---- */
+/* ---- mapping errors to their source ---- */
 
-/* Which statement of keepalived's a field was made from. */
+/* Returns the keepalived keyword that a configuration field was derived from. */
 static const char *statement_of(const char *field) {
         static const char *const table[][2] = {
                 { "address", "virtual_ipaddress" }, { "interface", "interface" },
@@ -204,7 +205,8 @@ static void blame_keepalived(const struct adopt *a, const struct keepalived_inst
         snprintf(e->file, sizeof e->file, "%s", file);
 }
 
-/* Which group of adopt_vip_text() has this line, counted from 1: each begins with its addresses. */
+/* Returns the index of the group in adopt_vip_text() that contains this line (counted from 1). Each group
+ * begins with its addresses. */
 static size_t group_at(const char *vip, unsigned line) {
         static const char begin[] = "- address:";
         size_t n = 0;
@@ -214,8 +216,8 @@ static size_t group_at(const char *vip, unsigned line) {
         return n ? n - 1 : 0;
 }
 
-/* The text that was read is made of several: an error in what comes of keepalived.conf is one there, and the
- * lines of kubelet-config have numbers of their own. `before`: how many lines are not of `vip`. */
+/* Maps an error in the combined text back to its source: keepalived.conf, or a ConfigMap with its own line
+ * numbers. `before` is the number of lines that precede `vip`. */
 static void blame(const struct adopt *a, const struct adopt_vip *v, const char *vip, unsigned before,
                   struct error *e) {
         const char *at = strstr(e->message, "vip"), *dot = at ? strchr(at, '.') : NULL;
@@ -233,7 +235,8 @@ static void blame(const struct adopt *a, const struct adopt_vip *v, const char *
         }
 }
 
-/* Interfaces are looked for when all is read: a message has no line then, but the name. */
+/* Locates an error about an interface. Interfaces are resolved after parsing, so the error has no line,
+ * but its message contains the name. */
 static void blame_interface(const struct adopt *a, struct error *e) {
         char name[24];
 
@@ -246,8 +249,8 @@ static void blame_interface(const struct adopt *a, struct error *e) {
         }
 }
 
-/* kubeadm accepts pod and service networks that overlap each other or the LAN, and a running cluster cannot
- * change them. The configuration gets allowNetworkOverlap only where it is invalid without. */
+/* kubeadm accepts pod and service networks that overlap each other or the LAN, and a running cluster
+ * cannot change them. allowNetworkOverlap is set only if the configuration is invalid without it. */
 static int parse_running(struct adopt *a, const char *text, struct config_flags *f, struct error *e) {
         const char *name = a->in->kubeadm_config ? a->in->kubeadm_config : "kubeadm-config";
         struct error overlap = { 0 };
@@ -317,23 +320,22 @@ static int no_keepalived(const struct adopt *a, const char *file, struct error *
         const struct adopt_pods *p = &a->pods;
 
         if (*p->keepalived)
-                return error_at(
-                        e, KUBE_MANIFESTS_DIR, 0, 0,
-                        "%s runs keepalived without a keepalived.conf of this host: write one that says what "
-                        "it does (its settings are in the manifest), and give it by --keepalived-conf",
-                        p->keepalived);
+                return error_at(e, KUBE_MANIFESTS_DIR, 0, 0,
+                                "%s runs keepalived without a keepalived.conf from this host. Write a "
+                                "keepalived.conf with the settings from the manifest, and specify it with "
+                                "--keepalived-conf",
+                                p->keepalived);
         if (*p->kube_vip)
-                return error_at(
-                        e, KUBE_MANIFESTS_DIR, 0, 0,
-                        "%s is kube-vip's, and adopt takes over from keepalived: write its address and "
-                        "interface into a file as a vrrp_instance, with a virtual_router_id that nobody has "
-                        "there, and the same on all masters; then, on one after the other, move the manifest "
-                        "out of the folder and run adopt --keepalived-conf FILE",
-                        p->kube_vip);
-        return error_at(
-                e, file, 0, 0,
-                "there is no such file; --keepalived-conf names another, and where no keepalived runs there "
-                "is nothing to adopt");
+                return error_at(e, KUBE_MANIFESTS_DIR, 0, 0,
+                                "%s runs kube-vip, but adopt takes over only from keepalived. Write a file "
+                                "with a vrrp_instance that has kube-vip's address and interface, and a "
+                                "virtual_router_id that is unused on this network and the same on all "
+                                "masters. Then, on one master at a time, move the manifest out of this "
+                                "directory and run `triarch adopt --keepalived-conf FILE`",
+                                p->kube_vip);
+        return error_at(e, file, 0, 0,
+                        "the file does not exist. Specify another one with --keepalived-conf. If keepalived "
+                        "does not run on this machine, there is nothing to adopt");
 }
 
 static int load_keepalived(struct adopt *a, struct error *e) {

@@ -7,7 +7,7 @@
 
 enum { FILE_MAX = 1 << 20 };
 
-/* 1: read, 0: it is not there. */
+/* Returns 1 if the file was read, or 0 if it does not exist. */
 static int read_file(const char *root, const char *file, char **ret, size_t *ret_size, struct error *e) {
         char path[PATH_MAX];
         int r = root_path(path, root, file);
@@ -17,7 +17,7 @@ static int read_file(const char *root, const char *file, char **ret, size_t *ret
         if (r == -ENOENT)
                 return 0;
         if (r < 0)
-                return error_at(e, file, 0, 0, "cannot be read: %s", pki_text_why(r)), -EINVAL;
+                return error_at(e, file, 0, 0, "failed to read: %s", pki_text_why(r)), -EINVAL;
         return 1;
 }
 
@@ -43,10 +43,9 @@ static int read_api_server(const char *root, struct adopt_node *node, struct err
         int r = static_pod_load(root, "kube-apiserver", &pod, e);
 
         if (r == -ENOENT)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "there is no /etc/kubernetes/manifests/kube-apiserver.yaml: this is no master that "
-                        "kubeadm has made");
+                return error_set(e, EXIT_FAILED,
+                                 "/etc/kubernetes/manifests/kube-apiserver.yaml does not exist: this machine "
+                                 "is not a master created by kubeadm");
         if (r < 0)
                 return r;
         snprintf(node->advertise_address, sizeof node->advertise_address, "%.63s",
@@ -62,7 +61,7 @@ static int read_etcd(const char *root, struct adopt_node *node, struct error *e)
         int r = static_pod_load(root, "etcd", &pod, e);
 
         if (r < 0)
-                return r == -ENOENT ? 0 : r; /* etcd is elsewhere */
+                return r == -ENOENT ? 0 : r; /* etcd is external */
         snprintf(node->name, sizeof node->name, "%.255s", flag_of(&pod, "name"));
         if (!strcmp(flag_of(&pod, "initial-cluster-state"), "existing"))
                 snprintf(node->initial_cluster, sizeof node->initial_cluster, "%.4095s",
@@ -70,7 +69,8 @@ static int read_etcd(const char *root, struct adopt_node *node, struct error *e)
         return 0;
 }
 
-/* From 1.34 on kubeadm has it in a file of its own; a flag that is left from before is what counts. */
+/* Reads the CRI socket. Since 1.34 kubeadm stores it in a separate file, but a flag left by an older
+ * version takes precedence. */
 static int read_cri_socket(const char *root, struct adopt_node *node, struct error *e) {
         static const char flag[] = "--container-runtime-endpoint=";
         CLEANUP(ydocs_done) struct ydocs d = { 0 };

@@ -1,4 +1,4 @@
-/* Certificates, keys and kubeconfigs of a running master: they are read and judged, and stay as they are. */
+/* The checks of a running master's certificates, keys and kubeconfigs, which are read but never changed. */
 #include "agent/adopt/master.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -22,7 +22,7 @@ static bool needs(const struct config *c, const char *path) {
         return c->etcd_external.endpoints.n == 0 || (!strstr(path, "/etcd/") && !strstr(path, "etcd-client"));
 }
 
-static bool all_there(struct adopt *a) {
+static bool all_exist(struct adopt *a) {
         char path[PATH_MAX], name[96];
         bool all = true;
 
@@ -57,12 +57,13 @@ static void on_file(void *userdata, enum pki_action action, const char *file) {
                               "%s has expired. Renew it first: kubeadm certs renew all", file);
 }
 
-static bool conf_fits(struct adopt *a, const struct pki_params *p, const char *name, struct pki_error *e) {
+static bool conf_matches(struct adopt *a, const struct pki_params *p, const char *name, struct pki_error *e) {
         return pki_kubeconfig_ensure(p, name, on_file, a, e) == 0;
 }
 
-/* Which of the cluster's two addresses, the endpoint's and the machine's own, kubeadm writes into which file
- * has changed over its versions, and an upgrade need not change it. Both lead to an API server. */
+/* Checks a kubeconfig, accepting either the control plane endpoint or the node IP as its server. kubeadm's
+ * choice for each file has changed between versions, and an upgrade may not update it. Both reach an API
+ * server. */
 static void check_conf(struct adopt *a, const struct pki_params *p, const char *name) {
         struct pki_params to_endpoint = *p, to_self = *p;
         struct pki_error e = { 0 }, unused = { 0 };
@@ -71,8 +72,8 @@ static void check_conf(struct adopt *a, const struct pki_params *p, const char *
         to_endpoint.bind_port = p->endpoint_port;
         to_self.endpoint_host = p->advertise_address;
         to_self.endpoint_port = p->bind_port;
-        if (conf_fits(a, p, name, &e) || conf_fits(a, &to_endpoint, name, &unused) ||
-            conf_fits(a, &to_self, name, &unused))
+        if (conf_matches(a, p, name, &e) || conf_matches(a, &to_endpoint, name, &unused) ||
+            conf_matches(a, &to_self, name, &unused))
                 return;
         preflight_add(&a->found, PREFLIGHT_ERROR, "PKI", "%.200s: %.400s", e.file, e.reason);
 }
@@ -84,7 +85,7 @@ int adopt_check_pki(struct adopt *a, struct error *e) {
         int r;
 
         warn_external(a);
-        if (!all_there(a))
+        if (!all_exist(a))
                 return 0;
         if ((r = phase_pki_params(&a->ctx, &p, e)) < 0)
                 return r;

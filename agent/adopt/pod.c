@@ -21,9 +21,10 @@ static const char *text(const struct ynode *map, const char *key) {
         return v && v->kind == YNODE_SCALAR ? v->value : "";
 }
 
-/* ---- which container it is ---- */
+/* ---- identifying the container ---- */
 
-/* The last part of "registry/osixia/keepalived:2.0.17@sha256:...". */
+/* Looks for `name` in the last path component of an image such as
+ * "registry/osixia/keepalived:2.0.17@sha256:...". */
 static bool is_image(const struct ynode *container, const char *name) {
         const char *image = text(container, "image"), *slash = strrchr(image, '/');
         const char *last = slash ? slash + 1 : image;
@@ -32,9 +33,10 @@ static bool is_image(const struct ynode *container, const char *name) {
         return at && at < last + strcspn(last, ":@");
 }
 
-/* ---- where its configuration is on the host ---- */
+/* ---- finding its configuration on the host ---- */
 
-/* keepalived's file in the container: where -f leads, or where images have it. */
+/* Tells whether `path` is keepalived's configuration file in the container: the argument of -f, or else a
+ * default path of common images. */
 static bool is_config(const struct ynode *container, const char *path) {
         static const char *const usual[] = { "/etc/keepalived/keepalived.conf",
                                              "/usr/local/etc/keepalived/keepalived.conf",
@@ -71,7 +73,8 @@ static const char *host_path(const struct ynode *spec, const char *volume) {
         return "";
 }
 
-/* A mount is the file itself, or a folder that has it. */
+/* Finds the host path of the configuration. The mount is either the file itself or a directory that
+ * contains it. */
 static void find_config(const char *root, const struct ynode *spec, const struct ynode *container,
                         char out[ADOPT_POD_FILE]) {
         const struct ynode *mounts = list(container, "volumeMounts");
@@ -96,10 +99,10 @@ static void find_config(const char *root, const struct ynode *spec, const struct
         }
 }
 
-/* ---- the folder ---- */
+/* ---- the manifest directory ---- */
 
-static void probe_master_at(const char *root, const char *name, const struct ynode *pod,
-                            struct adopt_pods *ret) {
+static void classify_pod(const char *root, const char *name, const struct ynode *pod,
+                         struct adopt_pods *ret) {
         const struct ynode *spec = ynode_get(pod, "spec");
         const struct ynode *containers = list(spec, "containers");
 
@@ -116,7 +119,7 @@ static void probe_master_at(const char *root, const char *name, const struct yno
         }
 }
 
-static void look_into(const char *root, const char *folder, struct adopt_pods *ret) {
+static void scan_manifests(const char *root, const char *folder, struct adopt_pods *ret) {
         const struct dirent *entry;
         char dir[PATH_MAX], path[PATH_MAX];
         DIR *d;
@@ -134,15 +137,15 @@ static void look_into(const char *root, const char *folder, struct adopt_pods *r
                     file_read(path, FILE_MAX, &file, &size) < 0 ||
                     ydocs_parse(file, size, "", &docs, &unused) < 0 || docs.n == 0)
                         continue;
-                probe_master_at(root, entry->d_name, docs.items[0], ret);
+                classify_pod(root, entry->d_name, docs.items[0], ret);
         }
         closedir(d);
 }
 
 void adopt_pods_find(const char *root, struct adopt_pods *ret) {
         *ret = (struct adopt_pods){ 0 };
-        look_into(root, ADOPT_KEPT, ret);
-        look_into(root, KUBE_MANIFESTS_DIR, ret);
+        scan_manifests(root, ADOPT_KEPT, ret);
+        scan_manifests(root, KUBE_MANIFESTS_DIR, ret);
 }
 
 /* ---- the manifest ---- */
@@ -167,9 +170,9 @@ static int move(const char *root, const char *from, const char *to, const char *
         if (r == 0 && renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_NOREPLACE) < 0)
                 r = errno == ENOENT && access(b, F_OK) == 0 ? 0 : -errno;
         if (r == 0 && (r = sync_dir(dir_b)) == 0 && (r = sync_dir(dir_a)) == -ENOENT)
-                r = 0; /* of an earlier run, which has removed the folder */
+                r = 0; /* an earlier run has removed the directory */
         if (r < 0)
-                return error_errno(e, r, NULL, "%s/%s cannot be moved to %s", from, name, to);
+                return error_errno(e, r, NULL, "failed to move %s/%s to %s", from, name, to);
         return r;
 }
 
@@ -182,6 +185,6 @@ int adopt_pod_restore(const char *root, const char *manifest, struct error *e) {
         int r = move(root, ADOPT_KEPT, KUBE_MANIFESTS_DIR, manifest, e);
 
         if (r == 0 && root_path(kept, root, ADOPT_KEPT) == 0)
-                rmdir(kept); /* where it is empty */
+                rmdir(kept); /* only if it is empty */
         return r;
 }

@@ -9,14 +9,14 @@
 
 enum { FILE_MAX = 1 << 20, MAX_IDS = 8, ID_SIZE = 40 };
 
-/* Old pods of the same name may have left their folders: all their ids count, and none of them has processes.
- */
+/* The IDs of all pods with this name. Old pods may have left their log directories behind; including them
+ * is harmless, because they have no processes. */
 struct ids {
         char v[MAX_IDS][ID_SIZE];
         size_t n;
 };
 
-/* "NAMESPACE_NAME-", with which the names of a static pod's folders begin. */
+/* Builds "NAMESPACE_NAME-", the prefix of the names of a static pod's log directories. */
 static bool read_prefix(const char *manifest, char out[300]) {
         CLEANUP(ydocs_done) struct ydocs d = { 0 };
         CLEANUP(freep) char *text = NULL;
@@ -34,7 +34,8 @@ static bool read_prefix(const char *manifest, char out[300]) {
         return true;
 }
 
-/* The kubelet's own id for a static pod is a hash, without the hyphens of the API server's ids. */
+/* Collects the pod's IDs. The kubelet's ID for a static pod is a hash, without the hyphens of the API
+ * server's UIDs. */
 static void find_ids(const char *prefix, struct ids *ids) {
         const struct dirent *entry;
         DIR *d = opendir(POD_LOGS);
@@ -61,7 +62,7 @@ static bool read_proc(const char *pid, const char *file, char *out, size_t size)
         return true;
 }
 
-static bool is_of(const char *pid, const struct ids *ids) {
+static bool is_in_pod(const char *pid, const struct ids *ids) {
         char text[4096];
 
         if (!read_proc(pid, "cgroup", text, sizeof text))
@@ -72,8 +73,8 @@ static bool is_of(const char *pid, const struct ids *ids) {
         return false;
 }
 
-/* SIGTERM has been sent to the process, which is stopped and has not seen it. */
-static bool is_asked(const char *pid) {
+/* Tells whether the process has a pending SIGTERM, which it cannot handle while it is frozen. */
+static bool has_pending_sigterm(const char *pid) {
         static const char key[] = "\nShdPnd:";
         char text[4096];
         const char *at;
@@ -96,10 +97,10 @@ int pod_signal(const char *manifest, int signal) {
         while ((entry = readdir(d))) {
                 pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
-                if (pid <= 1 || !is_of(entry->d_name, &ids))
+                if (pid <= 1 || !is_in_pod(entry->d_name, &ids))
                         continue;
                 if (signal == POD_ASKED)
-                        n += is_asked(entry->d_name);
+                        n += has_pending_sigterm(entry->d_name);
                 else
                         n += kill(pid, signal) == 0;
         }

@@ -1,7 +1,7 @@
-/* The hand-over. Two routers of one VRID on one host do not hear each other, and the others take them for
- * one: so the agent begins beside keepalived, as active where the address is here, and keepalived is ended
- * when the agent is seen to have taken over. Whoever kills this program in between leaves both, which is no
- * harm. */
+/* The handover from keepalived to the agent. Two routers with the same VRID on one host do not receive
+ * each other's advertisements, and their peers see them as one router. So the agent starts alongside
+ * keepalived, as active if the VIP is on this machine, and keepalived is stopped once the agent has taken
+ * over. If this program is killed in between, both keep running, which is harmless. */
 #include "agent/adopt/drill.h"
 #include "agent/adopt/master.h"
 #include "agent/base/clean.h"
@@ -18,14 +18,21 @@
 #define DROPIN_DIR "/run/systemd/system/triarch-agent.service.d"
 #define DROPIN     DROPIN_DIR "/50-adopt.conf"
 
-enum { UNIT_S = 90, HEALTHY_MS = 60000, POLL_MS = 50, SETTLE_MS = 3000, RHYTHM_MS = 10, QUESTION_MS = 1000 };
+enum {
+        UNIT_S = 90,
+        HEALTHY_MS = 60000,
+        POLL_MS = 50,
+        SETTLE_MS = 3000,
+        PROBE_INTERVAL_MS = 10,
+        PROBE_TIMEOUT_MS = 1000
+};
 
 struct handover {
         struct adopt *a;
         struct unit_bus *bus;
-        struct gap_meter *probe; /* NULL: nothing answers there, so nothing is measured */
+        struct gap_meter *probe; /* NULL: the VIP does not respond, so nothing is measured */
         char url[512], ca_file[PATH_MAX];
-        bool active; /* the agent is, for one address at least */
+        bool active; /* the agent holds at least one VIP */
 };
 
 static void handover_done(struct handover *h) {
@@ -33,13 +40,14 @@ static void handover_done(struct handover *h) {
         unit_bus_free(h->bus);
 }
 
-/* ---- what a client sees ---- */
+/* ---- measuring the outage that a client sees ---- */
 
 static int measure_begin(struct handover *h, const struct config *c, struct error *e) {
         const struct vip_config *v = config_vip(c);
-        struct gap_meter_question q = {
-                .url = h->url, .ca_file = h->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
-        };
+        struct gap_meter_question q = { .url = h->url,
+                                        .ca_file = h->ca_file,
+                                        .rhythm_ms = PROBE_INTERVAL_MS,
+                                        .timeout_ms = PROBE_TIMEOUT_MS };
         char host[CONFIG_HOST_PORT_SIZE];
         struct gap_meter_measure m;
         int r;
@@ -55,7 +63,8 @@ static int measure_begin(struct handover *h, const struct config *c, struct erro
         gap_meter_take(h->probe, &m);
         if (m.answered > 0)
                 return 0;
-        clean_line(stdout, "[adopt] %s does not answer (%s): no gap is measured", h->url, m.problem);
+        clean_line(stdout, "[adopt] %s does not respond (%s), so the outage will not be measured", h->url,
+                   m.problem);
         gap_meter_free(TAKE_PTR(h->probe));
         return 0;
 }
@@ -67,15 +76,15 @@ static void measure_end(struct handover *h) {
                 return;
         wait_pause(SETTLE_MS);
         gap_meter_take(h->probe, &m);
-        printf("[adopt] %s, asked from here every %d ms over a new connection: longest time without an "
-               "answer "
-               "%.1f ms, %u answers\n",
-               h->url, RHYTHM_MS, (double)m.gap_us / 1000, m.answered);
+        printf("[adopt] probed %s from this machine every %d ms with a new connection: longest time without "
+               "a response %.1f ms, %u responses\n",
+               h->url, PROBE_INTERVAL_MS, (double)m.gap_us / 1000, m.answered);
 }
 
-/* ---- the agent beside keepalived ---- */
+/* ---- the agent alongside keepalived ---- */
 
-/* Until keepalived is gone: the agent keeps the address, and when it is stopped it leaves it. */
+/* Writes a drop-in that applies until keepalived has stopped. With it, the agent keeps an existing VIP,
+ * and leaves the VIP in place if it is stopped. */
 static int put_dropin(struct handover *h, struct error *e) {
         char self[PATH_MAX] = "", text[PATH_MAX + 512];
         int n, r;
@@ -102,7 +111,7 @@ static int remove_dropin(struct handover *h, struct error *e) {
         return unit_daemon_reload(h->bus, e);
 }
 
-/* Every router runs, and has taken over whatever is here. */
+/* Tells whether every virtual router is running and has taken over its VIP if that is on this machine. */
 static bool is_ready(struct handover *h, const json_t *report, char why[256]) {
         const json_t *vip;
         bool ready = true;
@@ -122,14 +131,16 @@ static bool is_ready(struct handover *h, const json_t *report, char why[256]) {
                         continue;
                 ready = false;
                 snprintf(why, 256, "%s: %s", address ? address : "",
-                         problem && *problem ? problem : "it is here, and the agent has not taken it over");
+                         problem && *problem
+                                 ? problem
+                                 : "the VIP is on this machine, but the agent has not taken it over");
         }
         return ready;
 }
 
 static int wait_for_agent(struct handover *h, struct error *e) {
         struct waiting w = wait_begin(HEALTHY_MS * UINT64_C(1000), POLL_MS);
-        char why[256] = "it does not answer";
+        char why[256] = "it does not respond";
         struct error unused;
         json_t *report = NULL;
         bool ready = false;
@@ -148,7 +159,7 @@ static int wait_for_agent(struct handover *h, struct error *e) {
                                  why);
 }
 
-static int begin_agent(struct handover *h, struct error *e) {
+static int start_agent(struct handover *h, struct error *e) {
         struct adopt *a = h->a;
         int r;
 
@@ -160,7 +171,8 @@ static int begin_agent(struct handover *h, struct error *e) {
 
 /* ---- keepalived ---- */
 
-/* What keepalived gave a life without end had got the agent's lease of two seconds. */
+/* Makes the VIPs permanent again. keepalived added them without a lifetime, but the agent has set one of
+ * two seconds. */
 static void restore_addresses(const struct adopt *a) {
         for (size_t i = 0; i < a->keepalived->n_instances; i++) {
                 const struct keepalived_instance *k = &a->keepalived->instances[i];
@@ -171,8 +183,8 @@ static void restore_addresses(const struct adopt *a) {
         }
 }
 
-/* Nothing of keepalived's has been touched: the agent goes as if it had not been. */
-static void retreat(struct handover *h) {
+/* Rolls back a failed start of the agent. keepalived has not been touched at this point. */
+static void roll_back(struct handover *h) {
         struct adopt *a = h->a;
         bool changed, active;
         char state[32] = "";
@@ -190,7 +202,7 @@ static void retreat(struct handover *h) {
         adopt_state_remove(a->root);
 }
 
-static int end_keepalived(struct handover *h, struct error *e) {
+static int stop_keepalived(struct handover *h, struct error *e) {
         struct adopt_state *s = &h->a->state;
         int r;
 
@@ -199,8 +211,9 @@ static int end_keepalived(struct handover *h, struct error *e) {
         return r < 0 ? r : adopt_supervisor_end(h->bus, s->unit, h->active, e);
 }
 
-/* Those with keepalived's prefix length; the agent's own stay. */
-static int remove_left(const struct adopt *a, struct error *e) {
+/* Removes the addresses that keepalived left behind, which have its prefix length. The agent's own
+ * addresses stay. */
+static int remove_leftover_addresses(const struct adopt *a, struct error *e) {
         for (size_t i = 0; i < a->keepalived->n_instances; i++) {
                 const struct keepalived_instance *k = &a->keepalived->instances[i];
 
@@ -211,14 +224,14 @@ static int remove_left(const struct adopt *a, struct error *e) {
                                         : vrrp_address_remove(&v->ip, v->prefix, k->interface);
 
                         if (r < 0)
-                                return error_errno(e, r, NULL, "%s/%u cannot be removed from %s",
+                                return error_errno(e, r, NULL, "failed to remove %s/%u from %s",
                                                    vrrp_ip_text(&v->ip).v, v->prefix, k->interface);
                 }
         }
         return 0;
 }
 
-/* ---- the whole ---- */
+/* ---- the adoption ---- */
 
 static int begin(struct handover *h, struct error *e) {
         struct adopt *a = h->a;
@@ -245,26 +258,28 @@ static int hand_over(struct handover *h, struct error *e) {
 
         if ((r = measure_begin(h, a->config, e)) < 0)
                 return r;
-        if ((r = begin_agent(h, e)) < 0) {
+        if ((r = start_agent(h, e)) < 0) {
                 if (s->step == ADOPT_BEGUN) {
-                        retreat(h);
+                        roll_back(h);
                         snprintf(e->message + strlen(e->message), sizeof e->message - strlen(e->message),
-                                 "; keepalived goes on as before");
+                                 "; keepalived is unchanged");
                 }
                 return r;
         }
-        printf("[adopt] the agent is %s, beside %s\n", h->active ? "active" : "a backup", s->unit);
+        printf("[adopt] the agent is %s, alongside %s\n", h->active ? "active" : "a backup", s->unit);
         fflush(stdout);
-        if ((r = end_keepalived(h, e)) < 0 || (r = remove_left(a, e)) < 0 || (r = remove_dropin(h, e)) < 0)
+        if ((r = stop_keepalived(h, e)) < 0 || (r = remove_leftover_addresses(a, e)) < 0 ||
+            (r = remove_dropin(h, e)) < 0)
                 return r;
         printf("[adopt] %s is %s\n", s->unit,
-               adopt_is_pod(s->unit) ? "gone, and kept in " ADOPT_KEPT : "stopped and masked");
+               adopt_is_pod(s->unit) ? "stopped, and its manifest is kept in " ADOPT_KEPT
+                                     : "stopped and masked");
         measure_end(h);
         s->step = ADOPT_DONE;
         return adopt_state_save(a->root, s, e);
 }
 
-/* The files alone. */
+/* Writes only the files, for --root. */
 static int under_root(struct adopt *a, struct error *e) {
         int r;
 
@@ -284,17 +299,18 @@ int adopt_run(struct adopt *a, struct error *e) {
         if ((r = unit_bus_open(&h.bus, e)) < 0 || (r = begin(&h, e)) < 0)
                 return r;
         if (a->state.step == ADOPT_DONE) {
-                puts("This machine was adopted before: nothing was changed.");
+                puts("This machine is already adopted. Nothing was changed.");
                 return 0;
         }
         if ((r = hand_over(&h, e)) < 0)
                 return r;
-        printf("This machine is one of triarch's. `triarch adopt --undo` gives its address back to %s.\n",
+        printf("This machine is now managed by triarch. To return the VIP to %s, run `triarch adopt "
+               "--undo`.\n",
                a->state.unit);
         return 0;
 }
 
-/* ---- back ---- */
+/* ---- undo ---- */
 
 static int stop_agent(struct handover *h, struct error *e) {
         bool changed;
@@ -307,14 +323,16 @@ static int stop_agent(struct handover *h, struct error *e) {
         return unit_disable(h->bus, UNIT_ENROLL_SOCKET, &changed, e);
 }
 
-/* keepalived can start at boot before the agent is off for good: a power loss in between leaves both. */
-static int give_back(struct handover *h, const struct adopt_state *s, struct error *e) {
+/* Unmasks keepalived before disabling the agent, so that a power failure in between leaves both able to
+ * start, rather than neither. */
+static int restore_keepalived(struct handover *h, const struct adopt_state *s, struct error *e) {
         int r;
 
         if ((!adopt_is_pod(s->unit) && (r = unit_unmask(h->bus, s->unit, e)) < 0) ||
             (r = stop_agent(h, e)) < 0 || (r = adopt_supervisor_start(h->bus, s, e)) < 0)
                 return r;
-        printf("[adopt] the agent is off, %s is %s\n", s->unit, s->was_active ? "started" : "as it was");
+        printf("[adopt] the agent is stopped and disabled; %s is %s\n", s->unit,
+               s->was_active ? "started" : "restored to its previous state");
         measure_end(h);
         if (s->made_config && (r = file_remove(TRIARCH_CONFIG_FILE)) < 0 && r != -ENOENT)
                 return error_set(e, EXIT_FAILED, "%s: %s", TRIARCH_CONFIG_FILE, strerror(-r)), r;
@@ -330,16 +348,17 @@ int adopt_undo(const struct adopt_input *in, struct error *e) {
         int r = adopt_state_load(in->common.root, &s, e);
 
         if (r == -ENOENT)
-                return error_set(e, EXIT_FAILED, "there is no " ADOPT_FILE ": this machine was not adopted");
+                return error_set(e, EXIT_FAILED,
+                                 "this machine was not adopted: " ADOPT_FILE " does not exist");
         if (r < 0 || (r = unit_bus_open(&h.bus, e)) < 0)
                 return r;
-        /* It is gone when an earlier try came that far: then nothing is measured. */
+        /* An earlier attempt may have removed the configuration. In that case nothing is measured. */
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &c, &unused) == 0 && (r = measure_begin(&h, c, e)) < 0)
                 return r;
-        if ((r = give_back(&h, &s, e)) < 0)
+        if ((r = restore_keepalived(&h, &s, e)) < 0)
                 return r;
-        printf("keepalived has this machine's part again. What triarch made in %s stays, for the next try; "
-               "nothing uses it.\n",
+        printf("The adoption is undone, and keepalived is back in its previous role. The files that triarch "
+               "created in %s are unused, and are kept for the next attempt.\n",
                TRIARCH_PKI_DIR);
         return 0;
 }

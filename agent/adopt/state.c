@@ -43,7 +43,7 @@ int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e)
                 return r;
         if (r == 0)
                 r = parse(text, size, ret);
-        return r < 0 ? error_errno(e, r, ADOPT_FILE, "the journal of the adoption cannot be read") : 0;
+        return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to read the adoption journal") : 0;
 }
 
 int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e) {
@@ -59,7 +59,7 @@ int adopt_state_save(const char *root, const struct adopt_state *s, struct error
                 r = file_mkdir_p(path, 0700);
         if (r == 0 && (r = root_path(path, root, ADOPT_FILE)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, ADOPT_FILE, "the journal of the adoption cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to write the adoption journal") : 0;
 }
 
 void adopt_state_remove(const char *root) {
@@ -77,13 +77,12 @@ void adopt_tell_reset(const char *root) {
                 return;
         if (adopt_is_pod(s.unit)) {
                 printf("[reset] %s stays in " ADOPT_KEPT
-                       ", where `triarch adopt` left it: this machine has no API "
-                       "server any more that an address could lead to\n",
+                       ", where `triarch adopt` moved it, because this machine no longer has an API server "
+                       "to serve the VIP\n",
                        s.unit);
                 return;
         }
-        printf("[reset] %s stays masked, as `triarch adopt` left it: this machine has no API server any more "
-               "that "
-               "an address could lead to. To give it back: systemctl unmask %s && systemctl %s %s\n",
+        printf("[reset] %s stays masked, as `triarch adopt` left it, because this machine no longer has an "
+               "API server to serve the VIP. To restore it, run: systemctl unmask %s && systemctl %s %s\n",
                s.unit, s.unit, s.was_enabled ? "enable --now" : "start", s.unit);
 }

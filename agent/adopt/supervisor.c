@@ -1,4 +1,4 @@
-/* Whatever runs keepalived: systemd, or the kubelet as a static pod. */
+/* Control of keepalived through its supervisor: systemd, or the kubelet for a static pod. */
 #include "agent/adopt/master.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
@@ -13,7 +13,7 @@ static const char *manifest_name(const char *unit) {
         return strrchr(unit, '/') + 1;
 }
 
-/* Wherever its manifest is now. */
+/* Signals the pod, whether or not its manifest has been moved. */
 static int signal_pod(const char *unit, int signal) {
         char kept[PATH_MAX];
 
@@ -21,7 +21,8 @@ static int signal_pod(const char *unit, int signal) {
         return pod_signal(access(kept, F_OK) == 0 ? kept : unit, signal);
 }
 
-/* One that is frozen, and that the kubelet has asked to stop, is not started again when it is killed. */
+/* Waits for the pod to start or stop. A frozen pod is killed once the kubelet has sent it SIGTERM, because
+ * the kubelet then no longer restarts it. */
 static int wait_for_pod(const char *unit, bool runs, struct error *e) {
         struct waiting w = wait_begin(UNIT_S * UINT64_C(1000000), POLL_MS);
 
@@ -29,26 +30,26 @@ static int wait_for_pod(const char *unit, bool runs, struct error *e) {
                 if (!runs && signal_pod(unit, POD_ASKED) > 0)
                         signal_pod(unit, SIGKILL);
                 if (!wait_more(&w))
-                        return error_set(
-                                       e, EXIT_FAILED,
-                                       "%s: the kubelet has not %s the pod after %d s; look at its log, then "
-                                       "run this again",
-                                       unit, runs ? "started" : "ended", UNIT_S),
+                        return error_set(e, EXIT_FAILED,
+                                         "%s: the kubelet has not %s the pod after %d s. Check the kubelet's "
+                                         "log, then run this command again",
+                                         unit, runs ? "started" : "stopped", UNIT_S),
                                -ETIMEDOUT;
         }
         return 0;
 }
 
-/* The kubelet asks a pod to stop, and keepalived would take the address away: frozen, it hears of nothing.
- * Killed at once it would be started anew, if the kubelet had not seen yet that the manifest is gone. */
-static int end_pod(const char *unit, bool active, struct error *e) {
+/* Stops the pod. keepalived would remove the VIP on the kubelet's SIGTERM, so it is frozen first. It is
+ * not killed immediately, because the kubelet would restart it if it had not yet noticed that the manifest
+ * is gone. */
+static int stop_pod(const char *unit, bool active, struct error *e) {
         int r;
 
         if (active)
                 signal_pod(unit, SIGSTOP);
         if ((r = adopt_pod_remove("", manifest_name(unit), e)) < 0)
                 return r;
-        printf("[adopt] waiting for the kubelet to end the pod of %s\n", unit);
+        printf("[adopt] waiting for the kubelet to stop the pod of %s\n", unit);
         fflush(stdout);
         return wait_for_pod(unit, false, e);
 }
@@ -63,16 +64,16 @@ static int start_pod(const char *unit, struct error *e) {
 
 /* ---- a service ---- */
 
-/* A keepalived that is asked to stop tells the others and takes its address away: one whose address the agent
- * has is not asked. Its process for VRRP is told when the main one dies, and would do the same: they are
- * stopped all at once first, and hear of nothing any more. */
+/* Kills keepalived without a graceful shutdown, in which it would notify its peers and remove the VIP that
+ * the agent now holds. Its VRRP process would do the same when the main process dies, so all processes are
+ * frozen first. */
 static int kill_unit(struct unit_bus *bus, const char *unit, struct error *e) {
         int r = unit_kill(bus, unit, SIGSTOP, e);
 
         return r < 0 ? r : unit_kill(bus, unit, SIGKILL, e);
 }
 
-static int end_unit(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
+static int stop_unit(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
         char state[32];
         int r;
 
@@ -94,12 +95,12 @@ static int start_unit(struct unit_bus *bus, const struct adopt_state *s, struct 
                 return r;
         if (!s->was_active)
                 return 0;
-        /* One that was stopped by kill_unit() and not killed is active to systemd. */
+        /* systemd considers the unit active if kill_unit() froze it but did not kill it. */
         (void)unit_kill(bus, s->unit, SIGCONT, NULL);
         return unit_start(bus, s->unit, UNIT_S, e);
 }
 
-/* ---- either ---- */
+/* ---- either kind ---- */
 
 int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e) {
         if (!adopt_is_pod(unit))
@@ -109,7 +110,7 @@ int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32],
 }
 
 int adopt_supervisor_end(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
-        return adopt_is_pod(unit) ? end_pod(unit, active, e) : end_unit(bus, unit, active, e);
+        return adopt_is_pod(unit) ? stop_pod(unit, active, e) : stop_unit(bus, unit, active, e);
 }
 
 int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e) {

@@ -1,4 +1,4 @@
-/* bbolt's pages, as they lie in the file. */
+/* The on-disk layout of bbolt's pages. */
 #ifndef AGENT_RECOVER_BOLT_PRIV_H
 #define AGENT_RECOVER_BOLT_PRIV_H
 
@@ -8,12 +8,12 @@
 enum { BOLT_VERSION = 2, BOLT_IS_BUCKET = 1, BOLT_MAX_KEY = 32768, BOLT_MAX_DEPTH = 32 };
 enum bolt_kind { BOLT_BRANCH = 1, BOLT_LEAF = 2, BOLT_META = 4, BOLT_FREELIST = 16 };
 
-struct bolt_page { /* `count` elements follow, then their keys and values */
+struct bolt_page { /* followed by `count` elements, then their keys and values */
         uint64_t id;
         uint16_t kind, count;
-        uint32_t overflow; /* so many further pages belong to it */
+        uint32_t overflow; /* number of additional pages that belong to this one */
 };
-union bolt_element { /* `at` counts from the element to its key; the value follows the key */
+union bolt_element { /* `at` is the offset from the element to its key; the value follows the key */
         struct {
                 uint32_t flags, at, key_size, value_size;
         } leaf;
@@ -23,10 +23,10 @@ union bolt_element { /* `at` counts from the element to its key; the value follo
         } branch;
 };
 struct bolt_bucket {
-        uint64_t root; /* 0: its only page follows at once */
+        uint64_t root; /* 0: an inline bucket, whose only page follows directly */
         uint64_t sequence;
 };
-struct bolt_meta { /* in pages 0 and 1: the whole one of the later transaction counts */
+struct bolt_meta { /* in pages 0 and 1; the valid one with the later transaction is used */
         uint32_t magic, version, page_size, flags;
         struct bolt_bucket buckets;
         uint64_t freelist, pages, transaction, sum;

@@ -24,7 +24,7 @@ static bool cut(struct span s, uint64_t at, uint64_t size, struct span *ret) {
         return true;
 }
 
-/* A copy: a page within a value is not aligned. */
+/* Copies a structure out of a span, because a page inside a value is not aligned. */
 static bool copy(struct span s, uint64_t at, void *to, size_t size) {
         if (!cut(s, at, size, &s))
                 return false;
@@ -62,7 +62,8 @@ static int read_meta(int fd, uint32_t at, struct bolt_meta *m) {
         return m->page_size >= MIN_PAGE && (at == 0 || at == m->page_size) ? 0 : -EBADMSG;
 }
 
-/* A power cut may have torn the first meta page, which tells where the second one is. */
+/* Tries every page size, because a power failure may have torn the first meta page, which gives the
+ * position of the second one. */
 int bolt_open(int fd, struct bolt *ret) {
         struct bolt_meta m = { 0 }, next;
         bool found = false;
@@ -90,8 +91,8 @@ struct walk {
         const struct bolt *bolt;
         bolt_fn fn;
         void *userdata;
-        uint32_t flags; /* of each leaf's element */
-        uint64_t seen;  /* pages: a tree has each page once */
+        uint32_t flags; /* expected in each leaf element */
+        uint64_t seen;  /* pages visited; a valid tree contains each page only once */
         size_t last_size;
         uint8_t last[BOLT_MAX_KEY];
 };

@@ -2,14 +2,14 @@
 #include <errno.h>
 
 enum { PAGE = 4096, FREELIST = 2, MAX_BUCKETS = 64 };
-/* Elements of a page. bbolt needs two of a branch; with more, large values leave less of their pages empty.
- */
-enum { LEAST = 4 };
+/* The minimum number of elements in a page. bbolt requires two in a branch page; with more, large values
+ * waste less page space. */
+enum { MIN_ELEMENTS = 4 };
 /* More than a page of the smallest elements, plus those that wait for the next page. */
-enum { PENDING = PAGE / sizeof(union bolt_element) + 2 * (size_t)LEAST };
+enum { PENDING = PAGE / sizeof(union bolt_element) + 2 * (size_t)MIN_ELEMENTS };
 
 struct item {
-        struct span key, value; /* both within `memory` */
+        struct span key, value; /* both point into `memory` */
         uint64_t page;          /* of a branch's child */
         uint8_t *memory;
 };
@@ -20,7 +20,7 @@ struct level {
 };
 struct bolt_out {
         int fd, failed;
-        uint32_t flags; /* of each leaf's element */
+        uint32_t flags; /* written to each leaf element */
         uint64_t pages;
         struct level levels[BOLT_MAX_DEPTH];
         struct item buckets[MAX_BUCKETS];
@@ -103,7 +103,7 @@ static void fill(uint8_t *page, const struct bolt_page *head, const struct item 
         }
 }
 
-/* Returns its id. */
+/* Writes the first n items of a level as a page, and returns the page's ID. */
 static uint64_t write_page(struct bolt_out *o, size_t depth, size_t n) {
         struct bolt_page head = { .id = o->pages,
                                   .kind = depth ? BOLT_BRANCH : BOLT_LEAF,
@@ -127,11 +127,11 @@ static uint64_t write_page(struct bolt_out *o, size_t depth, size_t n) {
         return head.id;
 }
 
-/* How many of the n go into the next page. None is left alone for the last. */
+/* Returns how many of the n items go into the next page. Never leaves a single item for the last page. */
 static size_t fitting(const struct item *v, size_t n) {
         size_t size = sizeof(struct bolt_page), i = 0, room;
 
-        while (i < n && i < LEAST)
+        while (i < n && i < MIN_ELEMENTS)
                 size += size_of(&v[i++]);
         room = (size + PAGE - 1) / PAGE * PAGE;
         while (i < n && size + size_of(&v[i]) <= room)
@@ -172,7 +172,7 @@ void bolt_out_put(struct bolt_out *o, struct span key, struct span value) {
         push(o, 0, key, value, 0);
 }
 
-/* Writes the pending items of each level. Returns the id of the root. */
+/* Writes the pending items of each level. Returns the ID of the root. */
 static uint64_t end_tree(struct bolt_out *o) {
         size_t depth = 0;
         uint64_t root;

@@ -1,5 +1,5 @@
-/* etcd's data directory. The new data is made, and the old set aside, within it: it is often a mount point.
- */
+/* Replacement of etcd's data. Both the new data and the renamed old data stay inside the data directory,
+ * because it is often a mount point. */
 #include "agent/maintenance/facts.h"
 #include "agent/recover/priv.h"
 #include <dirent.h>
@@ -13,9 +13,10 @@
 
 enum { RAISE = 1000000000, RAISE_PER_S = 10000, MAX_AGE_S = 20 * 365 * 86400, WAL_MAX = 1 << 16 };
 
-/* Above each revision that a client can have seen, however old the data is. Also above those of an earlier
- * recovery from the same snapshot, whose machine is lost as well. */
-static uint64_t raised(const struct recover *x) {
+/* Returns a revision higher than any that a client can have seen, however old the data is. It is also
+ * higher than the revisions of an earlier recovery from the same snapshot on a machine that has since been
+ * lost too. */
+static uint64_t raised_revision(const struct recover *x) {
         uint64_t known = x->source->db.revision > x->own_revision ? x->source->db.revision : x->own_revision;
         int64_t age_s = time(NULL) - x->source->time_s;
 
@@ -29,7 +30,7 @@ static int write_fresh(struct recover *x, const char *dir) {
         CLEANUP(freep) char *paused = upkeep_paused_text(x->config);
         struct database_fresh f = { .name = x->self.name,
                                     .peer_url = x->self.peer_url,
-                                    .revision = raised(x),
+                                    .revision = raised_revision(x),
                                     .key = UPKEEP_PAUSED,
                                     .value = paused };
         uint64_t ids[2];
@@ -56,13 +57,14 @@ int recover_data_make(struct recover *x, struct error *e) {
                         member_dir_remove(dir);
         }
         if (r < 0)
-                return error_errno(e, r, x->data_dir, "the new data cannot be written beside the old");
-        recover_say("made the new data: %zu keys, revision raised to %" PRId64 ", all before it compacted",
+                return error_errno(e, r, x->data_dir, "failed to write the recovered etcd data");
+        recover_say("wrote the recovered etcd data: %zu keys, revision raised to %" PRId64
+                    ", earlier revisions compacted",
                     x->source->db.n_keys, x->journal.revision);
         return 0;
 }
 
-/* etcd holds this lock as long as it runs. */
+/* Tests the lock that etcd holds on its database for as long as it runs. */
 bool recover_data_in_use(const struct recover *x) {
         CLEANUP(closep) int fd = -1;
         char path[PATH_MAX];
@@ -71,26 +73,26 @@ bool recover_data_in_use(const struct recover *x) {
                flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 }
 
-/* NAME becomes NAME.before-TIME, and takes the place of nothing. */
-static int set_aside(int dir, const char *path, const char *name) {
-        char aside[NAME_MAX + 48], when[32];
+/* Renames NAME to NAME.before-TIME, without replacing an existing file. */
+static int rename_old(int dir, const char *path, const char *name) {
+        char renamed[NAME_MAX + 48], when[32];
         time_t now = time(NULL);
         struct tm tm;
 
         do {
                 strftime(when, sizeof when, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
-                snprintf(aside, sizeof aside, "%s.before-%s", name, when);
+                snprintf(renamed, sizeof renamed, "%s.before-%s", name, when);
                 now++;
-        } while (faccessat(dir, aside, F_OK, AT_SYMLINK_NOFOLLOW) == 0);
-        if (renameat(dir, name, dir, aside) < 0)
+        } while (faccessat(dir, renamed, F_OK, AT_SYMLINK_NOFOLLOW) == 0);
+        if (renameat(dir, name, dir, renamed) < 0)
                 return errno == ENOENT ? 0 : -errno;
-        recover_say("set aside: %s/%s", path, aside);
+        recover_say("moved the old data to %s/%s", path, renamed);
         return fsync(dir) < 0 ? -errno : 0;
 }
 
 DEFINE_CLEANUP(DIR *, closedir)
 
-/* With --wal-dir the log lies apart. etcd reads what ends in .wal there. */
+/* Replaces the WAL in a separate --wal-dir. etcd reads every file there whose name ends in .wal. */
 static int swap_log(const struct recover *x) {
         CLEANUP(closedirp) DIR *dir = NULL;
         CLEANUP(freep) char *log = NULL;
@@ -107,7 +109,7 @@ static int swap_log(const struct recover *x) {
                 return -errno;
         for (const struct dirent *d; r == 0 && (d = readdir(dir));)
                 if (!strcmp(strchrnul(d->d_name, '.'), ".wal"))
-                        r = set_aside(dirfd(dir), x->wal_dir, d->d_name);
+                        r = rename_old(dirfd(dir), x->wal_dir, d->d_name);
         if (r < 0 || (r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0 ||
             (r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
                 return r;
@@ -115,20 +117,20 @@ static int swap_log(const struct recover *x) {
 }
 
 static int swap(const struct recover *x, int dir) {
-        bool apart =
+        bool separate_wal =
                 *x->wal_dir &&
                 !span_begins(span_of(x->wal_dir + strnlen(x->wal_dir, strlen(x->data_dir))), "/member/wal");
         int r;
 
         if (faccessat(dir, FRESH, F_OK, 0) < 0)
-                return errno == ENOENT ? 0 : -errno; /* a run before has done it */
+                return errno == ENOENT ? 0 : -errno; /* an earlier run has swapped the data */
         if (recover_data_in_use(x))
                 return -EBUSY;
-        if ((apart && (r = swap_log(x)) < 0) || (r = set_aside(dir, x->data_dir, "member")) < 0)
+        if ((separate_wal && (r = swap_log(x)) < 0) || (r = rename_old(dir, x->data_dir, "member")) < 0)
                 return r;
         if (renameat(dir, FRESH, dir, "member") < 0)
                 return -errno;
-        if (apart)
+        if (separate_wal)
                 (void)unlinkat(dir, "member/wal/" MEMBER_DIR_WAL, 0);
         return 0;
 }
@@ -139,5 +141,7 @@ int recover_data_swap(struct recover *x, struct error *e) {
 
         if (r == 0 && fsync(dir) < 0)
                 r = -errno;
-        return r < 0 ? error_errno(e, r, x->data_dir, "the new data cannot take the place of the old") : 0;
+        return r < 0 ? error_errno(e, r, x->data_dir,
+                                   "failed to replace the old etcd data with the recovered data")
+                     : 0;
 }

@@ -1,7 +1,7 @@
 /* The live keys of a database: the newest revision of each key, unless that revision is a deletion.
  *
  * A hash table of bounded size maps each key name to its newest record. Names that do not fit are left for
- * another pass over the file, so a larger database takes more time but no more memory. */
+ * another scan of the file, so a larger database takes more time but no more memory. */
 #include "agent/recover/database_priv.h"
 #include <errno.h>
 #include <openssl/evp.h>

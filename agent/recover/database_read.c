@@ -10,7 +10,7 @@ static int read_number(struct span s, uint64_t *ret) {
                 return -EBADMSG;
         memcpy(ret, s.data, sizeof *ret);
         *ret = be64toh(*ret);
-        return *ret > INT64_MAX / 2 ? -EBADMSG : 0; /* there must be room to raise it */
+        return *ret > INT64_MAX / 2 ? -EBADMSG : 0; /* leave room to raise the revision */
 }
 
 static int note_revision(struct database *d, struct span s) {
@@ -32,7 +32,7 @@ static int on_key(void *userdata, struct span key, struct span value) {
         return note_revision(d, key) < 0 ? -EBADMSG : database_key_parse(key, value, &unused);
 }
 
-/* The key is an etcdserverpb.AlarmMember. */
+/* Records a CORRUPT alarm. The key is an etcdserverpb.AlarmMember. */
 static int on_alarm(void *userdata, struct span key, struct span value) {
         enum { MEMBER_ID = 1, ALARM_TYPE = 2, CORRUPT = 2 };
         struct pb_value member = { 0 }, type = { 0 };
@@ -66,7 +66,7 @@ static int on_meta(void *userdata, struct span key, struct span value) {
         return span_is(key, "storageVersion") ? check_version(value) : 0;
 }
 
-/* The id within the JSON may be too large for its reader: the key has it, too. */
+/* Records a member. Takes its ID from the key, because the ID in the JSON may be too large for the parser. */
 static int on_member(void *userdata, struct span key, struct span value) {
         json_error_t why;
         CLEANUP(jread_decref)
@@ -76,7 +76,7 @@ static int on_member(void *userdata, struct span key, struct span value) {
         struct etcd_member *m = all->v + all->n;
         char id[17] = "";
 
-        if (!o && !*why.text) /* jansson describes every syntax error, but no failed allocation */
+        if (!o && !*why.text) /* jansson describes syntax errors, but not failed allocations */
                 return -ENOMEM;
         if (!url || key.size >= sizeof id)
                 return -EBADMSG;

@@ -64,7 +64,8 @@ static int copy_key(void *userdata, struct span key, struct span value) {
         return 0;
 }
 
-/* "cluster" has the version that the old members agreed on. The new one decides it anew. */
+/* Copies a bucket. "cluster" is left empty: it holds the version that the old members agreed on, and the
+ * new member determines the version again. */
 static int copy_bucket(void *userdata, struct span name, struct span bucket) {
         const struct writer *w = userdata;
         int r = 0;

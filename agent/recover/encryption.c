@@ -14,7 +14,7 @@ static const struct ynode *nth(const struct ynode *map, const char *key, size_t 
         return list && list->kind == YNODE_LIST && i < list->n ? list->items[i] : NULL;
 }
 
-/* A name may have colons: what is before the first one is compared. */
+/* Compares only the part of the name before the first colon, because a key name may contain colons. */
 static bool is_named(const struct ynode *key, const char *name) {
         const struct ynode *n = ynode_get(key, "name");
 
@@ -22,7 +22,7 @@ static bool is_named(const struct ynode *key, const char *name) {
                span_begins(span_of(n->value), name);
 }
 
-/* A KMS has a name itself, and its keys are elsewhere. */
+/* Finds a provider's key by name. A KMS provider has a name of its own, and its keys are external. */
 static const struct ynode *key_of(const struct ynode *provider, const char *name, const struct ynode *like) {
         const struct ynode *key;
 
@@ -55,7 +55,7 @@ static void forget(struct ydocs *d) {
         ydocs_done(d);
 }
 
-/* What cannot be read has no keys. */
+/* Parses an EncryptionConfiguration. An invalid one is treated as having no keys. */
 static struct ydocs parse(const char *text) {
         struct ydocs d = { 0 };
         struct tmpl_error unused;

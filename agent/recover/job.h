@@ -1,8 +1,10 @@
-/* A cluster that has lost its quorum for good becomes a cluster of this machine alone (docs/recovery.md).
+/* Disaster recovery: turns a cluster that has permanently lost its quorum into a cluster of this machine
+ * alone (docs/recovery.md).
  *
- * recover_plan() changes nothing, and has every refusal. recover_run() makes the new data beside the old, and
- * then gives the lost machines up (members/gone.h). Killed before that, the next run plans anew. Killed
- * later, it goes on by the journal. Under a root only files are changed, and nobody is asked. */
+ * recover_plan() changes nothing, and makes every check that can reject the recovery. recover_run() writes
+ * the new data next to the old data, and then marks the lost machines as removed (members/gone.h). If it
+ * is killed before that point, the next run makes a new plan. If it is killed later, the next run
+ * continues from the journal. With --root, only files are changed and no service is contacted. */
 #ifndef AGENT_RECOVER_JOB_H
 #define AGENT_RECOVER_JOB_H
 
@@ -11,32 +13,33 @@
 #include "agent/recover/source.h"
 
 struct recover {
-        /* The order; borrowed. */
+        /* The request; all pointers are borrowed. */
         const char *root;
         const char *from;         /* a snapshot or backup; NULL: the newest of this member and `disks` */
-        const uint8_t *key;       /* of a sealed one */
-        const char *lost, *disks; /* with commas between them, or NULL */
-        bool go_back;             /* also where this machine alone is etcd's quorum */
+        const uint8_t *key;       /* private key of an encrypted snapshot */
+        const char *lost, *disks; /* comma-separated lists, or NULL */
+        bool go_back;             /* restore even if this single-member cluster has a quorum */
 
-        /* What was found; starts as zeroes. */
+        /* The results of planning; zero-initialize them. */
         struct config *config;
-        bool bare; /* the machine has lost its files: those of the snapshot fill in */
+        bool bare; /* the machine has lost its files, so they come from the snapshot */
         struct etcd_files files;
         struct etcd_client client;
-        char data_dir[PATH_MAX], wal_dir[PATH_MAX]; /* real paths; wal_dir "": within data_dir */
-        struct etcd_member self;                    /* name and URL, as the manifest has them */
-        struct source *source;                      /* NULL: a run goes on */
-        uint64_t own_revision;                      /* of this machine's member; 0: it cannot be read */
+        char data_dir[PATH_MAX], wal_dir[PATH_MAX]; /* include the root; wal_dir "": in data_dir */
+        struct etcd_member self;                    /* name and URL from the manifest */
+        struct source *source;                      /* NULL when resuming an earlier run */
+        uint64_t own_revision;                      /* of the local member; 0 if unreadable */
         struct etcd_members own_members;
         struct snapshot_remarks warnings; /* about data that was not used, and why */
         struct recover_journal journal;
 };
 void recover_done(struct recover *x);
 
-/* All: 0, or negative errno with *e. */
-/* Finds the source, and tries it. A snapshot is judged by itself, on any machine. */
+/* The following functions return 0, or a negative errno with *e. */
+/* Selects the source and makes a test restore. A snapshot is checked on its own, so this works on any
+ * machine. */
 int recover_check(struct recover *x, struct error *e);
-/* The caller has phase_lock() from here to the end of the run. */
+/* Plans the recovery. The caller holds phase_lock() from this call until recover_run() returns. */
 int recover_plan(struct recover *x, struct error *e);
 int recover_run(struct recover *x, struct error *e);
 

@@ -31,7 +31,9 @@ int recover_journal_load(const char *root, struct recover_journal *ret, struct e
                 r = recover_journal_parse(text, size, ret);
         if (r == 0 || r == -ENOENT)
                 return 0;
-        return error_file(e, r, path, "cannot be read (%s). Remove it to begin the recovery anew",
+        return error_file(e, r, path,
+                          "failed to read the recovery journal: %s. Remove the file to start the recovery "
+                          "from the beginning",
                           strerror(-r));
 }
 
@@ -45,6 +47,6 @@ int recover_journal_store(const char *root, const struct recover_journal *j, str
         int r = text ? root_path(path, root, RECOVER_JOURNAL) : -ENOMEM;
 
         if (r < 0 || (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
-                return error_errno(e, r, RECOVER_JOURNAL, "cannot be written");
+                return error_errno(e, r, RECOVER_JOURNAL, "failed to write");
         return 0;
 }

@@ -3,8 +3,8 @@
 #include "agent/maintenance/standby.h"
 #include "agent/recover/priv.h"
 
-/* A restart or reboot that the loss interrupted is over, because a recovery restarts every component. A step
- * of a rollout stays: its files have still to be verified or rolled back. */
+/* Abandons a restart or reboot that the loss interrupted, because a recovery restarts every component. A
+ * rollout step is kept: its files must still be verified or rolled back. */
 static void abandon_step(struct lock_journal *j) {
         if (!lock_step_is_new(j->due.step))
                 *j = (struct lock_journal){ .phase = LOCK_IDLE };
@@ -23,7 +23,7 @@ int recover_lock_reset(const struct recover *x, struct error *e) {
 
         if ((r = root_path(path, x->root, LOCK_JOURNAL)) < 0 ||
             (r = file_read(path, LOCK_JOURNAL_MAX, &before, &size)) < 0)
-                return r == -ENOENT ? 0 : error_errno(e, r, path, "cannot be read");
+                return r == -ENOENT ? 0 : error_errno(e, r, path, "failed to read");
         lock_journal_parse(before, size, &j);
         if (j.phase == LOCK_UNRECOGNIZED)
                 return 0;
@@ -33,7 +33,7 @@ int recover_lock_reset(const struct recover *x, struct error *e) {
         abandon_step(&j);
         if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
             (r = file_write(path, 0600, (gid_t)-1, after, strlen(after), 0)) < 0)
-                return error_errno(e, r, path, "cannot be written");
+                return error_errno(e, r, path, "failed to write");
         return 0;
 }
 

@@ -1,5 +1,6 @@
-/* Is the cluster really lost? Silence proves nothing: the other masters may work on behind a broken network.
- * So the operator names each of them, and is refused where this machine knows better. */
+/* The checks that the other masters are really lost. Being unreachable does not prove that: they may still
+ * be running on the other side of a network partition. So the operator must name each of them, and the
+ * recovery is rejected if this machine can reach one. */
 #include "agent/base/jread.h"
 #include "agent/base/ports.h"
 #include "agent/base/wait.h"
@@ -9,17 +10,18 @@
 #include "agent/recover/priv.h"
 #include <poll.h>
 
-enum { PORTS = 3, SILENT_US = 1500000 }; /* a lost SYN is sent again after a second */
+enum { PORTS = 3, UNREACHABLE_US = 1500000 }; /* a lost SYN is retransmitted after one second */
 
 int recover_refuse_quorum(const struct recover *x, struct error *e) {
         struct etcd_members members;
 
         if (*x->root || etcd_member_list(&x->client, &members, e) < 0 || (x->go_back && members.n == 1))
                 return 0;
-        return error_set(e, EXIT_PREFLIGHT, "etcd has a quorum: there is nothing to recover. %s",
-                         members.n == 1
-                                 ? "To drop what was written since a snapshot, give --from FILE --go-back"
-                                 : "For a master that is dead, run `triarch master replace NAME`");
+        return error_set(
+                e, EXIT_PREFLIGHT, "etcd has a quorum, so there is nothing to recover. %s",
+                members.n == 1
+                        ? "To restore a snapshot and discard all later writes, use --from FILE --go-back"
+                        : "To replace a failed master, run `triarch master replace NAME`");
 }
 
 bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m) {
@@ -28,9 +30,9 @@ bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m) 
         return vrrp_ip_parse(x->config->advertise_address, &self) == 0 && vrrp_ip_equal(&self, &m->address);
 }
 
-/* ---- who they are ---- */
+/* ---- identifying the masters ---- */
 
-/* Position by name or address, or -1. */
+/* Returns the index of the member with this name or IP address, or -1. */
 static int find(const struct vrrp_list *l, const char *word) {
         for (size_t i = 0; i < l->n; i++)
                 if (members_is(&l->v[i], word))
@@ -51,8 +53,9 @@ static void add_voters(struct vrrp_list *l, const struct etcd_members *members) 
         }
 }
 
-/* The address's list may lack a voter who has just joined, and without a lease there is no list. The members
- * in data that is older than this machine's may be gone long since. */
+/* Lists the masters from the VIP's member list and from etcd's members. The member list may lack a voter
+ * that has just joined, and does not exist if no lease is used. The members of data that is older than
+ * this machine's are ignored, because they may have been removed long ago. */
 static int list_masters(const struct recover *x, struct vrrp_list *ret, struct error *e) {
         const struct source_file *f = source_file(x->source, TRIARCH_MEMBERS_FILE);
         struct vrrp_list theirs = { 0 };
@@ -67,7 +70,7 @@ static int list_masters(const struct recover *x, struct vrrp_list *ret, struct e
         ret->gen += !ret->gen;
         if (vrrp_list_check(ret) < 0)
                 return error_file(e, -EBADMSG, x->source->name,
-                                  "does not tell who the masters were; use a snapshot");
+                                  "cannot determine the cluster's masters from this data. Use a snapshot");
         return 0;
 }
 
@@ -87,9 +90,9 @@ static int check_named(const struct recover *x, const struct vrrp_list *l, struc
 
                 if (i < 0 || !(others & 1U << i))
                         return error_set(e, EXIT_INPUT, "--lost: %s is %s. %s%s", word,
-                                         i < 0 ? "no master" : "this machine",
+                                         i < 0 ? "not a master of this cluster" : "this machine",
                                          others ? "The other masters are "
-                                                : "There is no other master: leave --lost out",
+                                                : "There are no other masters, so omit --lost",
                                          all);
                 named |= 1U << i;
         }
@@ -97,21 +100,21 @@ static int check_named(const struct recover *x, const struct vrrp_list *l, struc
                 return 0;
         return error_set(
                 e, EXIT_PREFLIGHT,
-                "the cluster would go on with %s alone. Make sure that each other master is wiped or "
-                "unplugged, and not only out of reach. Then name them all: --lost %s",
+                "the recovery would leave %s as the only member of the cluster. Make sure that every other "
+                "master is wiped or disconnected, and not just unreachable. Then list them all: --lost %s",
                 x->config->node_name, all);
 }
 
-/* ---- are they silent ---- */
+/* ---- checking that they are unreachable ---- */
 
-static int lives(const char *name, const char *sign, struct error *e) {
+static int still_alive(const char *name, const char *sign, struct error *e) {
         return error_set(e, EXIT_PREFLIGHT,
-                         "%s is not lost: %s. Mend it, and the quorum may come back. Or switch it off, and "
-                         "run this again",
+                         "%s is not lost: %s. Repair it, which may restore the quorum, or power it off and "
+                         "run this command again",
                          name, sign);
 }
 
-static int check_unheard(const struct recover *x, struct error *e) {
+static int check_agents_unreachable(const struct recover *x, struct error *e) {
         CLEANUP(jread_decref) json_t *report = NULL;
         const json_t *m;
         size_t i;
@@ -121,13 +124,13 @@ static int check_unheard(const struct recover *x, struct error *e) {
         json_array_foreach(json_object_get(report, "members"), i, m) {
                 const json_t *age = json_object_get(m, "ageMs");
 
-                if (json_is_integer(age) && json_integer_value(age) < SILENT_US / 1000)
-                        return lives(json_text(m, "name"), "its agent is heard", e);
+                if (json_is_integer(age) && json_integer_value(age) < UNREACHABLE_US / 1000)
+                        return still_alive(json_text(m, "name"), "its agent is reachable", e);
         }
         return 0;
 }
 
-static int knock(const struct vrrp_ip *ip, unsigned port) {
+static int start_connect(const struct vrrp_ip *ip, unsigned port) {
         int fd = socket(ip->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
         struct sockaddr_storage sa;
 
@@ -136,27 +139,29 @@ static int knock(const struct vrrp_ip *ip, unsigned port) {
         return fd;
 }
 
-/* A connection is enough: an etcd without a quorum may answer nothing. A wiped machine refuses it. */
-static int check_closed(const struct recover *x, const struct vrrp_list *l, struct error *e) {
-        static const char *const signs[PORTS] = { "its etcd answers", "its etcd answers",
-                                                  "its API server answers" };
+/* Checks that no other master accepts a TCP connection. A connection is sufficient evidence, because etcd
+ * without a quorum may not answer requests. A wiped machine refuses the connection. */
+static int check_ports_closed(const struct recover *x, const struct vrrp_list *l, struct error *e) {
+        static const char *const signs[PORTS] = { "its etcd is reachable", "its etcd is reachable",
+                                                  "its API server is reachable" };
         const unsigned ports[PORTS] = { PORT_ETCD_MEMBERS, PORT_ETCD_CLIENTS, x->config->bind_port };
         struct pollfd v[VRRP_LIST_MEMBERS * PORTS];
-        const struct waiting w = wait_begin(SILENT_US, 20);
+        const struct waiting w = wait_begin(UNREACHABLE_US, 20);
         size_t n = l->n * PORTS;
         int r = 0;
 
         for (size_t i = 0; i < n; i++) {
                 const struct vrrp_list_member *m = &l->v[i / PORTS];
 
-                v[i] = (struct pollfd){ recover_is_self(x, m) ? -1 : knock(&m->address, ports[i % PORTS]),
+                v[i] = (struct pollfd){ recover_is_self(x, m) ? -1
+                                                              : start_connect(&m->address, ports[i % PORTS]),
                                         POLLOUT, 0 };
         }
         do {
                 (void)poll(v, n, 0);
                 for (size_t i = 0; i < n && r == 0; i++)
                         if (v[i].revents == POLLOUT)
-                                r = lives(l->v[i / PORTS].name, signs[i % PORTS], e);
+                                r = still_alive(l->v[i / PORTS].name, signs[i % PORTS], e);
         } while (r == 0 && wait_more(&w));
         for (size_t i = 0; i < n; i++)
                 closep(&v[i].fd);
@@ -169,5 +174,5 @@ int recover_find_lost(struct recover *x, struct error *e) {
 
         if ((r = list_masters(x, l, e)) < 0 || (r = check_named(x, l, e)) < 0 || *x->root || !x->lost)
                 return r;
-        return (r = check_closed(x, l, e)) < 0 ? r : check_unheard(x, e);
+        return (r = check_ports_closed(x, l, e)) < 0 ? r : check_agents_unreachable(x, e);
 }

@@ -1,6 +1,6 @@
-/* The machine that the cluster is made on. What is on its disk wins. Only a bare one, which has no
- * configuration or no CA, gets files from the snapshot, and so becomes the master that the snapshot was taken
- * on. */
+/* The machine on which the cluster is recovered. The files on its disk take precedence. Only a bare
+ * machine, which has no configuration or no CA, gets files from the snapshot. It then becomes the master
+ * on which the snapshot was taken. */
 #include "agent/clients/etcd_own.h"
 #include "agent/init/phase.h"
 #include "agent/recover/priv.h"
@@ -8,7 +8,7 @@
 #include "pki/kubelet.h"
 #include <libgen.h>
 
-enum { ASK_MS = 3000 };
+enum { ETCD_TIMEOUT_MS = 3000 };
 
 static char *on_disk(const char *root, const char *below, const char *path) {
         char real[PATH_MAX], *text;
@@ -35,7 +35,7 @@ int recover_check_readable(const struct recover *x, const char *path, struct err
         if (root_path(real, x->root, path) < 0 || access(real, R_OK) == 0 || errno == ENOENT ||
             errno == ENOTDIR)
                 return 0;
-        return error_file(e, -errno, real, "cannot be read: %s%s", strerror(errno),
+        return error_file(e, -errno, real, "failed to read: %s%s", strerror(errno),
                           geteuid() ? ". Run this command as root" : "");
 }
 
@@ -49,11 +49,12 @@ int recover_pod(const struct recover *x, const char *name, struct static_pod *re
                 return r;
         if (!(text = recover_file(x, path)))
                 return error_file(e, -ENOENT, path,
-                                  "is not there. Put it back: recover stops and starts the pods itself");
+                                  "the manifest is missing. Put it back; `triarch recover` stops and starts "
+                                  "the static pods itself");
         return static_pod_parse(text, strlen(text), path, ret, e);
 }
 
-/* ---- what it is ---- */
+/* ---- reading the machine's configuration ---- */
 
 static bool has_address(const char *address) {
         CLEANUP(closep) int fd = -1;
@@ -73,38 +74,39 @@ static bool has_name(const struct recover *x) {
         return !strcasecmp(name, x->config->node_name) || (flags && strstr(flags, "--hostname-override"));
 }
 
-/* Certificates and manifests in the snapshot are for one name and one address. */
+/* Checks that the snapshot suits a bare machine. Its certificates and manifests are valid for only one
+ * node name and node IP. */
 static int check_bare(const struct recover *x, struct error *e) {
         const struct snapshot_verdict *v = &x->source->verdict;
         const struct config *c = x->config;
 
         if (v->missing.n)
-                return error_file(e, -ENODATA, x->from, "%s; use another snapshot", v->missing.v[0]);
+                return error_file(e, -ENODATA, x->from, "%s. Use another snapshot", v->missing.v[0]);
         if (strcmp(v->about.node, c->node_name) != 0)
                 return error_file(e, -EINVAL, x->from,
-                                  "is of %s. This machine has lost its keys: use a snapshot of %s",
+                                  "the snapshot was taken on %s, but this machine has lost its keys and "
+                                  "needs its own. Use a snapshot taken on %s",
                                   v->about.node, c->node_name);
         if (!*x->root && (!has_name(x) || !has_address(c->advertise_address)))
                 return error_set(
                         e, EXIT_PREFLIGHT,
-                        "this machine is no master. Run this on a master that lives. If none does, give this "
-                        "machine the name and the address that the snapshot is of: %s, %s",
+                        "this machine is not a master. Run this command on a surviving master. If there is "
+                        "none, give this machine the hostname and node IP of the snapshot's master: %s, %s",
                         c->node_name, c->advertise_address);
         return 0;
 }
 
 static int no_master(const struct recover *x, struct error *e) {
         if (x->source)
-                return error_set(e, EXIT_PREFLIGHT,
-                                 "%s does not contain the configuration and keys of a master, and this "
-                                 "machine has none. Run "
-                                 "this on a surviving master, or first restore " KUBE_DIR
-                                 " and " TRIARCH_CONFIG_DIR " from a backup",
-                                 x->from);
-        return error_set(
-                e, EXIT_PREFLIGHT,
-                "this machine has no configuration or no keys of a master. Run this on a master that lives, "
-                "or give a snapshot: --from FILE");
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "%s does not contain the configuration and keys of a master, and this machine has "
+                        "none. Run this command on a surviving master, or first restore " KUBE_DIR
+                        " and " TRIARCH_CONFIG_DIR " from a backup",
+                        x->from);
+        return error_set(e, EXIT_PREFLIGHT,
+                         "this machine lacks the configuration or keys of a master. Run this command on a "
+                         "surviving master, or specify a snapshot with --from FILE");
 }
 
 static int read_config(struct recover *x, struct error *e) {
@@ -121,7 +123,7 @@ static int read_config(struct recover *x, struct error *e) {
                 return r;
         if (!x->config->cluster || !x->config->advertise_address)
                 return error_set(e, EXIT_PREFLIGHT,
-                                 "this machine runs the agent alone. Run this on a master");
+                                 "this machine runs only the agent. Run this command on a master");
         if (x->config->etcd_external.endpoints.n)
                 return error_set(e, EXIT_PREFLIGHT,
                                  "the cluster's data is in an external etcd, not on the masters. Restore "
@@ -142,12 +144,14 @@ static int read_dir(const struct recover *x, const struct static_pod *pod, const
         char path[PATH_MAX];
 
         if (!value || !snapshot_files_on_host(pod, value, path) || root_path(out, x->root, path) < 0)
-                return error_file(e, -EINVAL, KUBE_ETCD_MANIFEST,
-                                  "its command needs --%s=DIR, within a hostPath volume", flag);
+                return error_file(
+                        e, -EINVAL, KUBE_ETCD_MANIFEST,
+                        "the etcd command must have --%s=DIR, with a directory inside a hostPath volume",
+                        flag);
         return 0;
 }
 
-/* The manifest knows of patches and of changes by hand. */
+/* Reads etcd's settings from its manifest, which includes patches and manual changes. */
 static int read_etcd(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         const char *name, *url;
@@ -158,11 +162,12 @@ static int read_etcd(struct recover *x, struct error *e) {
                 return r;
         if (!(name = static_pod_flag(&pod, "name")) ||
             !(url = static_pod_flag(&pod, "initial-advertise-peer-urls")))
-                return error_file(e, -EINVAL, KUBE_ETCD_MANIFEST,
-                                  "its command needs --name=NAME and --initial-advertise-peer-urls=URL");
+                return error_file(
+                        e, -EINVAL, KUBE_ETCD_MANIFEST,
+                        "the etcd command must have --name=NAME and --initial-advertise-peer-urls=URL");
         snprintf(x->self.name, sizeof x->self.name, "%s", name);
         snprintf(x->self.peer_url, sizeof x->self.peer_url, "%.*s", (int)strcspn(url, ","), url);
-        return etcd_own_client(x->config, x->root, ASK_MS, &x->files, &x->client, e);
+        return etcd_own_client(x->config, x->root, ETCD_TIMEOUT_MS, &x->files, &x->client, e);
 }
 
 int recover_machine_read(struct recover *x, struct error *e) {
@@ -171,10 +176,11 @@ int recover_machine_read(struct recover *x, struct error *e) {
         return r < 0 ? r : read_etcd(x, e);
 }
 
-/* ---- a bare one ---- */
+/* ---- restoring a bare machine ---- */
 
-/* Manifests wait with those that were stopped: no etcd may start before its data is there. */
-static int fill_in(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
+/* Restores one file from the snapshot. Control plane manifests go to the directory of the stopped pods,
+ * because etcd must not start before its data is in place. */
+static int restore_file(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
         bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
                      recover_pod_is_stopped(strrchr(f->path, '/') + 1);
         bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
@@ -183,10 +189,10 @@ static int fill_in(const struct recover *x, const struct source_file *f, gid_t a
 
         if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), 0755)) == 0)
                 r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
-        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "cannot be written") : 0;
+        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write") : 0;
 }
 
-/* kubelet.conf names a certificate that no snapshot has: both are made again. */
+/* Skips kubelet.conf, which refers to a certificate that no snapshot contains. Both are created again. */
 int recover_machine_fill(struct recover *x, struct error *e) {
         const struct phase_ctx ctx = { .config = x->config, .root = x->root };
         char mark[PATH_MAX];
@@ -195,18 +201,18 @@ int recover_machine_fill(struct recover *x, struct error *e) {
 
         if (!x->bare)
                 return 0;
-        recover_say("taking keys and configuration of %s from the snapshot", x->config->node_name);
+        recover_say("restoring the keys and configuration of %s from the snapshot", x->config->node_name);
         if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
             (r = file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
-                return error_errno(e, r, RECOVER_BARE, "cannot be written");
+                return error_errno(e, r, RECOVER_BARE, "failed to write");
         r = phase_agent_gid(&ctx, &agent, e);
         for (const struct source_file *f = x->source->files; f && r >= 0; f = f->next)
                 if (strcmp(f->path, KUBE_KUBELET_CONF) != 0 && !root_has(x->root, f->path))
-                        r = fill_in(x, f, agent, e);
+                        r = restore_file(x, f, agent, e);
         return r;
 }
 
-/* `upgraded`: what came from the snapshot stays as it is. */
+/* Sets `upgraded` so that the phases keep the files that were restored from the snapshot. */
 int recover_machine_set_up(struct recover *x, struct error *e) {
         struct phase_ctx ctx = { .config = x->config, .root = x->root, .upgraded = true };
         int r;

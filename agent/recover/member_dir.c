@@ -1,6 +1,7 @@
-/* The log has one entry, which adds the member, and a snapshot of raft's that covers it. Without that
- * snapshot a member that joins would be sent the log from its beginning in the place of the database, and
- * have no keys. Field numbers are those of etcd's raftpb, walpb and snappb. */
+/* The member directory of the recovered etcd. The WAL has one entry, which adds the member, and a Raft
+ * snapshot covers that entry. Without the snapshot, a joining member would receive the log from its
+ * beginning instead of the database, and would have no keys. Field numbers are those of etcd's raftpb,
+ * walpb and snappb. */
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
 #include "agent/recover/database_priv.h"
@@ -11,7 +12,7 @@
 #include <sys/stat.h>
 
 enum record { METADATA = 1, ENTRY, STATE, CRC, SNAPSHOT };
-enum { CHANGES_MEMBERS = 1 }; /* an entry's type */
+enum { CHANGES_MEMBERS = 1 }; /* the entry type EntryConfChange */
 
 static char *text_of(json_t *o) {
         char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
@@ -35,7 +36,7 @@ static uint32_t crc32c(uint32_t crc, const struct pb_out *data) {
         return ~crc;
 }
 
-/* A message whose first fields are these numbers. */
+/* Builds a message whose first three fields are these numbers. */
 static struct pb_out numbers(uint64_t first, uint64_t second, uint64_t third) {
         struct pb_out o = { 0 };
 
@@ -50,7 +51,7 @@ static struct pb_out with(struct pb_out o, unsigned field, struct pb_out sub) {
         return o;
 }
 
-/* ---- the log ---- */
+/* ---- the WAL ---- */
 
 struct wal {
         FILE *file;
@@ -58,7 +59,8 @@ struct wal {
         bool failed;
 };
 
-/* Consumes `data`. A record is filled up to eight bytes; the highest byte of its length tells by how many. */
+/* Appends a record, and consumes `data`. A record is padded to a multiple of eight bytes; the top byte of
+ * its length gives the amount of padding. */
 static void append(struct wal *w, enum record type, struct pb_out data) {
         CLEANUP(pb_out_done) struct pb_out record = numbers(type, w->crc = crc32c(w->crc, &data), 0);
         uint64_t padding, length, zeroes = 0;
@@ -89,7 +91,7 @@ static int write_wal(FILE *file, const struct database *d, const struct database
         return w.failed ? -ENOMEM : 0;
 }
 
-/* ---- raft's snapshot: up to 3.5 etcd takes its members from the tree of its old API in there ---- */
+/* ---- the Raft snapshot: etcd 3.5 and older read their members from the v2 store in it ---- */
 
 static json_t *tree_value(const char *dir, const char *name, json_t *value) {
         CLEANUP(freep) char *text = text_of(value);
@@ -116,17 +118,17 @@ static char *tree_text(const struct database_fresh *f) {
 }
 
 static int write_snap(FILE *file, const struct database *d, const struct database_fresh *f) {
-        CLEANUP(pb_out_done) struct pb_out sealed = { 0 };
+        CLEANUP(pb_out_done) struct pb_out framed = { 0 };
         CLEANUP(freep) char *tree = tree_text(f);
         struct pb_out snapshot = { 0 };
 
         (void)d;
         pb_text(&snapshot, 1, tree);
         snapshot = with(snapshot, 2, with(numbers(0, FIRST, FIRST), 1, numbers(f->member, 0, 0)));
-        sealed = with(numbers(crc32c(0, &snapshot), 0, 0), 2, snapshot);
-        if (!tree || sealed.failed)
+        framed = with(numbers(crc32c(0, &snapshot), 0, 0), 2, snapshot);
+        if (!tree || framed.failed)
                 return -ENOMEM;
-        fwrite(sealed.data, 1, sealed.size, file);
+        fwrite(framed.data, 1, framed.size, file);
         return 0;
 }
 
@@ -186,8 +188,8 @@ static int make(const char *path, const struct part *p, const struct database *d
         return fflush(file) != 0 ? -errno : ferror(file) ? -EIO : 0;
 }
 
-/* etcd need not run as root. */
-static int settle(const char *path, const struct stat *owner) {
+/* Sets the owner, because etcd may not run as root, and syncs the file. */
+static int chown_and_sync(const char *path, const struct stat *owner) {
         CLEANUP(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
         return fd < 0 || fchown(fd, owner->st_uid, owner->st_gid) < 0 || fsync(fd) < 0 ? -errno : 0;
@@ -205,7 +207,8 @@ int member_dir_write(const char *dir, const struct database *d, const struct dat
         if (root_path_below(path, "", dir, "..") < 0 || stat(path, &owner) < 0)
                 return -errno;
         for (size_t i = ARRAY_SIZE(parts); i-- > 0;)
-                if ((r = root_path_below(path, "", dir, parts[i].name)) < 0 || (r = settle(path, &owner)) < 0)
+                if ((r = root_path_below(path, "", dir, parts[i].name)) < 0 ||
+                    (r = chown_and_sync(path, &owner)) < 0)
                         return r;
         return 0;
 }

@@ -1,17 +1,17 @@
-/* What is put right in Kubernetes once its API answers again. */
+/* The cleanup of Kubernetes objects after the API server is available again. */
 #include "agent/base/jread.h"
 #include "agent/init/phase_kube.h"
 #include "agent/members/traces.h"
 #include "agent/recover/priv.h"
 #include <inttypes.h>
 
-/* They keep the nodes' rules and routes by what they have cached. */
+/* These pods maintain the nodes' rules and routes from caches, which a recovery makes stale. */
 static const struct kube_ref daemons[] = {
         { "apps/v1", "DaemonSet", "kube-system", "kube-proxy" },
         { "apps/v1", "DaemonSet", "kube-flannel", "kube-flannel-ds" },
 };
 
-/* As `kubectl rollout restart`, but a second run changes nothing. */
+/* Restarts a DaemonSet like `kubectl rollout restart`, except that a second run changes nothing. */
 static int restart(const struct recover *x, struct kube *k, const struct kube_ref *ref, struct error *e) {
         CLEANUP(jread_decref)
         json_t *patch = json_pack("{s:{s:{s:{s:{s:o}}}}}", "spec", "template", "metadata", "annotations",
@@ -19,12 +19,12 @@ static int restart(const struct recover *x, struct kube *k, const struct kube_re
         int r = patch ? kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
 
         if (r == 0)
-                recover_say("the pods of %s restart", ref->name);
+                recover_say("restarting the pods of %s", ref->name);
         return r == -ENOENT ? 0 : r;
 }
 
-/* The data may be older than this master. One that it knows keeps the taints that the operator has left it.
- */
+/* Marks this node as a control plane node, because the data may predate it. A node that is already marked
+ * keeps the taints that the operator has chosen. */
 static int mark(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         CLEANUP(jread_decref) json_t *node = NULL;
         int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, ctx->config->node_name }, &node, e);
@@ -35,10 +35,10 @@ static int mark(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         return phase_run(ctx, "mark-control-plane", e);
 }
 
-/* A webhook whose pods were on the lost machines may refuse each write. The cluster is recovered all the
- * same. */
+/* Turns a failure into a warning. A webhook whose pods ran on the lost machines may reject every write,
+ * but the cluster is recovered nevertheless. */
 static void leave_to_operator(const struct error *e, const char *command, const char *what) {
-        recover_say("warning: %s. Later, run: %s %s", e->message, command, what);
+        recover_say("warning: %s. Run this command later: %s %s", e->message, command, what);
 }
 
 static int forget_lost(const struct recover *x, struct kube *k, struct error *e) {

@@ -1,5 +1,5 @@
-/* The cluster that an etcd backup belongs to. Unlike a triarch snapshot, a backup has no description, so the
- * evidence comes from two ConfigMaps in its data and from its list of members. */
+/* The check of which cluster an etcd backup belongs to. Unlike a triarch snapshot, a backup has no
+ * metadata, so the evidence comes from two ConfigMaps in its data and from its member list. */
 #include "agent/recover/priv.h"
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -92,21 +92,19 @@ int recover_check_origin(const struct recover *x, struct error *e) {
 
         if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
             (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0)
-                return error_errno(e, r, path, "cannot be read");
+                return error_errno(e, r, path, "failed to read");
         v.own_ca = ca;
         if ((r = database_each(&x->source->db, on_key, &v)) < 0)
                 return source_read_failed(x->source, r, e);
         memcpy(x->source->verdict.about.kubernetes, v.kubernetes, sizeof v.kubernetes);
         if (v.ca == CA_OTHER)
                 return error_at(e, x->from, 0, 0,
-                                "belongs to another cluster: its ConfigMap kube-root-ca.crt does not contain "
-                                "the CA in %s. "
-                                "Use a backup of this cluster",
+                                "the backup belongs to another cluster: its ConfigMap kube-root-ca.crt does "
+                                "not contain the CA in %s. Use a backup of this cluster",
                                 path);
         if (v.ca == CA_ABSENT && !has_known_member(x))
                 return error_at(e, x->from, 0, 0,
-                                "belongs to another cluster: it has neither this cluster's CA nor any of its "
-                                "etcd members. "
-                                "Use a backup of this cluster");
+                                "the backup belongs to another cluster: it has neither this cluster's CA nor "
+                                "any of its etcd members. Use a backup of this cluster");
         return 0;
 }

@@ -1,4 +1,4 @@
-/* Which data the cluster goes on with, and whether this machine can serve it. */
+/* The recovery plan: selects the data to restore, and checks that this machine can serve it. */
 #include "agent/members/gone.h"
 #include "agent/members/retired.h"
 #include "agent/recover/encryption.h"
@@ -11,10 +11,10 @@ void recover_done(struct recover *x) {
         source_free(x->source);
 }
 
-/* ---- the source ---- */
+/* ---- selecting the source ---- */
 
-/* An index says nothing beside that of another cluster, or of the same one before a recovery. Without data of
- * our own, only the address is left to tell. */
+/* Tells whether the data belongs to this etcd cluster. Raft indexes are not comparable between clusters,
+ * or across a recovery. If there is no local data, only the peer URL can be compared. */
 static bool is_ours(const struct recover *x, const struct etcd_members *theirs) {
         for (const struct etcd_member *m = theirs->v; m < theirs->v + theirs->n; m++) {
                 if (!x->own_members.n && !strcmp(m->peer_url, x->self.peer_url))
@@ -36,13 +36,14 @@ static void PRINTF_LIKE(2, 3) warn(struct recover *x, const char *fmt, ...) {
         va_end(ap);
 }
 
-/* etcd accepts no writes during a CORRUPT alarm. So another member that has recorded the alarm has all
- * writes. */
+/* Tells whether `s` can replace a corrupt source. etcd accepts no writes during a CORRUPT alarm, so
+ * another member that has recorded the alarm has all writes. */
 static bool replaces_corrupt(const struct source *s, const struct source *other) {
         return source_is_corrupt(other) && s->db.n_corrupt && s->member && !source_is_corrupt(s);
 }
 
-/* A database has committed entries only. So the highest index has the highest term, too. */
+/* Tells whether `s` is preferable to the current source. A database contains only committed entries, so
+ * the one with the highest index also has the highest term. */
 static bool is_better(struct recover *x, const struct source *s) {
         bool better = replaces_corrupt(s, x->source);
 
@@ -59,13 +60,14 @@ static int read_disk(struct recover *x, const char *dir, struct error *e) {
 
         if (r == -ENOENT)
                 return error_at(e, dir, 0, 0,
-                                "has no member/snap/db. --disk takes what was " KUBE_ETCD_DIR
-                                " on a lost master. For a backup file, use --from");
+                                "member/snap/db not found. --disk expects the " KUBE_ETCD_DIR
+                                " directory of a lost master. For a backup file, use --from");
         if (r < 0)
                 return r;
         if (!is_ours(x, &s->db.members))
                 return error_at(e, dir, 0, 0,
-                                "is of another cluster, or from before a recovery. Leave it out");
+                                "the data belongs to another cluster or predates a recovery. Remove this "
+                                "directory from --disk");
         if (!x->source || is_better(x, s)) {
                 source_free(x->source);
                 x->source = TAKE_PTR(s);
@@ -73,9 +75,9 @@ static int read_disk(struct recover *x, const char *dir, struct error *e) {
         return 0;
 }
 
-/* Only absent or damaged data may give way to a disk, which could be older. With --from the operator has
- * chosen the data, so a failing local disk is no obstacle. A lack of space, memory or permission always is.
- */
+/* Decides whether to continue without the local data. A --disk may be older, so it may replace only absent
+ * or damaged data. With --from the operator has chosen the data, so a failing local disk does not block
+ * the recovery. A lack of space, memory or permission always does. */
 static int skip_own(struct recover *x, int r, const struct error *why, struct error *e) {
         bool unusable = r == -ENOENT || r == -EBADMSG || r == -ENODATA;
 
@@ -85,17 +87,17 @@ static int skip_own(struct recover *x, int r, const struct error *why, struct er
         }
         if (!x->from && !x->disks)
                 return error_set(e, EXIT_PREFLIGHT,
-                                 "the data of this machine's etcd is of no use (%s: %s). Give a snapshot by "
-                                 "--from FILE; "
-                                 "`triarch snapshot list` shows the daily ones",
+                                 "this machine's etcd data is unusable (%s: %s). Specify a snapshot with "
+                                 "--from FILE; `triarch snapshot list` shows the daily snapshots",
                                  why->file, why->message);
         if (!x->from || r != -ENOENT)
-                warn(x, "this machine's etcd data is ignored, and may have been newer (%s: %s)", why->file,
+                warn(x, "ignoring this machine's etcd data, which may have been newer (%s: %s)", why->file,
                      why->message);
         return 0;
 }
 
-/* Also beside a snapshot: it knows the last members, and the last revision that clients may have seen. */
+/* Reads the local member's data. This is needed even with a snapshot, for the latest members and the
+ * latest revision that clients may have seen. */
 static int read_own(struct recover *x, struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
         struct error why = { 0 };
@@ -104,7 +106,9 @@ static int read_own(struct recover *x, struct error *e) {
         if (r < 0)
                 return skip_own(x, r, &why, e);
         if (!s->db.n_keys)
-                return skip_own(x, error_file(&why, -ENODATA, x->data_dir, "has no keys"), &why, e);
+                return skip_own(x,
+                                error_file(&why, -ENODATA, x->data_dir, "the etcd database contains no keys"),
+                                &why, e);
         x->own_revision = s->db.revision;
         x->own_members = s->db.members;
         for (size_t i = 0; i < s->db.members.n && !s->member; i++) /* the WAL is in another directory */
@@ -124,12 +128,13 @@ static int read_members(struct recover *x, struct error *e) {
                 r = read_disk(x, dir, e);
         if (r == 0 && (!x->source || !x->source->db.n_keys))
                 return error_set(e, EXIT_PREFLIGHT,
-                                 "there are no keys in that data. Give other data by --from FILE"),
+                                 "the etcd data contains no keys. Specify a snapshot or backup with --from "
+                                 "FILE"),
                        -ENODATA;
         return r;
 }
 
-/* ---- does it fit ---- */
+/* ---- compatibility checks ---- */
 
 static int check_cluster(const struct recover *x, struct error *e) {
         char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
@@ -143,14 +148,14 @@ static int check_cluster(const struct recover *x, struct error *e) {
         if (pki_cluster_id(crt, id, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         if (strcmp(id, x->source->verdict.about.cluster) != 0)
-                return error_at(
-                        e, x->from, 0, 0,
-                        "is of the cluster %s, and this machine of %s. Use a snapshot of this cluster",
-                        x->source->verdict.about.cluster, id);
+                return error_at(e, x->from, 0, 0,
+                                "the snapshot belongs to cluster %s, but this machine belongs to cluster %s. "
+                                "Use a snapshot of this cluster",
+                                x->source->verdict.about.cluster, id);
         return 0;
 }
 
-/* An API server cannot read all that a later minor version has stored. */
+/* Rejects data from a newer minor version, because an older API server cannot read all of it. */
 static int check_version(const struct recover *x, const struct static_pod *api, struct error *e) {
         const char *theirs = x->source->verdict.about.kubernetes, *dot = strchr(theirs, '.');
         struct static_pod_image image;
@@ -161,10 +166,10 @@ static int check_version(const struct recover *x, const struct static_pod *api, 
         snprintf(minor, sizeof minor, "%.*s.0", (int)(strchrnul(dot + 1, '.') - theirs), theirs);
         if (live_config_compare(image.tag, minor) >= 0)
                 return 0;
-        return error_at(
-                e, x->from, 0, 0,
-                "is of Kubernetes %s, and this machine has %s. Use a snapshot from before the upgrade",
-                theirs, image.tag);
+        return error_at(e, x->from, 0, 0,
+                        "the data is from Kubernetes %s, but this machine runs %s. Use a snapshot from "
+                        "before the upgrade",
+                        theirs, image.tag);
 }
 
 static const char *keys_in(const struct source *s) {
@@ -176,7 +181,7 @@ static const char *keys_in(const struct source *s) {
 static int check_keys(const struct recover *x, const struct static_pod *api, struct error *e) {
         const char *flag = static_pod_flag(api, "encryption-provider-config"), *had = keys_in(x->source);
         CLEANUP(secret_freep) char *have = NULL;
-        char path[PATH_MAX] = "its --encryption-provider-config", missing[ENCRYPTION_TEXT];
+        char path[PATH_MAX] = "the API server's --encryption-provider-config", missing[ENCRYPTION_TEXT];
         int r;
 
         if (flag && snapshot_files_on_host(api, flag, path)) {
@@ -187,14 +192,15 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
         if ((r = encryption_find_missing(&x->source->db, have, had, missing)) <= 0)
                 return r < 0 ? source_read_failed(x->source, r, e) : 0;
         return error_set(e, EXIT_PREFLIGHT,
-                         "the data is encrypted with the key %s, which this machine's API server has not. "
-                         "Add it to %s%s%s",
+                         "the data is encrypted with the key %s, which this machine's API server does not "
+                         "have. Add the key to %s%s%s",
                          missing, path,
-                         had ? ". The snapshot is a tar, and has its keys in " SNAPSHOT_FILES : "",
+                         had ? ". The snapshot is a tar archive that contains the keys in " SNAPSHOT_FILES
+                             : "",
                          had ? x->source->verdict.about.encryption : "");
 }
 
-static int check_fit(const struct recover *x, struct error *e) {
+static int check_compatible(const struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         int r = check_cluster(x, e);
 
@@ -218,11 +224,12 @@ static int check_snapshot(struct recover *x, struct error *e) {
                 return source_read_failed(x->source, r, e);
         if (x->source->kind == SOURCE_BACKUP)
                 warn(x,
-                     "the data is encrypted with the key %s. The master that recovers from it needs that key",
+                     "the data is encrypted with the key %s. The master that restores this backup needs that "
+                     "key",
                      key);
         else
                 snprintf(missing->v[missing->n++], sizeof *missing->v,
-                         "the data is encrypted with the key %s, which is not in it", key);
+                         "the data is encrypted with the key %s, which is not in the snapshot", key);
         return 0;
 }
 
@@ -232,14 +239,15 @@ int recover_check(struct recover *x, struct error *e) {
         if (x->from)
                 r = check_snapshot(x, e);
         else if ((r = recover_machine_read(x, e)) == 0 && (r = read_members(x, e)) == 0)
-                r = check_fit(x, e);
+                r = check_compatible(x, e);
         return r < 0 ? r : source_try(x->source, e);
 }
 
-/* ---- a run that was killed ---- */
+/* ---- resuming an interrupted run ---- */
 
-/* Leaves journal.next empty where this run begins anew. What has given nobody up does not count: the cluster
- * may have worked on since. */
+/* Loads the journal, and leaves journal.next empty if this run must start from the beginning. A run that
+ * had not yet marked any master as removed is ignored, because the cluster may have continued to work
+ * since then. */
 static int read_journal(struct recover *x, struct error *e) {
         struct recover_journal *j = &x->journal;
         struct gone gone;
@@ -253,8 +261,8 @@ static int read_journal(struct recover *x, struct error *e) {
                 if (!x->go_back)
                         return error_set(
                                 e, EXIT_PREFLIGHT,
-                                "a recovery from other data is under way. `triarch recover` completes it. "
-                                "To begin anew with this snapshot, add --go-back");
+                                "a recovery from different data is in progress. Run `triarch recover` to "
+                                "complete it, or add --go-back to start again with this snapshot");
         }
         *j = (struct recover_journal){ 0 };
         return 0;
@@ -273,7 +281,7 @@ int recover_plan(struct recover *x, struct error *e) {
                 return 0;
         }
         if ((r = recover_refuse_quorum(x, e)) < 0 || (r = read_members(x, e)) < 0 ||
-            (r = check_fit(x, e)) < 0)
+            (r = check_compatible(x, e)) < 0)
                 return r;
         return recover_find_lost(x, e);
 }

@@ -1,5 +1,5 @@
-/* The static pods stop while the data changes, and all start anew: their caches hold a future that is gone.
- */
+/* Stopping and starting the static pods. They are stopped while the data is replaced. All of them must
+ * restart, because their caches may hold state that is newer than the restored data. */
 #include "agent/base/ports.h"
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_snapshot.h"
@@ -17,7 +17,7 @@ enum { ETCD, APISERVER, PODS = 4 };
 
 static const struct pod {
         const char *name, *file;
-        unsigned port; /* 0: the configuration's */
+        unsigned port; /* 0: use the configured port */
 } pods[PODS] = {
         { "etcd", "etcd.yaml", PORT_ETCD_MEMBERS },
         { "kube-apiserver", "kube-apiserver.yaml", 0 },
@@ -32,7 +32,8 @@ bool recover_pod_is_stopped(const char *file) {
         return false;
 }
 
-/* By a copy: /etc and /var may be two file systems. One that the operator has put back meanwhile stays. */
+/* Moves a manifest by copying it, because /etc and /var may be different file systems. A manifest that the
+ * operator has put back in the meantime is not overwritten. */
 static int move(const struct recover *x, const struct pod *p, bool back, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         char from[PATH_MAX], dir[PATH_MAX], to[PATH_MAX];
@@ -50,12 +51,13 @@ static int move(const struct recover *x, const struct pod *p, bool back, struct 
                 r = file_write(to, st.st_mode & 0777, st.st_gid, text, size, back ? FILE_EXCL : 0);
         if (r == 0 || (back && r == -EEXIST))
                 r = file_remove(from);
-        return r < 0 ? error_errno(e, r, from, "cannot be moved to %s", dir) : 0;
+        return r < 0 ? error_errno(e, r, from, "failed to move the manifest to %s", dir) : 0;
 }
 
-/* The kubelet would wait half a minute for an API server without etcd, and it may be down itself. Where the
- * runtime does not answer, the port tells. */
-static bool has_ended(const struct recover *x, const struct pod *p) {
+/* Stops the container directly, and tells whether it has exited. The kubelet would wait 30 seconds for an
+ * API server that has no etcd, and may be down itself. If the container runtime does not respond, checks
+ * the port instead. */
+static bool has_exited(const struct recover *x, const struct pod *p) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_container container;
         struct error why;
@@ -76,13 +78,14 @@ static int stop(const struct recover *x, size_t first, size_t end, struct error 
         for (size_t i = first; i < end && r == 0; i++)
                 r = move(x, &pods[i], false, e);
         for (size_t i = first; i < end && r == 0 && !*x->root; i++)
-                while (!has_ended(x, &pods[i])) {
+                while (!has_exited(x, &pods[i])) {
                         if (!wait_more(&w))
-                                return error_set(e, EXIT_FAILED,
-                                                 "%s does not stop. Look at `journalctl -u kubelet`",
-                                                 pods[i].name);
+                                return error_set(
+                                        e, EXIT_FAILED,
+                                        "timed out waiting for %s to stop. See `journalctl -u kubelet`",
+                                        pods[i].name);
                         if (wait_seconds(&w) > 5 && wait_tells(&w))
-                                recover_say("waiting for %s to stop, %u s more", pods[i].name,
+                                recover_say("waiting for %s to stop (%u s left)", pods[i].name,
                                             wait_left_s(&w));
                 }
         return r;
@@ -94,8 +97,9 @@ int recover_pods_stop(struct recover *x, struct error *e) {
         return r < 0 ? r : stop(x, ETCD, APISERVER, e);
 }
 
-/* No member can join before the cluster has a version. To decide it is a write, which proves the quorum. */
-static int ask_etcd(const struct etcd_client *client, struct etcd_store *ret, struct error *e) {
+/* Checks that etcd is ready. No member can join before the cluster version is decided. Deciding it is a
+ * write, so it also proves that etcd has a quorum. */
+static int query_etcd(const struct etcd_client *client, struct etcd_store *ret, struct error *e) {
         struct etcd_version version;
         int r;
 
@@ -103,31 +107,33 @@ static int ask_etcd(const struct etcd_client *client, struct etcd_store *ret, st
                 return r;
         return strcmp(version.cluster, "not_decided") != 0
                        ? 0
-                       : error_set(e, EXIT_FAILED, "etcd has not decided its version");
+                       : error_set(e, EXIT_FAILED, "etcd has not yet decided its cluster version");
 }
 
-static int prove_etcd(const struct recover *x, struct error *e) {
+static int verify_etcd(const struct recover *x, struct error *e) {
         struct waiting w = wait_begin(x->config->timeouts.control_plane_us, PAUSE_MS);
         struct etcd_store store;
         struct error why;
 
-        while (ask_etcd(&x->client, &store, &why) < 0) {
+        while (query_etcd(&x->client, &store, &why) < 0) {
                 if (!wait_more(&w))
-                        return error_set(e, EXIT_FAILED, "%s. Its log is in /var/log/pods/kube-system_etcd-*",
+                        return error_set(e, EXIT_FAILED,
+                                         "%s. See etcd's log in /var/log/pods/kube-system_etcd-*",
                                          why.message);
                 if (wait_seconds(&w) > 5 && wait_tells(&w))
-                        recover_say("waiting for etcd, %u s more: %s", wait_left_s(&w), why.message);
+                        recover_say("waiting for etcd (%u s left): %s", wait_left_s(&w), why.message);
         }
         if (store.cluster != (uint64_t)x->journal.cluster || store.revision < (uint64_t)x->journal.revision)
-                return error_set(e, EXIT_FAILED,
-                                 "etcd runs with other data than was put into %s. Remove " RECOVER_JOURNAL
-                                 " to begin anew",
-                                 x->data_dir);
+                return error_set(
+                        e, EXIT_FAILED,
+                        "etcd is not running with the data that was restored to %s. Remove " RECOVER_JOURNAL
+                        " to start the recovery from the beginning",
+                        x->data_dir);
         return 0;
 }
 
-/* The kubelet has caches, too. Its restart also renews certificates that have ended (triarch-certs.service).
- */
+/* Also restarts the kubelet, which has caches too. That restart renews expired certificates
+ * (triarch-certs.service). */
 int recover_etcd_start(struct recover *x, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r = move(x, &pods[ETCD], true, e);
@@ -135,7 +141,7 @@ int recover_etcd_start(struct recover *x, struct error *e) {
         if (r < 0 || *x->root || (r = unit_bus_open(&b, e)) < 0 ||
             (r = unit_restart(b, UNIT_KUBELET, KUBELET_S, e)) < 0)
                 return r;
-        return prove_etcd(x, e);
+        return verify_etcd(x, e);
 }
 
 int recover_pods_start(struct recover *x, struct error *e) {

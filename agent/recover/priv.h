@@ -1,4 +1,5 @@
-/* What the parts of a recovery share. Calls return 0, or negative errno with *e. Steps may be repeated. */
+/* Internal interfaces of the recovery. Functions return 0, or a negative errno with *e. Steps are
+ * idempotent. */
 #ifndef AGENT_RECOVER_PRIV_H
 #define AGENT_RECOVER_PRIV_H
 
@@ -6,14 +7,15 @@
 #include "agent/recover/job.h"
 #include "agent/render/static_pod.h"
 
-#define RECOVER_BARE RECOVER_DIR "/bare" /* there: a run has begun to fill in this machine's files */
+#define RECOVER_BARE RECOVER_DIR "/bare" /* exists once a run has begun to restore this machine's files */
 
 void recover_say(const char *fmt, ...) PRINTF_LIKE(1, 2);
 
 /* machine.c */
 /* Fills in config, bare, client, the directories and self. */
 int recover_machine_read(struct recover *x, struct error *e);
-/* A file as it will be: this machine's, or on a bare one the snapshot's. NULL: none. secret_free(). */
+/* Reads a file as it will be after the recovery: this machine's copy or, on a bare machine, the
+ * snapshot's. Returns NULL if there is none. Release the result with secret_free(). */
 char *recover_file(const struct recover *x, const char *path);
 /* Fails if the file exists but cannot be read. A permission error must not look like a lost file. */
 int recover_check_readable(const struct recover *x, const char *path, struct error *e);
@@ -21,12 +23,12 @@ int recover_pod(const struct recover *x, const char *name, struct static_pod *re
 int recover_machine_fill(struct recover *x, struct error *e);
 int recover_machine_set_up(struct recover *x, struct error *e);
 
-/* origin.c: refuses a SOURCE_BACKUP of another cluster, and fills in its Kubernetes version. */
+/* origin.c: rejects a SOURCE_BACKUP of another cluster, and fills in its Kubernetes version. */
 int recover_check_origin(const struct recover *x, struct error *e);
 
 /* lost.c */
 int recover_refuse_quorum(const struct recover *x, struct error *e);
-/* Fills in journal.masters. All of them but this machine must be named, and silent. */
+/* Fills in journal.masters. Every master except this machine must be listed in --lost and be unreachable. */
 int recover_find_lost(struct recover *x, struct error *e);
 bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m);
 
@@ -38,8 +40,8 @@ bool recover_data_in_use(const struct recover *x);
 /* lock.c: ends a maintenance step that the loss of the other masters interrupted, and its standby. */
 int recover_lock_reset(const struct recover *x, struct error *e);
 
-/* pods.c: meanwhile the manifests lie below RECOVER_DIR, by their own paths. */
-bool recover_pod_is_stopped(const char *file); /* "etcd.yaml" is */
+/* pods.c: while the pods are stopped, their manifests are kept under RECOVER_DIR with their full paths. */
+bool recover_pod_is_stopped(const char *file); /* e.g. true for "etcd.yaml" */
 int recover_pods_stop(struct recover *x, struct error *e);
 int recover_etcd_start(struct recover *x, struct error *e);
 int recover_pods_start(struct recover *x, struct error *e);

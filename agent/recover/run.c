@@ -1,4 +1,4 @@
-/* The steps of a recovery, in their order. */
+/* The sequence of recovery steps. */
 #include "agent/base/clean.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
@@ -33,10 +33,10 @@ static int remove_all(const struct recover *x, const char *path, struct error *e
         if (!root_has(x->root, path) || root_path(real, x->root, path) < 0 ||
             (r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS)) == 0)
                 return 0;
-        return error_errno(e, r < 0 ? -errno : -r, real, "cannot be removed");
+        return error_errno(e, r < 0 ? -errno : -r, real, "failed to remove");
 }
 
-/* They would act on what is half done. */
+/* Stops the units that would act on a partly recovered state. */
 static int units_stop(const struct recover *x, struct error *e) {
         static const char *const units[] = { UNIT_RECONCILE, UNIT_UPKEEP, UNIT_ENROLL_SOCKET, UNIT_ENROLL };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
@@ -47,7 +47,7 @@ static int units_stop(const struct recover *x, struct error *e) {
         return r;
 }
 
-/* What the operator has disabled stays off. */
+/* Starts the units, except those that the operator has disabled. */
 static int units_start(struct recover *x, struct error *e) {
         static const char *const units[] = { UNIT_AGENT, UNIT_RECONCILE, UNIT_ENROLL_SOCKET };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
@@ -61,8 +61,9 @@ static int units_start(struct recover *x, struct error *e) {
         return r;
 }
 
-/* Tokens in etcd do not come into the new data. */
-static int give_up(struct recover *x, struct error *e) {
+/* Marks the lost masters as removed and deletes the token files. The tokens in etcd are not copied into
+ * the new data. */
+static int remove_lost(struct recover *x, struct error *e) {
         int r;
 
         if ((r = units_stop(x, e)) < 0 || (r = gone_recover(x->root, x->config, &x->journal.masters, e)) < 0)
@@ -70,7 +71,7 @@ static int give_up(struct recover *x, struct error *e) {
         return remove_all(x, TRIARCH_TOKEN_DIR, e);
 }
 
-/* One step, for a manifest may be put back between two runs. */
+/* Stops the pods and swaps the data in a single step, because a manifest may be put back between two runs. */
 static int change_data(struct recover *x, struct error *e) {
         int r = recover_pods_stop(x, e);
 
@@ -90,39 +91,41 @@ static int publish(struct recover *x, struct error *e) {
         return r < 0 ? r : units_start(x, e);
 }
 
-static void on_left_out(const char *path, const char *text) {
+static void on_omitted(const char *path, const char *text) {
         recover_say("%s %s", path, text);
 }
 
-/* The cluster works without it. */
+/* Takes a snapshot. A failure is only a warning, because the cluster works without it. */
 static int snapshot(struct recover *x, struct error *e) {
         CLEANUP(freep) struct snapshot_day *day = calloc(1, sizeof *day);
 
         if (!day)
                 return error_memory(e);
-        if (snapshot_extra(x->root, x->config, on_left_out, day, e) < 0)
-                recover_say("warning: %s: %s. Make one by `triarch snapshot save FILE`", e->file, e->message);
+        if (snapshot_extra(x->root, x->config, on_omitted, day, e) < 0)
+                recover_say("warning: %s: %s. Take a snapshot manually with `triarch snapshot save FILE`",
+                            e->file, e->message);
         else
-                recover_say("made %s", day->file);
+                recover_say("saved the snapshot %s", day->file);
         return 0;
 }
 
 static const struct step {
         const char *word, *text;
         int (*run)(struct recover *x, struct error *e);
-        bool live; /* left out under a root */
+        bool live; /* skipped with --root */
 } steps[] = {
-        { "gone", "giving up the lost masters, and all tokens", give_up, false },
-        { "data", "stopping the control plane, and changing its data", change_data, false },
+        { "gone", "marking the lost masters as removed and deleting all join tokens", remove_lost, false },
+        { "data", "stopping the control plane and replacing the etcd data", change_data, false },
         { "machine", NULL, recover_machine_set_up, false },
         { "etcd", "starting etcd", recover_etcd_start, false },
-        { "list", "writing members and key of the address into etcd", publish, true },
+        { "list", "writing the member list and the VIP key to etcd", publish, true },
         { "pods", "starting the control plane", recover_pods_start, false },
-        { "objects", "removing what Kubernetes has of the lost masters", recover_objects, true },
-        { "snapshot", "making a new snapshot", snapshot, true },
+        { "objects", "removing the lost masters from Kubernetes", recover_objects, true },
+        { "snapshot", "taking a new snapshot", snapshot, true },
 };
 
-/* A journal of before goes first: it would take data that is half written for its own. */
+/* Starts a new recovery. Removes any earlier journal first, because a run that resumed from it would
+ * mistake partly written data for its own. */
 static int begin(struct recover *x, struct error *e) {
         char dir[PATH_MAX];
         struct gone gone;
@@ -132,25 +135,27 @@ static int begin(struct recover *x, struct error *e) {
                 return r;
         if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
             (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
-                return error_errno(e, r, dir, "cannot be made");
+                return error_errno(e, r, dir, "failed to create the directory");
         if ((r = recover_machine_fill(x, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
                 return r;
         x->journal.gone_before = (int64_t)gone.since;
         memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
-        source_free(TAKE_PTR(x->source)); /* etcd may need the room */
+        source_free(TAKE_PTR(x->source)); /* etcd may need the disk space */
         return 0;
 }
 
-static int go_on(const struct recover *x, size_t *ret, struct error *e) {
+static int resume(const struct recover *x, size_t *ret, struct error *e) {
         for (*ret = 0; *ret < ARRAY_SIZE(steps); ++*ret)
                 if (!strcmp(steps[*ret].word, x->journal.next)) {
-                        recover_say("going on with the recovery that was begun");
+                        recover_say("resuming the interrupted recovery");
                         return 0;
                 }
-        return error_file(e, -EPROTO, RECOVER_JOURNAL, "is of a later release; go on with that");
+        return error_file(
+                e, -EPROTO, RECOVER_JOURNAL,
+                "the recovery was started by a newer release of triarch. Use that release to complete it");
 }
 
-static int take(struct recover *x, const struct step *s, struct error *e) {
+static int run_step(struct recover *x, const struct step *s, struct error *e) {
         size_t n;
         int r;
 
@@ -161,17 +166,17 @@ static int take(struct recover *x, const struct step *s, struct error *e) {
                 return 0;
         n = strlen(e->message);
         snprintf(e->message + n, sizeof e->message - n,
-                 ". The recovery is not complete: the same command goes on with it");
+                 ". The recovery is not complete. Run the same command again to resume it");
         return r;
 }
 
 int recover_run(struct recover *x, struct error *e) {
         size_t i = 0;
-        int r = x->source ? begin(x, e) : go_on(x, &i, e);
+        int r = x->source ? begin(x, e) : resume(x, &i, e);
 
         for (; i < ARRAY_SIZE(steps) && r == 0; i++)
                 if (!steps[i].live || !*x->root)
-                        r = take(x, &steps[i], e);
+                        r = run_step(x, &steps[i], e);
         if (r < 0 || (r = remove_all(x, RECOVER_BARE, e)) < 0 ||
             (r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
                 return r;

@@ -1,4 +1,4 @@
-/* The scratch file of a source, and the trial restore. */
+/* The scratch file of a source, and the test restore. */
 #include "agent/recover/source_priv.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -46,8 +46,8 @@ static int scratch_failed(const struct source *s, int r, struct error *e) {
         if (r == -ENOMEM)
                 return error_memory(e);
         return error_file(e, -ENOSPC, scratch_dir(),
-                          "cannot hold a temporary copy of %s: %s. Name another directory in TMPDIR", s->name,
-                          strerror(-r));
+                          "failed to store a temporary copy of %s: %s. Set TMPDIR to another directory",
+                          s->name, strerror(-r));
 }
 
 int source_new(enum source_kind kind, const char *name, struct source **ret, struct error *e) {
@@ -80,9 +80,10 @@ int source_append(const struct source *s, const void *data, size_t size, struct 
 
 int source_read_failed(const struct source *s, int r, struct error *e) {
         if (r == -EPROTO)
-                return error_file(e, r, s->name,
-                                  "was written by an etcd newer than 3.%d. Upgrade triarch first",
-                                  DATABASE_NEWEST_MINOR);
+                return error_file(
+                        e, r, s->name,
+                        "the database was written by an etcd version newer than 3.%d. Upgrade triarch first",
+                        DATABASE_NEWEST_MINOR);
         if (r == -EBADMSG)
                 return error_file(e, r, s->name, "the etcd database is truncated or damaged");
         return scratch_failed(s, r, e);
@@ -98,13 +99,14 @@ int source_check_unchanged(int fd, const struct stat *before, const char *path, 
         struct stat after;
 
         if (fstat(fd, &after) < 0)
-                return error_errno(e, -errno, path, "cannot be read");
+                return error_errno(e, -errno, path, "failed to read");
         if (before->st_mtime != after.st_mtime || before->st_mtim.tv_nsec != after.st_mtim.tv_nsec)
-                return error_file(e, -EAGAIN, path, "was modified while it was read. Try again");
+                return error_file(e, -EAGAIN, path,
+                                  "the file was modified while it was being read. Try again");
         return 0;
 }
 
-/* ---- a trial ---- */
+/* ---- the test restore ---- */
 
 static int hash_key(void *userdata, const struct database_key *key) {
         EVP_DigestUpdate(userdata, key->revision.data, key->revision.size);

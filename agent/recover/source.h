@@ -1,5 +1,5 @@
 /* The data that a recovery starts from: a triarch snapshot, a backup made with etcd's own tools, or a
- * member's data directory. The database is copied into an unnamed scratch file below $TMPDIR or /var/tmp and
+ * member's data directory. The database is copied into an unnamed scratch file in $TMPDIR or /var/tmp and
  * read there. Nothing else is written. */
 #ifndef AGENT_RECOVER_SOURCE_H
 #define AGENT_RECOVER_SOURCE_H
@@ -9,7 +9,7 @@
 
 struct source_file {
         struct source_file *next;
-        char *text; /* NUL-terminated beyond its size */
+        char *text; /* followed by a NUL that `size` does not count */
         size_t size;
         unsigned mode;
         char path[]; /* absolute */
@@ -17,15 +17,14 @@ struct source_file {
 enum source_kind {
         SOURCE_MEMBER,   /* a data directory */
         SOURCE_SNAPSHOT, /* made by triarch: has `files`, and a complete `verdict` */
-        SOURCE_BACKUP,   /* from `etcdctl snapshot save`, or a copy of member/snap/db: only verdict.sha256 is
-                            set */
+        SOURCE_BACKUP,   /* from `etcdctl snapshot save`, or member/snap/db; sets only verdict.sha256 */
 };
 struct source {
         enum source_kind kind;
-        char name[PATH_MAX]; /* for people */
+        char name[PATH_MAX]; /* for messages */
         int64_t time_s;      /* when it was taken, or last written */
         int fd;              /* the scratch file */
-        uint64_t member;     /* id of the etcd member that wrote the database; 0: unknown */
+        uint64_t member;     /* ID of the etcd member that wrote the database; 0: unknown */
         struct database db;
         struct snapshot_verdict verdict;
         struct source_file *files;
@@ -33,16 +32,19 @@ struct source {
 void source_free(struct source *s);
 DEFINE_CLEANUP(struct source *, source_free)
 
-/* All return 0, or a negative errno with *e. Only -EBADMSG (damaged) and -ENOENT (absent) say that the data
- * is unusable. Every failure of the scratch directory is -ENOSPC, whatever its cause. */
+/* The following functions return 0, or a negative errno with *e. Only -EBADMSG (damaged) and -ENOENT
+ * (absent) mean that the data is unusable. Every failure of the scratch directory is -ENOSPC, whatever its
+ * cause. */
 
-/* Reads a snapshot or a backup, which may be compressed. key: of an encrypted snapshot, or NULL. */
+/* Reads a snapshot or a backup, which may be compressed. `key` decrypts an encrypted snapshot; it may be
+ * NULL. */
 int source_from_file(const char *path, const uint8_t *key, struct source **ret, struct error *e);
-/* A member that serves gives its database without a quorum, too. One that has started without a quorum does
- * not serve, and writes nothing: then, and where `client` is NULL, the file in its data directory is read. */
+/* Reads a member's database. A member that is serving can send it even without a quorum. A member that
+ * started without a quorum does not serve and writes nothing. In that case, or if `client` is NULL, the
+ * file in its data directory is read instead. */
 int source_from_member(const struct etcd_client *client, const char *data_dir, struct source **ret,
                        struct error *e);
-/* NULL: it has none of that path. */
+/* Returns the snapshot's file with this path, or NULL. */
 const struct source_file *source_file(const struct source *s, const char *path);
 /* Tells whether a CORRUPT alarm names the member that wrote this database. */
 bool source_is_corrupt(const struct source *s);

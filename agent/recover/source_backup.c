@@ -8,7 +8,8 @@
 #include <fcntl.h>
 #include <openssl/evp.h>
 
-/* A database is a multiple of ALIGNMENT long. etcd's tools recognize an appended SHA-256 by that, too. */
+/* The size of a database is a multiple of ALIGNMENT. etcd's own tools also use this to detect an appended
+ * SHA-256. */
 enum { BLOCK = 1 << 16, ALIGNMENT = 512 };
 
 struct backup {
@@ -41,9 +42,9 @@ static int read_block(struct backup *b, struct error *e) {
                 return 0;
         why = b->lib.archive_errno(b->a);
         if (why == ENOMEM || why == EIO)
-                return error_errno(e, -why, b->path, "cannot be read");
+                return error_errno(e, -why, b->path, "failed to read");
         return error_file(e, -EBADMSG, b->path,
-                          "cannot be decompressed: it is truncated or damaged. Use another copy");
+                          "failed to decompress: the file is truncated or damaged. Use another copy");
 }
 
 /* Returns 1 with the first block if the file holds a database. The snapshot reader reports on all other
@@ -82,10 +83,11 @@ static int check_end(struct backup *b, struct source *s, struct error *e) {
         if (EVP_DigestFinal_ex(b->sha256, sum, NULL) != 1)
                 return error_memory(e);
         if (extra && extra != ETCD_SNAPSHOT_HASH)
-                return error_file(e, -EBADMSG, b->path, "is a truncated etcd database. Use another copy");
+                return error_file(e, -EBADMSG, b->path, "the etcd database is truncated. Use another copy");
         if (extra && memcmp(sum, b->block + b->size - extra, extra) != 0)
-                return error_file(e, -EBADMSG, b->path,
-                                  "is a damaged etcd snapshot: its SHA-256 does not match. Use another copy");
+                return error_file(
+                        e, -EBADMSG, b->path,
+                        "the etcd snapshot is damaged: its SHA-256 does not match. Use another copy");
         hex_encode(sum, ETCD_SNAPSHOT_HASH, s->verdict.sha256);
         return source_check_unchanged(b->fd, &b->stat, b->path, e);
 }

@@ -13,17 +13,17 @@ int source_find_database(const char *dir, char ret[PATH_MAX], struct error *e) {
 
         for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
                 if (root_path_below(ret, "", dir, names[i]) < 0)
-                        return error_errno(e, -ENAMETOOLONG, dir, "cannot be read");
+                        return error_errno(e, -ENAMETOOLONG, dir, "failed to read");
                 if (access(ret, F_OK) == 0)
                         return 0;
                 if (errno != ENOENT && errno != ENOTDIR)
-                        return error_errno(e, -errno, ret, "cannot be read");
+                        return error_errno(e, -errno, ret, "failed to read");
         }
-        return error_file(e, -ENOENT, dir, "has no member/snap/db");
+        return error_file(e, -ENOENT, dir, "member/snap/db not found");
 }
 
-/* The database does not say which member wrote it, but the start of each WAL file does. Returns 0 if unknown.
- */
+/* Returns the ID of the member that wrote a database, or 0 if unknown. The database does not record it,
+ * but the start of each WAL file does. */
 static uint64_t read_member_id(const char *database) {
         CLEANUP(closedirp) DIR *dir = NULL;
         char path[PATH_MAX];
@@ -52,11 +52,11 @@ static int copy_file(const struct source *s, const char *path, struct error *e) 
         int r;
 
         if (fd < 0 || fstat(fd, &before) < 0)
-                return error_errno(e, fd < 0 ? fd : -errno, path, "cannot be read");
+                return error_errno(e, fd < 0 ? fd : -errno, path, "failed to read");
         while ((n = read(fd, block, sizeof block)) > 0)
                 if ((r = source_append(s, block, (size_t)n, e)) < 0)
                         return r;
-        return n < 0 ? error_errno(e, -errno, path, "cannot be read")
+        return n < 0 ? error_errno(e, -errno, path, "failed to read")
                      : source_check_unchanged(fd, &before, path, e);
 }
 
@@ -78,7 +78,7 @@ static int on_data(void *userdata, const void *data, size_t size) {
         return d->failed = source_append(d->source, data, size, d->e);
 }
 
-/* Returns 1 with *ret, or 0 if the member does not serve. */
+/* Downloads the database from a running member. Returns 1 with *ret, or 0 if the member is not serving. */
 static int download(const struct etcd_client *client, const char *name, struct source **ret,
                     struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;

@@ -7,7 +7,7 @@ enum { FILES_MAX_BYTES = 256 << 20 };
 struct load {
         struct source *source;
         struct snapshot_check *check;
-        struct source_file *file; /* the member under way, or */
+        struct source_file *file; /* the current member, if it is under files/ */
         bool in_database, had_database;
         size_t bytes; /* of all files */
 };
@@ -37,7 +37,7 @@ static int on_begin(void *userdata, const struct snapshot_member *m, struct erro
         return snapshot_check_begin(l->check, m->name);
 }
 
-/* Not realloc(): it leaves keys behind. */
+/* Appends data to the current file. Avoids realloc(), which would leave keys in freed memory. */
 static int extend(struct load *l, const void *data, size_t size) {
         struct source_file *f = l->file;
         char *text;
@@ -63,7 +63,7 @@ static int on_data(void *userdata, const void *data, size_t size, struct error *
                 return r;
         if ((l->file && (r = extend(l, data, size)) < 0) ||
             (r = snapshot_check_data(l->check, data, size)) < 0)
-                return error_errno(e, r, l->source->name, "a file in it cannot be read");
+                return error_errno(e, r, l->source->name, "failed to read a file in the snapshot");
         return 0;
 }
 
@@ -71,7 +71,7 @@ static int on_end(void *userdata, struct error *e) {
         const struct load *l = userdata;
         int r = snapshot_check_end(l->check);
 
-        return r < 0 ? error_errno(e, r, l->source->name, "cannot be read") : 0;
+        return r < 0 ? error_errno(e, r, l->source->name, "failed to read") : 0;
 }
 
 static int from_snapshot(const char *path, const uint8_t *key, struct source **ret, struct error *e) {
@@ -86,7 +86,7 @@ static int from_snapshot(const char *path, const uint8_t *key, struct source **r
                 return r;
         snapshot_check_verdict(l.check, &l.source->verdict);
         if (!l.source->verdict.database_whole)
-                return error_file(e, -EBADMSG, path, "%s; use another copy", l.source->verdict.missing.v[0]);
+                return error_file(e, -EBADMSG, path, "%s. Use another copy", l.source->verdict.missing.v[0]);
         l.source->time_s = l.source->verdict.about.time_s;
         l.source->member = strtoull(l.source->verdict.about.etcd_member, NULL, 16);
         if ((r = source_parse(l.source, e)) == 0)

@@ -7,19 +7,19 @@
 #include <openssl/evp.h>
 #include <stdarg.h>
 
-/* What belongs together below the certificates' directory. */
+/* The key pairs in the certificates directory. */
 static const struct pair {
-        const char *what, *file[2]; /* the public half, the private one */
-        bool ca;                    /* whose key may be elsewhere */
-        bool own_etcd;              /* not with an external etcd */
+        const char *what, *file[2]; /* the public file, then the private key */
+        bool ca;                    /* a CA, whose key may be external */
+        bool own_etcd;              /* not required with an external etcd */
 } pairs[] = {
-        { "the cluster's CA", { "ca.crt", "ca.key" }, true, false },
-        { "the front proxy's CA", { "front-proxy-ca.crt", "front-proxy-ca.key" }, true, false },
-        { "etcd's CA", { "etcd/ca.crt", "etcd/ca.key" }, true, true },
-        { "the service accounts' key", { "sa.pub", "sa.key" }, false, false },
+        { "cluster CA", { "ca.crt", "ca.key" }, true, false },
+        { "front proxy CA", { "front-proxy-ca.crt", "front-proxy-ca.key" }, true, false },
+        { "etcd CA", { "etcd/ca.crt", "etcd/ca.key" }, true, true },
+        { "service account key pair", { "sa.pub", "sa.key" }, false, false },
 };
 
-/* The database as it comes: its hash are the last bytes. */
+/* The state of the streamed database, whose last bytes are its hash. */
 struct database {
         EVP_MD_CTX *sha256;
         uint8_t head[32], tail[ETCD_SNAPSHOT_HASH], hash[EVP_MAX_MD_SIZE];
@@ -29,13 +29,13 @@ struct database {
 struct text {
         char *data;
         size_t size;
-        bool there;
+        bool present;
 };
 
 struct snapshot_check {
         struct snapshot_about about;
         struct text first, pairs[ARRAY_SIZE(pairs)][2];
-        struct text *now; /* where the member under way is kept; NULL: it is not */
+        struct text *current; /* buffer for the current member; NULL: it is not kept */
         struct database db;
         bool begun, in_db, has_db, has_encryption;
         size_t files;
@@ -68,7 +68,7 @@ void snapshot_check_free(struct snapshot_check *c) {
         free(c);
 }
 
-/* ---- members ---- */
+/* ---- archive members ---- */
 
 static struct text *find_text(struct snapshot_check *c, const char *path) {
         size_t n = strlen(c->about.cert_dir);
@@ -87,16 +87,16 @@ static struct text *find_text(struct snapshot_check *c, const char *path) {
 int snapshot_check_begin(struct snapshot_check *c, const char *name) {
         size_t n = strlen(SNAPSHOT_FILES);
 
-        c->now = c->begun ? NULL : &c->first;
+        c->current = c->begun ? NULL : &c->first;
         c->in_db = c->begun && !c->has_db && !strcmp(name, SNAPSHOT_ETCD);
         c->has_db |= c->in_db;
         if (!strncmp(name, SNAPSHOT_FILES "/", n + 1)) {
                 c->files++;
                 c->has_encryption |= !strcmp(name + n, c->about.encryption);
-                c->now = find_text(c, name + n);
+                c->current = find_text(c, name + n);
         }
-        if (c->now)
-                c->now->there = true;
+        if (c->current)
+                c->current->present = true;
         return 0;
 }
 
@@ -105,7 +105,7 @@ static int add_text(struct text *t, const void *data, size_t size) {
 
         if (size > SNAPSHOT_FILE_MAX - t->size)
                 return -EFBIG;
-        if (!(more = malloc(t->size + size + 1))) /* not realloc(): it leaves keys behind */
+        if (!(more = malloc(t->size + size + 1))) /* realloc() would leave keys in freed memory */
                 return -ENOMEM;
         if (t->size)
                 memcpy(more, t->data, t->size);
@@ -117,7 +117,8 @@ static int add_text(struct text *t, const void *data, size_t size) {
         return 0;
 }
 
-/* The last bytes so far wait: they may be the hash. */
+/* Hashes a block of the database. Holds back the last bytes received, because they may be the appended
+ * hash. */
 static void add_database(struct database *d, const uint8_t *data, size_t size) {
         size_t kept = d->size < sizeof d->tail ? (size_t)d->size : sizeof d->tail, out;
 
@@ -140,7 +141,7 @@ static void add_database(struct database *d, const uint8_t *data, size_t size) {
 int snapshot_check_data(struct snapshot_check *c, const void *data, size_t size) {
         if (c->in_db)
                 add_database(&c->db, data, size);
-        return c->now && size ? add_text(c->now, data, size) : 0;
+        return c->current && size ? add_text(c->current, data, size) : 0;
 }
 
 int snapshot_check_end(struct snapshot_check *c) {
@@ -169,37 +170,40 @@ static struct pki_bytes bytes_of(const struct text *t) {
         return (struct pki_bytes){ t->data ? t->data : "", t->size };
 }
 
-static void judge_pair(const struct snapshot_check *c, size_t i, struct snapshot_verdict *ret) {
+static void check_pair(const struct snapshot_check *c, size_t i, struct snapshot_verdict *ret) {
         const struct text *public = &c->pairs[i][0], *private = &c->pairs[i][1];
         const struct pair *p = &pairs[i];
 
         if (p->own_etcd && c->about.external_etcd)
                 return;
-        if (!private->there && p->ca && public->there)
-                remark(&ret->notes, "%s: %s is not in it; who has it must sign new certificates", p->what,
-                       p->file[1]);
-        else if (!public->there || !private->there)
-                remark(&ret->missing, "%s: %s is missing", p->what, p->file[public->there]);
+        if (!private->present && p->ca && public->present)
+                remark(&ret->notes,
+                       "%s: %s is not in the snapshot. New certificates must be signed by the external CA "
+                       "that has this key",
+                       p->what, p->file[1]);
+        else if (!public->present || !private->present)
+                remark(&ret->missing, "%s: %s is missing", p->what, p->file[public->present]);
         else if (pki_fits(bytes_of(public), bytes_of(private)) < 0)
-                remark(&ret->missing, "%s: %s is not the key of %s", p->what, p->file[1], p->file[0]);
+                remark(&ret->missing, "%s: %s does not match %s", p->what, p->file[1], p->file[0]);
 }
 
-/* The first page of a bbolt database has this number at its 16th byte, in the order of the machine. */
+/* Checks for bbolt's magic number, which is at offset 16 of the first page, in the writer's byte order. */
 static bool is_bolt(const struct database *d) {
         static const uint8_t little[] = { 0xed, 0xda, 0x0c, 0xed }, big[] = { 0xed, 0x0c, 0xda, 0xed };
 
         return !memcmp(d->head + 16, little, sizeof little) || !memcmp(d->head + 16, big, sizeof big);
 }
 
-static void judge_database(const struct snapshot_check *c, struct snapshot_verdict *ret) {
+static void check_database(const struct snapshot_check *c, struct snapshot_verdict *ret) {
         const struct database *d = &c->db;
 
         if (!c->has_db)
-                remark(&ret->missing, "etcd's database is missing");
+                remark(&ret->missing, "the etcd database is missing");
         else if (d->size <= sizeof d->tail || CRYPTO_memcmp(d->hash, d->tail, sizeof d->tail) != 0)
-                remark(&ret->missing, "etcd's database is cut short or altered: its SHA-256 is another");
+                remark(&ret->missing,
+                       "the etcd database is truncated or modified: its SHA-256 does not match");
         else if (!is_bolt(d))
-                remark(&ret->missing, SNAPSHOT_ETCD " is no database of etcd's");
+                remark(&ret->missing, SNAPSHOT_ETCD " is not an etcd database");
         else
                 ret->database_whole = true;
 }
@@ -207,15 +211,14 @@ static void judge_database(const struct snapshot_check *c, struct snapshot_verdi
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret) {
         *ret = (struct snapshot_verdict){ .about = c->about, .database = c->db.size, .files = c->files };
         hex_encode(c->db.tail, sizeof c->db.tail, ret->sha256);
-        judge_database(c, ret);
+        check_database(c, ret);
         for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
-                judge_pair(c, i, ret);
+                check_pair(c, i, ret);
         if (*c->about.encryption && !c->has_encryption)
-                remark(&ret->missing, "the keys that the data is encrypted with: %s is missing",
-                       c->about.encryption);
+                remark(&ret->missing, "encryption configuration: %s is missing", c->about.encryption);
 }
 
-/* ---- of a file ---- */
+/* ---- checking a whole file ---- */
 
 static int on_begin(void *userdata, const struct snapshot_member *m, struct error *e) {
         (void)e;
@@ -225,13 +228,16 @@ static int on_begin(void *userdata, const struct snapshot_member *m, struct erro
 static int on_data(void *userdata, const void *data, size_t size, struct error *e) {
         int r = snapshot_check_data(userdata, data, size);
 
-        return r < 0 ? error_set(e, EXIT_FAILED, r == -ENOMEM ? "out of memory" : "a key is too long"), r : 0;
+        return r < 0 ? error_set(e, EXIT_FAILED,
+                                 r == -ENOMEM ? "out of memory"
+                                              : "a key or certificate in the snapshot is too large"),
+               r     : 0;
 }
 
 static int on_end(void *userdata, struct error *e) {
         int r = snapshot_check_end(userdata);
 
-        return r < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " is not readable"), r : 0;
+        return r < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " in the snapshot is invalid"), r : 0;
 }
 
 static int check(const char *name, const void *data, size_t size, const uint8_t *key,

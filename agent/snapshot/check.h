@@ -1,5 +1,6 @@
-/* Is everything in a snapshot that a cluster is made of again, and does it fit together? It is given the
- * members one by one, by who writes a snapshot and by who reads one, and keeps only the keys of the CAs. */
+/* The snapshot check: verifies that a snapshot contains everything needed to restore the cluster, and that
+ * its parts match each other. Both the writer and the reader feed it one archive member at a time. It
+ * keeps only the metadata and the CA and service account key pairs in memory. */
 #ifndef AGENT_SNAPSHOT_CHECK_H
 #define AGENT_SNAPSHOT_CHECK_H
 
@@ -12,26 +13,26 @@ struct snapshot_remarks {
 };
 struct snapshot_verdict {
         struct snapshot_about about;
-        uint64_t database; /* bytes, with its hash */
-        char sha256[65];   /* of the database, as etcd has sent it */
+        uint64_t database; /* size in bytes, including its hash */
+        char sha256[65];   /* of the database, as sent by etcd */
         bool database_whole;
-        bool corrupt_alarm; /* etcd had one; only snapshot_save() knows */
+        bool corrupt_alarm; /* etcd had this alarm; only snapshot_save() sets it */
         size_t files;
-        struct snapshot_remarks missing; /* what keeps it from being of use */
-        struct snapshot_remarks notes;   /* what has to come from elsewhere */
+        struct snapshot_remarks missing; /* problems that prevent a restore */
+        struct snapshot_remarks notes;   /* things that must come from elsewhere */
 };
 
 struct snapshot_check;
 int snapshot_check_new(struct snapshot_check **ret);
 void snapshot_check_free(struct snapshot_check *c);
 DEFINE_CLEANUP(struct snapshot_check *, snapshot_check_free)
-/* As struct snapshot_visit has them. */
+/* Feed one archive member to the check. They correspond to the callbacks of struct snapshot_visit. */
 int snapshot_check_begin(struct snapshot_check *c, const char *name);
 int snapshot_check_data(struct snapshot_check *c, const void *data, size_t size);
 int snapshot_check_end(struct snapshot_check *c);
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret);
 
-/* All of a file: as snapshot_read(), and the verdict. */
+/* Reads and checks a whole file. Returns the same values as snapshot_read(), and fills in the verdict. */
 int snapshot_check_file(const char *path, const uint8_t *key, struct snapshot_verdict *ret, struct error *e);
 int snapshot_check_memory(const void *data, size_t size, const char *name, struct snapshot_verdict *ret,
                           struct error *e);

@@ -9,34 +9,35 @@
 
 enum { PREFIX = 264 };
 
-/* Why there is nothing to do; NULL: there is. */
-static const char *why_not(const char *root, const struct config *c) {
+/* Returns the reason why this machine takes no daily snapshot, or NULL if it takes one. */
+static const char *skip_reason(const char *root, const struct config *c) {
         if (!c->cluster)
-                return "this machine runs the agent alone";
+                return "this machine runs only the agent";
         if (c->etcd_external.endpoints.n)
-                return "etcd is external: who runs it makes its snapshots";
+                return "etcd is external, so it must be backed up with its own tools";
         if (c->witness)
-                return "this machine is a witness: the masters make the snapshots";
-        return root_has(root, KUBE_ETCD_MANIFEST) ? NULL : "no etcd runs on this machine";
+                return "this machine is a witness, and only masters take daily snapshots";
+        return root_has(root, KUBE_ETCD_MANIFEST) ? NULL : "etcd does not run on this machine";
 }
 
-/* One at a time: the next would take the first one's room. */
+/* Creates and locks the directory. Only one snapshot is written at a time, because a second one would use
+ * the space that was freed for the first. */
 static int open_dir(const char *dir, struct error *e) {
         int fd, r = file_mkdir_p(dir, 0700);
 
         if (r < 0)
-                return error_errno(e, r, dir, "cannot be made");
+                return error_errno(e, r, dir, "failed to create the directory");
         fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
                 return fd;
         r = -errno;
         if (fd >= 0)
                 close(fd);
-        return r == -EWOULDBLOCK ? error_file(e, r, dir, "another snapshot is being made")
-                                 : error_errno(e, r, dir, "cannot be opened");
+        return r == -EWOULDBLOCK ? error_file(e, r, dir, "another snapshot is in progress")
+                                 : error_errno(e, r, dir, "failed to open the directory");
 }
 
-/* The database is larger than what is left of it compressed, and etcd's file is there to be measured. */
+/* Returns the size of etcd's database file, which is an upper estimate of the compressed snapshot's size. */
 static uint64_t size_of_database(const char *root, const struct config *c) {
         char path[PATH_MAX];
         struct stat st;
@@ -46,7 +47,8 @@ static uint64_t size_of_database(const char *root, const struct config *c) {
                        : 0;
 }
 
-/* A week of snapshots of corrupt data must not replace the last good one. */
+/* Deletes old snapshots, except during a CORRUPT alarm: a week of corrupt snapshots must not replace the
+ * last good one. */
 static int prune(const struct snapshot_store *s, const struct snapshot_day *day, struct error *e) {
         return day->verdict.corrupt_alarm ? 0 : snapshot_store_prune(s, SNAPSHOT_KEPT, e);
 }
@@ -61,7 +63,7 @@ static int save(const char *root, const struct config *c, const struct snapshot_
         int r = snapshot_store_name(s, time(NULL), path);
 
         if (r < 0)
-                return error_errno(e, r, s->dir, "cannot take a snapshot");
+                return error_errno(e, r, s->dir, "failed to take a snapshot");
         snapshot_store_sweep(s);
         if ((r = snapshot_store_make_room(s, size_of_database(root, c), e)) < 0 ||
             (r = snapshot_save(&job, &ret->verdict, e)) < 0)
@@ -70,7 +72,7 @@ static int save(const char *root, const struct config *c, const struct snapshot_
         return prune(s, ret, e);
 }
 
-/* ---- the copy ---- */
+/* ---- the encrypted copy ---- */
 
 static int copy_bytes(const char *from, struct snapshot_out *out, struct error *e) {
         CLEANUP(closep) int fd = open(from, O_RDONLY | O_CLOEXEC);
@@ -80,10 +82,11 @@ static int copy_bytes(const char *from, struct snapshot_out *out, struct error *
         while (fd >= 0 && (n = read(fd, block, sizeof block)) > 0)
                 if (snapshot_out_write(out, block, (size_t)n) < 0)
                         return snapshot_out_error(out, e);
-        return n < 0 ? error_errno(e, -errno, from, "cannot be read") : snapshot_out_end(out, e);
+        return n < 0 ? error_errno(e, -errno, from, "failed to read") : snapshot_out_end(out, e);
 }
 
-/* A directory that is not there is a share that is not mounted: it is not made. */
+/* Writes the encrypted copy. Does not create a missing directory, because it probably is a network share
+ * that is not mounted. */
 static int copy(const struct config *c, const struct snapshot_store *s, struct snapshot_day *ret,
                 struct error *e) {
         CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
@@ -94,12 +97,13 @@ static int copy(const struct config *c, const struct snapshot_store *s, struct s
         int r = 0;
 
         if (pki_seal_key_parse(c->snapshot_seal_to, true, key) < 0)
-                return error_set(e, EXIT_INPUT, "snapshotCopies.sealTo is no key");
+                return error_set(e, EXIT_INPUT, "snapshotCopies.sealTo is not a valid public key");
         if (stat(s->dir, &st) < 0 || !S_ISDIR(st.st_mode))
                 return error_file(e, -ENOENT, s->dir,
-                                  "is not there, so the snapshot was not copied: is the share mounted?");
+                                  "failed to copy the snapshot: the directory does not exist. Check that the "
+                                  "network share is mounted");
         if (stat(ret->file, &st) < 0 || (r = snapshot_store_name(s, ret->verdict.about.time_s, path)) < 0)
-                return error_errno(e, r < 0 ? r : -errno, ret->file, "cannot be copied");
+                return error_errno(e, r < 0 ? r : -errno, ret->file, "failed to copy the snapshot");
         snapshot_store_sweep(s);
         to.path = path;
         if ((r = snapshot_store_make_room(s, (uint64_t)st.st_size, e)) < 0 ||
@@ -109,13 +113,13 @@ static int copy(const struct config *c, const struct snapshot_store *s, struct s
         return prune(s, ret, e);
 }
 
-/* "host1-7f3a90c2" */
+/* Formats the prefix of the file names, e.g. "host1-7f3a90c2". */
 static int make_prefix(const char *root, const struct config *c, char out[PREFIX], struct error *e) {
         char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
         struct pki_error pe;
 
         if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the certificates directory is too long");
         if (pki_cluster_id(crt, id, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         snprintf(out, PREFIX, "%.253s-%.8s", c->node_name, id);
@@ -131,11 +135,11 @@ int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn wa
         int r;
 
         *ret = (struct snapshot_day){ 0 };
-        if ((*ret_why = why_not(root, c)))
+        if ((*ret_why = skip_reason(root, c)))
                 return 0;
         if (root_path(dir, root, TRIARCH_SNAPSHOT_DIR) < 0 ||
             root_path(copies, root, c->snapshot_copies ? c->snapshot_copies : "") < 0)
-                return error_set(e, EXIT_INPUT, "the directory of the snapshots has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the snapshot directory is too long");
         if ((r = make_prefix(root, c, prefix, e)) < 0)
                 return r;
         if ((lock = open_dir(dir, e)) < 0)
@@ -159,6 +163,6 @@ int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn wa
                 return r;
         if ((r = root_path(dir, root, TRIARCH_SNAPSHOT_DIR)) < 0 ||
             (r = snapshot_store_name(&own, time(NULL), ret->file)) < 0)
-                return error_errno(e, r, TRIARCH_SNAPSHOT_DIR, "cannot take a snapshot");
+                return error_errno(e, r, TRIARCH_SNAPSHOT_DIR, "failed to take a snapshot");
         return (lock = open_dir(dir, e)) < 0 ? lock : snapshot_save(&job, &ret->verdict, e);
 }

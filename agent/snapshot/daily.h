@@ -1,5 +1,5 @@
-/* The snapshot that each master makes of itself every day (triarch-snapshot.timer), and its sealed copy in
- * the directory that the configuration names. */
+/* The daily snapshot that each master takes of itself (triarch-snapshot.timer), and its encrypted copy in
+ * the configured directory. */
 #ifndef AGENT_SNAPSHOT_DAILY_H
 #define AGENT_SNAPSHOT_DAILY_H
 
@@ -7,20 +7,22 @@
 
 enum {
         SNAPSHOT_KEPT = 7,
-        SNAPSHOT_FREE = 20, /* % of the file system: the kubelet removes images and pods at less than 15 */
-        SNAPSHOT_FREE_COPY = 5, /* where the copies go */
+        SNAPSHOT_FREE = 20,     /* % of the file system; the kubelet evicts images and pods below 15% */
+        SNAPSHOT_FREE_COPY = 5, /* the same for the directory of the copies */
 };
 
-/* One that was made, "" where there is none. */
+/* The result of a run. A path is "" if that file was not written. */
 struct snapshot_day {
         char file[PATH_MAX], copy[PATH_MAX];
         struct snapshot_verdict verdict;
 };
-/* 1: made. 0: this machine has no etcd of its own, *ret_why says it. Negative with *e; ret->file tells
- * whether the copy alone has failed. */
+/* Takes the daily snapshot and copies it. Returns 1 on success, 0 with the reason in *ret_why if this
+ * machine takes no snapshots, or a negative errno with *e. After an error, ret->file is set if the
+ * snapshot itself was saved. */
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
                    const char **ret_why, struct error *e);
-/* One more among them, without a copy. No old one gives way to it. 0, or negative with *e. */
+/* Takes an additional snapshot in the same directory, without a copy and without deleting older snapshots.
+ * Returns 0, or a negative errno with *e. */
 int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
                    struct error *e);
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
-/* The lock is on etcd's data directory, which etcd itself does not lock. So no file has to be written. */
+/* Locks etcd's data directory, which etcd itself does not lock, so that no lock file has to be written. */
 int etcd_data_lock(const char *root, const struct config *c, int how) {
         char path[PATH_MAX];
         int fd, r = c->etcd_external.endpoints.n ? -ENOENT : root_path(path, root, c->etcd_data_dir);

@@ -52,7 +52,8 @@ static int keep(struct snapshot_files *f, const char *path) {
         return 0;
 }
 
-/* 1: it is among them. 0: it is none, or left out. */
+/* Adds a file. Returns 1 if it is in the list, 0 if it is not a regular file or is omitted, or a negative
+ * errno. */
 static int add_file(struct find *x, const char *path) {
         char real[PATH_MAX];
         struct stat st;
@@ -65,9 +66,10 @@ static int add_file(struct find *x, const char *path) {
         if (root_path(real, x->root, path) < 0 || stat(real, &st) < 0 || !S_ISREG(st.st_mode))
                 return 0;
         if (st.st_size > SNAPSHOT_FILE_MAX || x->to->n == MAX_FILES || !snapshot_name_valid(path + 1)) {
-                x->warn(path, st.st_size > SNAPSHOT_FILE_MAX ? "is larger than 1 MiB, and left out"
-                              : x->to->n == MAX_FILES        ? "is one file too many, and left out"
-                                                             : "has a name that is left out");
+                x->warn(path, st.st_size > SNAPSHOT_FILE_MAX ? "is omitted because it is larger than 1 MiB"
+                              : x->to->n == MAX_FILES
+                                      ? "is omitted because the snapshot has too many files"
+                                      : "is omitted because its name is not allowed in a snapshot");
                 return 0;
         }
         if (x->in_volume && (++x->files > VOLUME_FILES || (x->bytes += (size_t)st.st_size) > VOLUME_BYTES))
@@ -76,8 +78,9 @@ static int add_file(struct find *x, const char *path) {
         return r < 0 ? r : 1;
 }
 
-/* kubeadm's old copies of etcd's data; and what a killed writer has left (agent/util/file.h). */
-static bool is_passed_over(const char *path, const char *name) {
+/* Excludes kubeadm's old copies of etcd's data, and the temporary files of killed writers
+ * (agent/util/file.h). */
+static bool is_excluded(const char *path, const char *name) {
         size_t n = strlen(name);
 
         return !strcmp(path, KUBE_DIR "/tmp") || (*name == '.' && n > 8 && !strcmp(name + n - 8, ".triarch"));
@@ -93,13 +96,14 @@ static int add_entry(struct find *x, const char *dir, const char *name, unsigned
         char path[PATH_MAX], real[PATH_MAX];
         struct stat st;
 
-        if (root_path_below(path, "", dir, name) < 0 || is_passed_over(path, name) ||
+        if (root_path_below(path, "", dir, name) < 0 || is_excluded(path, name) ||
             root_path(real, x->root, path) < 0 || lstat(real, &st) < 0)
                 return 0;
         return S_ISDIR(st.st_mode) ? add_tree(x, path, depth + 1) : add_file(x, path);
 }
 
-/* A link to a directory is followed at the top alone: /etc/kubernetes/pki may be one. */
+/* Adds a directory tree. Follows a symbolic link to a directory only at the top, because
+ * /etc/kubernetes/pki may be such a link. */
 static int add_tree(struct find *x, const char *path, unsigned depth) {
         struct dirent **list;
         char real[PATH_MAX];
@@ -117,7 +121,7 @@ static int add_tree(struct find *x, const char *path, unsigned depth) {
         return r < 0 ? r : 0;
 }
 
-/* ---- files that flags and fields name ---- */
+/* ---- files that flags and fields refer to ---- */
 
 bool snapshot_files_on_host(const struct static_pod *p, const char *path, char out[PATH_MAX]) {
         return static_pod_host_path(p, path, out) >= POD_MOUNT_FILE;
@@ -132,14 +136,15 @@ static int add_named(struct find *x, const struct named_file *f, struct error *e
                 snprintf(x->to->encryption, sizeof x->to->encryption, "%s", f->host);
         if (r == 0 && named_file_is_encryption(f))
                 return error_file(e, -ENOENT, f->host,
-                                  "failed to read the keys that encrypt etcd's data; without it a snapshot "
-                                  "is of no use. Restore the file from another master");
+                                  "failed to read the keys that encrypt etcd's data; a snapshot cannot be "
+                                  "restored without them. Restore the file from another master");
         if (r == 0 && f->state != NAMED_PRESENT && !f->optional)
                 x->warn(f->host, "is required, but is missing on this master and therefore in the snapshot");
         return r;
 }
 
-/* An unreadable manifest is an error, because it may name the encryption keys. */
+/* Adds the files that the control plane refers to. An unreadable manifest is an error, because it may
+ * refer to the encryption keys. */
 static int add_control_plane(struct find *x, const struct config *c, struct error *e) {
         CLEANUP(named_files_done) struct named_files list = { .root = x->root, .config = c };
         const char *name;
@@ -189,7 +194,8 @@ static bool has_any_in(const struct snapshot_files *f, const char *path) {
         return false;
 }
 
-/* A large volume is omitted as a whole, because a part of it would look complete after a recovery. */
+/* Adds the files of a volume. A large volume is omitted entirely, because a part of it would look complete
+ * after a recovery. */
 static int add_volume_files(struct find *x, const char *path) {
         const size_t before = x->to->n;
         struct find volume = { .root = x->root, .warn = x->warn, .to = x->to, .in_volume = true };
@@ -201,9 +207,8 @@ static int add_volume_files(struct find *x, const char *path) {
                 return r;
         while (x->to->n > before)
                 free(x->to->v[--x->to->n]);
-        x->warn(path,
-                "is a volume with more than 256 files or 8 MiB. The snapshot contains only the files in "
-                "it that flags name; back up the others separately");
+        x->warn(path, "is a volume with more than 256 files or 8 MiB. The snapshot contains only those of "
+                      "its files that flags refer to; back up the others separately");
         return 0;
 }
 
@@ -217,9 +222,8 @@ static int add_volume(struct find *x, const struct pod_volume *v, bool of_etcd) 
         if ((content = snapshot_volume_content(v, path, of_etcd)) == VOLUME_CONFIGURATION)
                 r = add_volume_files(x, path);
         if (content == VOLUME_DATA)
-                x->warn(path,
-                        "is a writable volume of a static pod. The snapshot contains only the files in it "
-                        "that flags name; back up the others separately");
+                x->warn(path, "is a writable volume of a static pod. The snapshot contains only those of its "
+                              "files that flags refer to; back up the others separately");
         else if (r >= 0 && content != VOLUME_SYSTEM && *v->type && !strstr(v->type, "OrCreate") &&
                  !has_any_in(x->to, path))
                 x->warn(path, "is not in the snapshot, and a static pod does not start without it. Create it "
@@ -227,7 +231,7 @@ static int add_volume(struct find *x, const struct pod_volume *v, bool of_etcd) 
         return r;
 }
 
-/* The kubelet reads every file in the directory that is not hidden. */
+/* Adds the volumes of all static pods. Like the kubelet, reads every manifest that is not a hidden file. */
 static int add_volumes(struct find *x) {
         char pattern[PATH_MAX];
         glob_t g = { 0 };
@@ -275,8 +279,8 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
         *ret = (struct snapshot_files){ 0 };
         if (c->witness)
                 warn(KUBE_MANIFESTS_DIR "/kube-apiserver.yaml",
-                     "is not on a witness, nor are the keys that Secrets may be encrypted with: a master's "
-                     "snapshot has them");
+                     "does not exist on a witness, so this snapshot lacks it and any encryption keys for "
+                     "Secrets. A master's snapshot contains both");
         for (size_t i = 0; i < ARRAY_SIZE(trees) && r >= 0; i++) {
                 snprintf(path, sizeof path, "%s", trees[i] ? trees[i] : "");
                 for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* nftw() has no argument to hand on. */
+/* nftw() passes no user data to its callback. */
 static _Thread_local uint64_t bytes;
 
 static int add_size(const char *path, const struct stat *st, int type, struct FTW *at) {

@@ -3,11 +3,11 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-enum { LOOK_EVERY = 8 << 20 };
+enum { SPACE_CHECK_BYTES = 8 << 20 };
 
-static const int deadly[] = { SIGINT, SIGTERM, SIGHUP };
+static const int exit_signals[] = { SIGINT, SIGTERM, SIGHUP };
 
-static int64_t room_of(const struct statvfs *v, unsigned free_percent) {
+static int64_t available_bytes(const struct statvfs *v, unsigned free_percent) {
         return ((int64_t)v->f_bavail - (int64_t)(v->f_blocks / 100 * free_percent)) * (int64_t)v->f_frsize;
 }
 
@@ -16,28 +16,28 @@ int snapshot_room(const char *dir, unsigned free_percent, int64_t *ret) {
 
         if (statvfs(dir, &v) < 0)
                 return -errno;
-        *ret = room_of(&v, free_percent);
+        *ret = available_bytes(&v, free_percent);
         return 0;
 }
 
-static bool asked_to_end(void) {
+static bool exit_signal_pending(void) {
         sigset_t pending;
 
         sigpending(&pending);
-        for (size_t i = 0; i < ARRAY_SIZE(deadly); i++)
-                if (sigismember(&pending, deadly[i]))
+        for (size_t i = 0; i < ARRAY_SIZE(exit_signals); i++)
+                if (sigismember(&pending, exit_signals[i]))
                         return true;
         return false;
 }
 
-/* Others write to the same disk meanwhile. */
-static int look_for_room(struct snapshot_out *o) {
+/* Checks the free space periodically, because other processes write to the same disk. */
+static int check_free_space(struct snapshot_out *o) {
         struct statvfs v;
 
-        if (!o->to->free_percent || o->written < o->looked_at + LOOK_EVERY)
+        if (!o->to->free_percent || o->written < o->looked_at + SPACE_CHECK_BYTES)
                 return 0;
         o->looked_at = o->written;
-        if (fstatvfs(o->part.fd, &v) == 0 && room_of(&v, o->to->free_percent) <= 0)
+        if (fstatvfs(o->part.fd, &v) == 0 && available_bytes(&v, o->to->free_percent) <= 0)
                 o->crowded = true;
         return o->crowded ? -ENOSPC : 0;
 }
@@ -45,7 +45,7 @@ static int look_for_room(struct snapshot_out *o) {
 static int put(void *userdata, const void *data, size_t size) {
         struct snapshot_out *o = userdata;
         const char *from = data;
-        int r = asked_to_end() ? -EINTR : look_for_room(o);
+        int r = exit_signal_pending() ? -EINTR : check_free_space(o);
 
         while (size > 0 && r == 0) {
                 ssize_t n = write(o->part.fd, from, size);
@@ -61,12 +61,12 @@ static int put(void *userdata, const void *data, size_t size) {
         return r;
 }
 
-static void hold_signals(struct snapshot_out *o) {
+static void block_signals(struct snapshot_out *o) {
         sigset_t set;
 
         sigemptyset(&set);
-        for (size_t i = 0; i < ARRAY_SIZE(deadly); i++)
-                sigaddset(&set, deadly[i]);
+        for (size_t i = 0; i < ARRAY_SIZE(exit_signals); i++)
+                sigaddset(&set, exit_signals[i]);
         pthread_sigmask(SIG_BLOCK, &set, &o->before);
         o->open = true;
 }
@@ -77,20 +77,23 @@ int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
         int r = o->failed;
 
         if (r == -EEXIST)
-                return error_file(e, r, path, "is there already; name another file, or give --force");
+                return error_file(
+                        e, r, path,
+                        "the file already exists. Choose another name, or use --force to overwrite it");
         if (r == -EINTR)
-                return error_file(e, r, path, "was interrupted; nothing of it was left behind");
+                return error_file(e, r, path, "interrupted while writing; no partial file was left behind");
         if (o->crowded)
                 return error_file(e, r, path,
-                                  "is not written: less than %u %% of the file system would stay free",
+                                  "failed to write: less than %u%% of the file system would remain free",
                                   o->to->free_percent);
-        return error_file(e, r, path, "cannot be written: %s; nothing of it was left behind%s",
+        return error_file(e, r, path, "failed to write: %s; no partial file was left behind%s",
                           file_why(r, o->to->path, why),
-                          r == -ENOSPC ? "; make room or name another place" : "");
+                          r == -ENOSPC ? ". Free some disk space or choose another location" : "");
 }
 
-/* The final rename would put a file with all of the cluster's keys in the place of /dev/null or /dev/stdout.
- * A link is not followed either: it may point to an older snapshot, or belong to another user. */
+/* Rejects a target that is not a regular file. Otherwise the final rename would replace /dev/null or
+ * /dev/stdout with a file that contains all of the cluster's keys. A symbolic link is not followed either:
+ * it may point to an older snapshot, or belong to another user. */
 static int check_target(const char *path, struct error *e) {
         struct stat st;
 
@@ -98,7 +101,7 @@ static int check_target(const char *path, struct error *e) {
                 return 0;
         return error_file(
                 e, -EEXIST, path,
-                "is %s, which a snapshot never replaces. Name a regular file, or - for standard output",
+                "refusing to replace %s with a snapshot. Specify a regular file, or - for standard output",
                 S_ISLNK(st.st_mode)   ? "a symbolic link"
                 : S_ISDIR(st.st_mode) ? "a directory"
                                       : "a device, pipe or socket");
@@ -110,7 +113,7 @@ int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, stru
         *o = (struct snapshot_out){ .to = to, .part = FILE_PART };
         if (r < 0)
                 return r;
-        hold_signals(o);
+        block_signals(o);
         if (strcmp(to->path, "-") != 0)
                 o->failed = file_begin(&o->part, to->path, 0600, to->replace ? 0 : FILE_EXCL);
         else if ((o->part.fd = dup(STDOUT_FILENO)) < 0)
@@ -129,7 +132,7 @@ int snapshot_out_write(struct snapshot_out *o, const void *data, size_t size) {
 int snapshot_out_end(struct snapshot_out *o, struct error *e) {
         if (o->failed == 0 && o->sealer)
                 o->failed = pki_sealer_end(o->sealer);
-        if (o->failed == 0 && asked_to_end())
+        if (o->failed == 0 && exit_signal_pending())
                 o->failed = -EINTR;
         if (o->failed == 0 && o->part.dir >= 0)
                 o->failed = file_end(&o->part);

@@ -7,8 +7,8 @@ struct snapshot_pack {
         struct archive *a;
         struct snapshot_out *out;
         struct snapshot_sums *sums;
-        char name[SNAPSHOT_NAME_MAX]; /* of the member under way; "": none */
-        uint64_t left;                /* of it */
+        char name[SNAPSHOT_NAME_MAX]; /* of the current member; "" if there is none */
+        uint64_t left;                /* bytes of it still to be written */
 };
 
 static la_ssize_t on_write(struct archive *archive, void *userdata, const void *data, size_t size) {
@@ -23,7 +23,7 @@ static int failed(const struct snapshot_pack *p, struct error *e) {
 
         if (p->out->failed < 0)
                 return snapshot_out_error(p->out, e);
-        return error_file(e, -EIO, p->out->to->path, "cannot be written: %s", why ? why : "out of memory");
+        return error_file(e, -EIO, p->out->to->path, "failed to write: %s", why ? why : "out of memory");
 }
 
 int snapshot_pack_new(struct snapshot_out *out, struct snapshot_pack **ret, struct error *e) {
@@ -52,10 +52,10 @@ static int end_member(struct snapshot_pack *p, struct error *e) {
         if (!*p->name)
                 return 0;
         if (p->left)
-                return error_set(e, EXIT_FAILED, "%s was cut short", p->name);
+                return error_set(e, EXIT_FAILED, "failed to write the snapshot: %s is truncated", p->name);
         r = snapshot_sums_member(p->sums, p->name);
         *p->name = '\0';
-        return r < 0 ? error_errno(e, r, p->out->to->path, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, p->out->to->path, "failed to write") : 0;
 }
 
 static int put_header(struct snapshot_pack *p, const char *name, uint64_t size, unsigned mode, time_t mtime,
@@ -88,7 +88,9 @@ int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t siz
 
 int snapshot_pack_data(struct snapshot_pack *p, const void *data, size_t size, struct error *e) {
         if (size > p->left)
-                return error_set(e, EXIT_FAILED, "%s is longer than it was said to be", p->name);
+                return error_set(e, EXIT_FAILED,
+                                 "failed to write the snapshot: %s is larger than its declared size",
+                                 p->name);
         snapshot_sums_feed(p->sums, data, size);
         p->left -= size;
         return size == 0 || p->lib.archive_write_data(p->a, data, size) == (la_ssize_t)size ? 0

@@ -5,7 +5,8 @@
 #include <stdarg.h>
 
 enum { BLOCK = 1 << 16 };
-/* More than etcd takes; the zeroes of a small hostile file would go on for days. */
+/* Larger than any etcd database. Without a limit, a small malicious file could decompress to zeroes for
+ * days. */
 static const uint64_t max_bytes = UINT64_C(64) << 30;
 
 struct reader {
@@ -15,10 +16,10 @@ struct reader {
         const struct snapshot_visit *visit;
         struct snapshot_sums *sums;
         char name[SNAPSHOT_NAME_MAX];
-        char *kept; /* the first member, or the sums */
+        char *kept; /* content of the first member, or of the checksums */
         size_t size;
         uint64_t bytes;
-        bool about, ended; /* seen */
+        bool about, ended; /* the metadata was read; the checksums were read */
 };
 
 static void reader_done(struct reader *x) {
@@ -39,24 +40,24 @@ static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const 
         va_start(ap, fmt);
         vsnprintf(text, sizeof text, fmt, ap);
         va_end(ap);
-        return error_file(e, -EBADMSG, x->source.name, "%s%s", text, x->about ? "; use another copy" : "");
+        return error_file(e, -EBADMSG, x->source.name, "%s%s", text, x->about ? ". Use another copy" : "");
 }
 
 static int not_a_snapshot(const struct reader *x, struct error *e) {
         return bad(x, e,
-                   "is not a triarch snapshot. `triarch recover --check --from` also reads a file from "
-                   "`etcdctl snapshot save` "
-                   "or a copy of member/snap/db, but not inside a tar or zip archive");
+                   "not a triarch snapshot. `triarch recover --check --from` also reads a file from `etcdctl "
+                   "snapshot save` or a copy of member/snap/db, but not inside a tar or zip archive");
 }
 
-static int cut_short(const struct reader *x, struct error *e) {
+static int read_failed(const struct reader *x, struct error *e) {
         const char *why = x->lib.archive_error_string(x->a);
 
         if (x->lib.archive_errno(x->a) == ENOMEM)
                 return error_memory(e);
         if (!x->about)
                 return not_a_snapshot(x, e);
-        return bad(x, e, "is cut short or damaged%s%s%s", why ? " (" : "", why ? why : "", why ? ")" : "");
+        return bad(x, e, "the snapshot is truncated or damaged%s%s%s", why ? " (" : "", why ? why : "",
+                   why ? ")" : "");
 }
 
 static la_ssize_t on_read(struct archive *a, void *userdata, const void **ret) {
@@ -77,10 +78,10 @@ static int begin(struct reader *x, const char *name, const void *memory, size_t 
                 return error_memory(e);
         x->lib.archive_read_support_format_tar(x->a);
         x->lib.archive_read_support_filter_zstd(x->a);
-        return x->lib.archive_read_open(x->a, x, NULL, on_read, NULL) == ARCHIVE_OK ? 0 : cut_short(x, e);
+        return x->lib.archive_read_open(x->a, x, NULL, on_read, NULL) == ARCHIVE_OK ? 0 : read_failed(x, e);
 }
 
-/* One byte more than a text may have is enough to know that it is too long. */
+/* Appends data to x->kept. Returns -EFBIG as soon as the total would exceed `max`. */
 static int keep(struct reader *x, const void *data, size_t size, size_t max) {
         char *kept;
 
@@ -104,19 +105,19 @@ static int read_data(struct reader *x, size_t keep_max, const struct snapshot_vi
         while ((n = x->lib.archive_read_data(x->a, block, sizeof block)) > 0 && r == 0) {
                 x->bytes += (uint64_t)n;
                 if (x->bytes > max_bytes)
-                        return bad(x, e, "%s is larger than any database of etcd", x->name);
+                        return bad(x, e, "%s in the snapshot is larger than any etcd database", x->name);
                 snapshot_sums_feed(x->sums, block, (size_t)n);
                 if (keep_max && (r = keep(x, block, (size_t)n, keep_max)) == -EFBIG)
-                        return bad(x, e, "%s is too long", x->name);
+                        return bad(x, e, "%s in the snapshot is too large", x->name);
                 if (r == 0 && visit)
                         r = visit->data(visit->userdata, block, (size_t)n, e);
         }
         if (r == -ENOMEM)
                 return error_memory(e);
-        return r < 0 ? r : n < 0 ? cut_short(x, e) : 0;
+        return r < 0 ? r : n < 0 ? read_failed(x, e) : 0;
 }
 
-static int take_about(struct reader *x, struct snapshot_about *ret, struct error *e) {
+static int read_metadata(struct reader *x, struct snapshot_about *ret, struct error *e) {
         int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
 
         if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
@@ -124,12 +125,14 @@ static int take_about(struct reader *x, struct snapshot_about *ret, struct error
         x->about = true;
         r = snapshot_about_read(x->kept ? x->kept : "", x->size, ret);
         if (r == -EPROTO)
-                return error_file(e, r, x->source.name, "is of a later release; read it with that");
-        return r < 0 ? bad(x, e, SNAPSHOT_ABOUT " in it is not readable") : 0;
+                return error_file(e, r, x->source.name,
+                                  "the snapshot was written by a newer release of triarch. Use that release "
+                                  "to read it");
+        return r < 0 ? bad(x, e, SNAPSHOT_ABOUT " in the snapshot is invalid") : 0;
 }
 
-/* The visitor sees the first member as any other. */
-static int hand_on_about(const struct reader *x, const struct snapshot_member *m, struct error *e) {
+/* Passes the metadata to the visitor like any other member. */
+static int visit_metadata(const struct reader *x, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = x->visit;
         int r = v->begin(v->userdata, m, e);
 
@@ -138,7 +141,7 @@ static int hand_on_about(const struct reader *x, const struct snapshot_member *m
         return r < 0 ? r : v->end(v->userdata, e);
 }
 
-static int take_sums(struct reader *x, struct error *e) {
+static int verify_checksums(struct reader *x, struct error *e) {
         CLEANUP(freep) char *ours = strdup(snapshot_sums_text(x->sums));
         int r;
 
@@ -149,26 +152,28 @@ static int take_sums(struct reader *x, struct error *e) {
         x->ended = true;
         return x->kept && strlen(ours) == x->size && !memcmp(ours, x->kept, x->size)
                        ? 0
-                       : bad(x, e, "was altered or is damaged: its content does not fit " SNAPSHOT_SUMS);
+                       : bad(x, e,
+                             "the snapshot is modified or damaged: its content does not "
+                             "match " SNAPSHOT_SUMS);
 }
 
-static int take_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
+static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = x->visit;
         struct snapshot_about about;
         int r;
 
         if (!x->about)
-                r = (r = take_about(x, &about, e)) < 0 ? r : hand_on_about(x, m, e);
+                r = (r = read_metadata(x, &about, e)) < 0 ? r : visit_metadata(x, m, e);
         else if (!strcmp(x->name, SNAPSHOT_SUMS))
-                return take_sums(x, e);
+                return verify_checksums(x, e);
         else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(x, 0, v, e)) == 0)
                 r = v->end(v->userdata, e);
         if (r == 0 && snapshot_sums_member(x->sums, x->name) < 0)
-                return bad(x, e, "has too many members");
+                return bad(x, e, "the snapshot contains too many files");
         return r;
 }
 
-/* 1: a member, 0: the end. */
+/* Reads the next header. Returns 1 for a member, 0 at the end, or a negative errno. */
 static int next(struct reader *x, struct snapshot_member *ret, struct error *e) {
         struct archive_entry *entry;
         int found = x->lib.archive_read_next_header(x->a, &entry);
@@ -177,11 +182,12 @@ static int next(struct reader *x, struct snapshot_member *ret, struct error *e) 
         if (found == ARCHIVE_EOF)
                 return 0;
         if (found != ARCHIVE_OK)
-                return cut_short(x, e);
+                return read_failed(x, e);
         name = x->lib.archive_entry_pathname(entry);
         if (x->ended || !name || !snapshot_name_valid(name) || x->lib.archive_entry_hardlink(entry) ||
             x->lib.archive_entry_filetype(entry) != AE_IFREG)
-                return x->about ? bad(x, e, "was altered: it has a member that no snapshot has")
+                return x->about ? bad(x, e,
+                                      "the snapshot was modified: it contains an unexpected archive entry")
                                 : not_a_snapshot(x, e);
         snprintf(x->name, sizeof x->name, "%s", name);
         *ret = (struct snapshot_member){ .name = x->name,
@@ -195,13 +201,13 @@ static int read_all(struct reader *x, struct error *e) {
         int r;
 
         while ((r = next(x, &m, e)) > 0)
-                if ((r = take_member(x, &m, e)) < 0)
+                if ((r = read_member(x, &m, e)) < 0)
                         return r;
         if (r < 0)
                 return r;
         if (!x->about)
                 return not_a_snapshot(x, e);
-        return x->ended ? 0 : bad(x, e, "is cut short");
+        return x->ended ? 0 : bad(x, e, "the snapshot is truncated");
 }
 
 int snapshot_parse(const void *data, size_t size, const char *name, const uint8_t *key,
@@ -223,10 +229,10 @@ int snapshot_read_about(const char *path, struct snapshot_about *ret, struct err
 
         if (r < 0 || (r = next(&x, &m, e)) < 0)
                 return r;
-        return r == 0 ? not_a_snapshot(&x, e) : take_about(&x, ret, e);
+        return r == 0 ? not_a_snapshot(&x, e) : read_metadata(&x, ret, e);
 }
 
-/* ---- the seal alone ---- */
+/* ---- decryption without parsing ---- */
 
 int snapshot_is_sealed(const char *path, uint8_t ret_to[PKI_X25519_SIZE], struct error *e) {
         CLEANUP(snapshot_source_done) struct snapshot_source s = { .fd = -1 };
@@ -247,7 +253,7 @@ int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct
         if (r < 0)
                 return r;
         if (!s.sealed)
-                return error_at(e, path, 0, 0, "is not sealed");
+                return error_at(e, path, 0, 0, "the file is not encrypted");
         if ((r = snapshot_source_unseal(&s, key, e)) < 0)
                 return r;
         while ((n = snapshot_source_next(&s, &data)) > 0)

@@ -20,10 +20,10 @@ struct save {
         struct snapshot_about about;
         struct snapshot_pack *pack;
         struct snapshot_check *check;
-        struct error *e; /* of a failure within etcd's stream */
+        struct error *e; /* receives errors from the callbacks of etcd's stream */
 };
 
-/* ---- one member ---- */
+/* ---- archive members ---- */
 
 static int member(struct save *s, const char *name, uint64_t size, unsigned mode, time_t mtime,
                   struct error *e) {
@@ -36,7 +36,7 @@ static int data(struct save *s, const void *bytes, size_t size, struct error *e)
                                                               : snapshot_pack_data(s->pack, bytes, size, e);
 }
 
-static int add_about(struct save *s, struct error *e) {
+static int add_metadata(struct save *s, struct error *e) {
         CLEANUP(jread_decref) json_t *o = snapshot_about_write(&s->about);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
         int r;
@@ -60,10 +60,10 @@ static int add_file(struct save *s, const char *path, struct error *e) {
         snprintf(name, sizeof name, SNAPSHOT_FILES "%s", path);
         if (r == 0)
                 r = file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
-        if (r == -ENOENT) /* it went away meanwhile */
+        if (r == -ENOENT) /* the file was removed in the meantime */
                 return 0;
         if (r < 0)
-                return error_errno(e, r, real, "cannot be read");
+                return error_errno(e, r, real, "failed to read");
         if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
             (r = data(s, text, size, e)) == 0)
                 snapshot_check_end(s->check);
@@ -84,7 +84,8 @@ static int on_data(void *userdata, const void *bytes, size_t size) {
         return data(s, bytes, size, s->e) < 0 ? -EIO : 0;
 }
 
-/* What the stream's receiver has to say is nearer to the cause than what the connection says afterwards. */
+/* Streams the database into the archive. An error from a callback takes precedence, because it is closer
+ * to the cause than the connection error that follows it. */
 static int add_database(struct save *s, struct error *e) {
         const struct etcd_snapshot_to to = { .size = on_size, .data = on_data, .userdata = s };
         struct error own = { 0 };
@@ -100,9 +101,9 @@ static int add_database(struct save *s, struct error *e) {
         return r;
 }
 
-/* ---- what it is a snapshot of ---- */
+/* ---- metadata ---- */
 
-/* Of the API server that runs: config.yaml is as old as init. */
+/* Reads the Kubernetes version from the API server's manifest, because config.yaml may date from init. */
 static void read_version(const struct save *s, char *ret, size_t size) {
         CLEANUP(static_pod_done) struct static_pod pod;
         struct static_pod_image image;
@@ -115,7 +116,7 @@ static void read_version(const struct save *s, char *ret, size_t size) {
                 snprintf(ret, size, "%s", s->job->config->kubernetes_version);
 }
 
-static int ask_etcd(struct save *s, struct error *e) {
+static int query_etcd(struct save *s, struct error *e) {
         struct snapshot_about *a = &s->about;
         struct etcd_version version;
         struct etcd_store store;
@@ -145,14 +146,14 @@ static int describe(struct save *s, struct error *e) {
         snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
         read_version(s, a->kubernetes, sizeof a->kubernetes);
         if (root_path_below(crt, s->job->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the certificates directory is too long");
         if (pki_cluster_id(crt, a->cluster, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
-        return ask_etcd(s, e);
+        return query_etcd(s, e);
 }
 
 static int write_all(struct save *s, const struct snapshot_files *files, struct error *e) {
-        int r = add_about(s, e);
+        int r = add_metadata(s, e);
 
         for (size_t i = 0; i < files->n && r == 0; i++)
                 r = add_file(s, files->v[i], e);
@@ -161,7 +162,7 @@ static int write_all(struct save *s, const struct snapshot_files *files, struct 
         return r < 0 ? r : snapshot_pack_end(s->pack, e);
 }
 
-/* The pack ends before the file that it writes to is given up. */
+/* Writes the snapshot. The archive writer must be freed before its output is released. */
 static int save(struct save *s, const struct snapshot_files *files, struct error *e) {
         CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
         int r = snapshot_out_open(&out, &s->job->to, e);
@@ -193,7 +194,7 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
         if (!job->config->cluster)
                 return error_set(
                         e, EXIT_FAILED,
-                        "this machine runs the agent alone: there is no cluster to take a snapshot of");
+                        "cannot take a snapshot: this machine runs only the agent and has no cluster");
         if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
                 return r;
         snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);

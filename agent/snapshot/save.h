@@ -1,5 +1,5 @@
-/* A snapshot of the cluster: etcd's data as one member has it, with what it is of no use without: keys,
- * certificates, configuration. docs/operating.md has it for people, pack.h the format. */
+/* Creation of a cluster snapshot. A snapshot contains the etcd database of one member and the files needed
+ * to restore it: keys, certificates and configuration. pack.h describes the format. */
 #ifndef AGENT_SNAPSHOT_SAVE_H
 #define AGENT_SNAPSHOT_SAVE_H
 
@@ -11,10 +11,10 @@ struct snapshot_job {
         const char *root;
         const struct config *config;
         struct snapshot_to to;
-        snapshot_warn_fn warn; /* what lies there and is left out */
+        snapshot_warn_fn warn; /* called for each omitted path */
 };
-/* 0: the file is whole and on the disk; what *ret says is missing, the machine has not. Negative with *e:
- * nothing was left behind. */
+/* Saves a snapshot. Returns 0 once the file is complete and synced; anything that *ret lists as missing is
+ * also missing on this machine. On a negative errno with *e, no file is left behind. */
 int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum { BLOCK = 1 << 16 };
 
-static ssize_t read_below(struct snapshot_source *s, void *to, size_t room) {
+static ssize_t read_raw(struct snapshot_source *s, void *to, size_t room) {
         ssize_t n;
 
         if (s->fd < 0) {
@@ -24,13 +24,13 @@ static ssize_t read_below(struct snapshot_source *s, void *to, size_t room) {
         return n < 0 ? -errno : n;
 }
 
-/* What was looked at comes once more. */
+/* Reads the next bytes, starting with those that were read ahead. */
 static ssize_t read_next(void *userdata, void *to, size_t room) {
         struct snapshot_source *s = userdata;
         size_t left = s->n_head - s->used, n = left < room ? left : room;
 
         if (!left)
-                return read_below(s, to, room);
+                return read_raw(s, to, room);
         memcpy(to, s->head + s->used, n);
         s->used += n;
         return (ssize_t)n;
@@ -41,8 +41,8 @@ static int open_file(struct snapshot_source *s, struct error *e) {
 
         s->fd = open(s->name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
         if (s->fd < 0 || fstat(s->fd, &st) < 0)
-                return error_errno(e, -errno, s->name, "cannot be read");
-        return S_ISREG(st.st_mode) ? 0 : error_file(e, -EINVAL, s->name, "is no file");
+                return error_errno(e, -errno, s->name, "failed to read");
+        return S_ISREG(st.st_mode) ? 0 : error_file(e, -EINVAL, s->name, "not a regular file");
 }
 
 int snapshot_source_open(struct snapshot_source *s, const char *name, const void *memory, size_t size,
@@ -55,10 +55,10 @@ int snapshot_source_open(struct snapshot_source *s, const char *name, const void
         if (!memory && (r = open_file(s, e)) < 0)
                 return r;
         while (s->n_head < sizeof s->head) {
-                ssize_t n = read_below(s, s->head + s->n_head, sizeof s->head - s->n_head);
+                ssize_t n = read_raw(s, s->head + s->n_head, sizeof s->head - s->n_head);
 
                 if (n < 0)
-                        return error_errno(e, (int)n, name, "cannot be read");
+                        return error_errno(e, (int)n, name, "failed to read");
                 if (n == 0)
                         break;
                 s->n_head += (size_t)n;
@@ -73,13 +73,18 @@ int snapshot_source_unseal(struct snapshot_source *s, const uint8_t *key, struct
 
         pki_seal_key_text(s->to, true, to);
         if (!key) {
-                error_at(e, s->name, 0, 0, "is sealed to %s: give the file with its private half by --key",
+                error_at(e, s->name, 0, 0,
+                         "the snapshot is encrypted with the public key %s. Pass the file with the private "
+                         "key to --key",
                          to);
                 return -EACCES;
         }
         r = pki_opener_new(key, read_next, s, &s->opener);
         if (r == -EACCES) {
-                error_at(e, s->name, 0, 0, "is sealed to %s, and the key that was given is another's", to);
+                error_at(e, s->name, 0, 0,
+                         "the snapshot is encrypted with the public key %s, and the given private key does "
+                         "not match it",
+                         to);
                 return r;
         }
         s->failed = r;
@@ -102,9 +107,10 @@ ssize_t snapshot_source_next(struct snapshot_source *s, const void **ret) {
 
 int snapshot_source_error(const struct snapshot_source *s, struct error *e) {
         if (s->failed == -EBADMSG)
-                return error_file(e, -EBADMSG, s->name,
-                                  "is cut short, or was altered since it was sealed; use another copy");
-        return error_errno(e, s->failed, s->name, "cannot be read");
+                return error_file(
+                        e, -EBADMSG, s->name,
+                        "the snapshot is truncated or was modified after it was encrypted. Use another copy");
+        return error_errno(e, s->failed, s->name, "failed to read");
 }
 
 void snapshot_source_done(struct snapshot_source *s) {

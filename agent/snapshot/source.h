@@ -1,4 +1,4 @@
-/* The bytes of a snapshot's file, within its seal where it has one. Private to read.c. */
+/* The input stream of a snapshot, which decrypts the file if it is encrypted. Private to read.c. */
 #ifndef AGENT_SNAPSHOT_SOURCE_H
 #define AGENT_SNAPSHOT_SOURCE_H
 
@@ -7,10 +7,10 @@
 
 struct snapshot_source {
         const char *name; /* for messages */
-        int fd;           /* -1: what is in memory */
+        int fd;           /* -1: read from `memory` */
         const uint8_t *memory;
         size_t size;
-        uint8_t head[PKI_SEAL_HEAD]; /* read already */
+        uint8_t head[PKI_SEAL_HEAD]; /* bytes that were read ahead */
         size_t n_head, used;
         uint8_t to[PKI_X25519_SIZE];
         bool sealed;
@@ -19,14 +19,14 @@ struct snapshot_source {
         int failed; /* the first errno */
 };
 
-/* Opens `name`, or takes the memory. */
+/* Opens the file `name`, or reads from `memory` if it is not NULL. */
 int snapshot_source_open(struct snapshot_source *s, const char *name, const void *memory, size_t size,
                          struct error *e);
-/* Of a sealed one; key NULL: there is none. -EACCES. */
+/* Starts decrypting an encrypted snapshot. Returns -EACCES if `key` is NULL or does not match. */
 int snapshot_source_unseal(struct snapshot_source *s, const uint8_t *key, struct error *e);
-/* The next bytes, which are the source's until the next call; 0 at the end. */
+/* Reads the next block and returns its size, or 0 at the end. *ret is valid until the next call. */
 ssize_t snapshot_source_next(struct snapshot_source *s, const void **ret);
-/* What `failed` means. */
+/* Describes the errno in `failed`. */
 int snapshot_source_error(const struct snapshot_source *s, struct error *e);
 void snapshot_source_done(struct snapshot_source *s);
 

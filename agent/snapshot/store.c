@@ -28,7 +28,7 @@ static bool ends_with(const char *name, size_t n, const char *end) {
         return n > strlen(end) && !strcmp(name + n - strlen(end), end);
 }
 
-/* Is the name one of the store's? */
+/* Tells whether a file name belongs to this store, and parses its time. */
 static bool parse_name(const struct snapshot_store *s, const char *name, int64_t *ret_time) {
         size_t n = strlen(name), end = 0, prefix = s->prefix ? strlen(s->prefix) : 0;
         char when[TIME_LEN + 1];
@@ -78,7 +78,7 @@ int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *re
 
         *ret = (struct snapshot_list){ 0 };
         if (!d)
-                return errno == ENOENT ? 0 : error_errno(e, -errno, s->dir, "cannot be read");
+                return errno == ENOENT ? 0 : error_errno(e, -errno, s->dir, "failed to read the directory");
         for (struct dirent *one; r == 0 && (one = readdir(d));)
                 r = add_entry(s, dirfd(d), one->d_name, ret);
         closedir(d);
@@ -92,7 +92,7 @@ static int remove_one(const struct snapshot_store *s, const struct snapshot_entr
         int r = snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX ? file_remove(path)
                                                                                    : -ENAMETOOLONG;
 
-        return r < 0 ? error_errno(e, r, path, "is an old snapshot, and cannot be removed") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to remove this old snapshot") : 0;
 }
 
 int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, struct error *e) {
@@ -102,16 +102,16 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
         int r = snapshot_room(s->dir, s->free_percent, &room);
 
         if (r < 0)
-                return error_errno(e, r, s->dir, "cannot take a snapshot");
+                return error_errno(e, r, s->dir, "failed to determine the free space for a snapshot");
         if ((r = snapshot_store_list(s, &l, e)) < 0)
                 return r;
         for (stay = l.n, could = room; could < (int64_t)need && stay > 1; stay--)
                 could += (int64_t)l.v[stay - 1].size;
         if (could < (int64_t)need)
                 return error_file(e, -ENOSPC, s->dir,
-                                  "there is no room for another snapshot, which may take %llu MiB: there are "
-                                  "%llu MiB until only %u %% of the file system would stay free. The old "
-                                  "ones are kept",
+                                  "not enough space for another snapshot: it may need %llu MiB, but only "
+                                  "%llu MiB are available because %u%% of the file system must remain free. "
+                                  "No old snapshot was deleted",
                                   (unsigned long long)need >> 20,
                                   (unsigned long long)(room > 0 ? room : 0) >> 20, s->free_percent);
         while (l.n > stay)
@@ -129,7 +129,8 @@ int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct err
         return r;
 }
 
-/* A writer that lives has the lock of its file (agent/util/file.h). Shares want it open for writing. */
+/* A running writer holds a lock on its temporary file (agent/util/file.h). Network file systems grant the
+ * lock only on a file that is open for writing. */
 void snapshot_store_sweep(const struct snapshot_store *s) {
         DIR *d = opendir(s->dir);
 

@@ -1,6 +1,6 @@
-/* A directory of snapshots that one node makes day by day: NODE-CLUSTER-TIME.tar.zst, sealed ones
- * .tar.zst.sealed. Other files in it are left alone, those of other nodes and clusters among them: what is
- * left of an old cluster never gives way to a new one. */
+/* A directory with the daily snapshots of one node. They are named NODE-CLUSTER-TIME.tar.zst, or
+ * .tar.zst.sealed if encrypted. All other files are left alone, including the snapshots of other nodes and
+ * clusters, so a new cluster never deletes the snapshots of an old one. */
 #ifndef AGENT_SNAPSHOT_STORE_H
 #define AGENT_SNAPSHOT_STORE_H
 
@@ -8,39 +8,42 @@
 #include <stdint.h>
 
 struct snapshot_store {
-        const char *dir;    /* a real path */
-        const char *prefix; /* "NODE-CLUSTER", 8 digits of its id */
+        const char *dir;    /* includes the root */
+        const char *prefix; /* "NODE-CLUSTER", with 8 digits of the cluster ID */
         bool sealed;
-        unsigned free_percent; /* of its file system, which stays free */
+        unsigned free_percent; /* share of the file system that must stay free */
 };
 struct snapshot_entry {
         char name[NAME_MAX + 1];
-        int64_t time_s; /* by its name */
+        int64_t time_s; /* parsed from the name */
         uint64_t size;
 };
-struct snapshot_list { /* the newest first */
+struct snapshot_list { /* newest first */
         struct snapshot_entry *v;
         size_t n;
 };
 void snapshot_list_done(struct snapshot_list *l);
 
-/* The name of one that is made now. -ENAMETOOLONG. */
+/* Formats the path of a snapshot taken at `time_s`. Returns 0 or -ENAMETOOLONG. */
 int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out[PATH_MAX]);
-/* prefix NULL: all, sealed or not. A missing directory has none. */
+/* Lists the snapshots. If s->prefix is NULL, lists all of them, encrypted or not. A missing directory
+ * gives an empty list. */
 int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *ret, struct error *e);
-/* Old ones go until `need` bytes fit. The newest stays; where that would not do, all do: -ENOSPC. */
+/* Deletes the oldest snapshots until `need` bytes fit, but never the newest one. If that cannot free
+ * enough space, deletes nothing and returns -ENOSPC. */
 int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, struct error *e);
 int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct error *e);
-/* What killed writers have left. */
+/* Removes the temporary files that killed writers have left behind. */
 void snapshot_store_sweep(const struct snapshot_store *s);
 
-/* kubeadm's copies of etcd's data, of which it makes one at each upgrade, and removes none. */
+/* A copy of etcd's data that kubeadm has left behind. kubeadm makes one at each upgrade and never removes
+ * them. */
 struct snapshot_forgotten {
         char path[PATH_MAX]; /* without the root */
         int64_t time_s;
-        uint64_t size; /* on the disk */
+        uint64_t size; /* disk usage in bytes */
 };
-/* How many; the first `room` of them into ret. */
+/* Finds kubeadm's copies. Returns their number, and stores the first `room` of them in `ret`. */
 size_t snapshot_forgotten(const char *root, struct snapshot_forgotten *ret, size_t room);
 
 #endif

@@ -2,7 +2,7 @@
 #include "templates/render.h"
 #include <fnmatch.h>
 
-/* The first match counts. */
+/* The first match wins. */
 static const struct {
         const char *pattern;
         enum volume_content content;

@@ -1,4 +1,4 @@
-/* The decision which hostPath volumes of static pods belong in a snapshot. Pure. */
+/* The rules that decide which hostPath volumes of static pods belong in a snapshot. Pure functions. */
 #ifndef AGENT_SNAPSHOT_VOLUMES_H
 #define AGENT_SNAPSHOT_VOLUMES_H
 
@@ -11,7 +11,8 @@ enum volume_content {
         VOLUME_CONFIGURATION, /* saved */
 };
 
-/* `path` is v->host_path without redundant parts. `of_etcd`: the pod is the cluster's etcd. */
+/* Classifies a volume. `path` is the normalized v->host_path. `of_etcd` is true if the pod is the
+ * cluster's etcd. */
 enum volume_content snapshot_volume_content(const struct pod_volume *v, const char *path, bool of_etcd);
 /* Tells whether a file in a saved volume is a log, such as a rotated audit log. */
 bool snapshot_volume_is_log(const char *name);

@@ -2,9 +2,10 @@
 #ifndef PKI_BASE64_H
 #define PKI_BASE64_H
 
-/* malloc'ed, one line; NULL: out of memory. */
+/* Returns the encoding as one malloc'ed line, or NULL if out of memory. */
 char *pki_base64_encode(const char *text);
-/* White space is skipped. *ret is malloc'ed; -EINVAL for what is not base64 or holds a NUL byte. */
+/* Decodes the text, skipping white space. *ret is malloc'ed. Returns -EINVAL if the text is not base64 or
+ * the result contains a NUL byte. */
 int pki_base64_decode(const char *text, char **ret);
 
 #endif

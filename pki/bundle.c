@@ -8,8 +8,8 @@
 
 enum { HEADER = PKI_X25519_SIZE, MAX_PLAIN = 16 << 20 };
 
-/* HKDF(shared || Kp, info = SHA-256(transcript)): to open it takes the joiner's private key, the
- * token, and the very connection on which both were shown. */
+/* Derives the key as HKDF(shared || Kp, info = SHA-256(transcript)). Decryption therefore requires the
+ * joiner's private key, the token, and the same connection on which the joiner proved both. */
 static int sealing_key(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,
                        const uint8_t priv[PKI_X25519_SIZE], const uint8_t peer[PKI_X25519_SIZE],
                        uint8_t out[PKI_AEAD_KEY]) {
@@ -34,7 +34,7 @@ static int sealing_key(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcrip
         return r;
 }
 
-/* The ephemeral public key is authenticated with the text. */
+/* Encrypts the bundle, with the ephemeral public key as additional authenticated data. */
 static int seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, struct pki_bytes plain,
                 uint8_t *out) {
         uint8_t priv[PKI_X25519_SIZE], key[PKI_AEAD_KEY];
@@ -90,7 +90,7 @@ int pki_bundle_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *
         if (r < 0)
                 return r;
         *ret_size = sealed.size - HEADER - PKI_AEAD_EXTRA;
-        out[*ret_size] = '\0'; /* text stays text */
+        out[*ret_size] = '\0'; /* so that text can be used as a C string */
         *ret = TAKE_PTR(out);
         return 0;
 }

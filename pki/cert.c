@@ -11,9 +11,9 @@ enum { KU_BIT_DIGITAL_SIGNATURE = 0, KU_BIT_KEY_ENCIPHERMENT = 2, KU_BIT_CERT_SI
 
 enum { KEY_ID_SIZE = 20 };
 
-/* PrintableString where it suffices, else UTF8String: what Go writes. Go's verifier compares names
- * byte by byte, so a CA certificate made again must have its name in the same type as the issuer
- * in the leaves. The type is given outright: by MBSTRING, names over 64 characters are refused. */
+/* Adds an attribute as Go does: as a PrintableString if possible, otherwise as a UTF8String. Go's verifier
+ * compares names byte by byte, so a recreated CA certificate must use the same string type as the issuer
+ * field of its leaves. The type is explicit because MBSTRING rejects names over 64 characters. */
 static bool add_rdn(X509_NAME *name, const char *field, const char *value) {
         const unsigned char *s = (const unsigned char *)value;
         int type = ASN1_PRINTABLE_type(s, -1) == V_ASN1_PRINTABLESTRING ? V_ASN1_PRINTABLESTRING
@@ -39,7 +39,7 @@ static bool set_names(X509 *crt, const struct pki_spec *spec, const X509 *ca) {
                X509_set_issuer_name(crt, ca ? X509_get_subject_name(ca) : subject) == 1;
 }
 
-/* Uniform over 1 .. 2^63 - 1. */
+/* Sets a serial number that is uniformly distributed over 1 .. 2^63 - 1. */
 static bool set_serial(X509 *crt) {
         CLEANUP(ASN1_INTEGER_freep) ASN1_INTEGER *serial = ASN1_INTEGER_new();
         uint64_t v = 0;
@@ -96,8 +96,8 @@ static bool add_basic_constraints(X509 *crt, const struct pki_spec *spec) {
         return X509_add1_ext_i2d(crt, NID_basic_constraints, bc, 1, X509V3_ADD_DEFAULT) == 1;
 }
 
-/* RFC 7093 method 1, the leftmost 160 bits of SHA-256 over the key, as Go has it since 1.25: a CA
- * certificate made again from its key gets the identifier that its leaves name. */
+/* Adds the leftmost 160 bits of the key's SHA-256 hash (RFC 7093 method 1), as Go does since 1.25. A CA
+ * certificate that is recreated from its key then has the identifier that its leaves refer to. */
 static bool add_subject_key_id(X509 *crt) {
         unsigned char md[EVP_MAX_MD_SIZE];
         CLEANUP(ASN1_OCTET_STRING_freep) ASN1_OCTET_STRING *id = ASN1_OCTET_STRING_new();
@@ -107,7 +107,7 @@ static bool add_subject_key_id(X509 *crt) {
                X509_add1_ext_i2d(crt, NID_subject_key_identifier, id, 0, X509V3_ADD_DEFAULT) == 1;
 }
 
-/* A CA of the operator's may lack the identifier; then the leaf has none to name. */
+/* Adds the CA's key identifier, if it has one. A CA that the operator provides may not. */
 static bool add_authority_key_id(X509 *crt, const X509 *ca) {
         const ASN1_OCTET_STRING *id = X509_get0_subject_key_id((X509 *)ca);
         CLEANUP(AUTHORITY_KEYID_freep) AUTHORITY_KEYID *aki = AUTHORITY_KEYID_new();
@@ -123,7 +123,7 @@ static bool add_sans(X509 *crt, const struct pki_spec *spec) {
                X509_add1_ext_i2d(crt, NID_subject_alt_name, (void *)spec->sans, 0, X509V3_ADD_DEFAULT) == 1;
 }
 
-/* In Go's order of extensions. */
+/* Fills the certificate, with the extensions in the same order as Go. */
 static bool fill(X509 *crt, const struct pki_spec *spec, EVP_PKEY *key, const X509 *ca, time_t now) {
         return X509_set_version(crt, X509_VERSION_3) == 1 && set_serial(crt) && set_names(crt, spec, ca) &&
                set_validity(crt, spec, ca, now) && X509_set_pubkey(crt, key) == 1 &&
@@ -131,7 +131,7 @@ static bool fill(X509 *crt, const struct pki_spec *spec, EVP_PKEY *key, const X5
                (ca ? add_authority_key_id(crt, ca) : add_subject_key_id(crt)) && add_sans(crt, spec);
 }
 
-/* It follows from the curve. */
+/* The digest depends on the curve. */
 const EVP_MD *pki_cert_digest(const EVP_PKEY *key) {
         return EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_bits(key) > 256 ? EVP_sha384() : EVP_sha256();
 }

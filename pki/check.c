@@ -7,8 +7,8 @@
 
 enum { NAME_TEXT = 200, TIME_TEXT = 32 };
 
-static const char remove_leaf[] = "remove it, and it is made again";
-static const char replace_ca[] = "replace it by the cluster's own CA certificate";
+static const char remove_leaf[] = "remove the file so that triarch can recreate it";
+static const char replace_ca[] = "replace the file with the cluster's own CA certificate";
 
 static const char *remedy_for(const struct pki_check *c) {
         return c->spec->ca ? replace_ca : remove_leaf;
@@ -32,7 +32,7 @@ static const char *time_text(time_t t, char out[TIME_TEXT]) {
         return out;
 }
 
-/* Byte by byte, as Go's verifier does it. */
+/* Compares two names byte by byte, as Go's verifier does. */
 static bool same_name(const X509_NAME *a, const X509_NAME *b) {
         const unsigned char *da, *db;
         size_t na, nb;
@@ -46,11 +46,11 @@ static int check_issuer(const struct pki_check *c, struct pki_error *e) {
         const X509_NAME *have = X509_get_issuer_name(c->crt);
         char a[NAME_TEXT], b[NAME_TEXT];
 
-        if (same_name(want, have) ||
-            !c->ca) /* whoever is above the cluster's CA: the cluster trusts this one */
+        if (same_name(want, have) || !c->ca) /* a CA may have any issuer: the cluster trusts it directly */
                 return 0;
-        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "issuer is %s, wanted is %s of %s",
-                        name_text(have, b), name_text(want, a), c->ca_path);
+        return pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                        "the certificate's issuer is %s, expected %s (the subject of %s)", name_text(have, b),
+                        name_text(want, a), c->ca_path);
 }
 
 static int check_signature(const struct pki_check *c, struct pki_error *e) {
@@ -58,14 +58,15 @@ static int check_signature(const struct pki_check *c, struct pki_error *e) {
         int r;
 
         if (!c->ca && !same_name(X509_get_subject_name(c->crt), X509_get_issuer_name(c->crt)))
-                return 0;                  /* by a CA above it, whose key is not known here */
+                return 0;                  /* signed by a parent CA, whose key is unknown */
         r = X509_check_issued(ca, c->crt); /* key identifiers, and whether the CA may sign */
         if (r != X509_V_OK)
-                return pki_fail(e, -EINVAL, c->path, remedy_for(c), "was not issued by %s: %s",
-                                c->ca ? c->ca_path : "itself", X509_verify_cert_error_string(r));
+                return pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                                "the certificate was not issued by %s: %s", c->ca ? c->ca_path : "itself",
+                                X509_verify_cert_error_string(r));
         if (X509_verify(c->crt, X509_get0_pubkey(ca)) == 1)
                 return 0;
-        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "its signature is not by the key of %s",
+        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "the certificate is not signed by the key of %s",
                         c->ca ? c->ca_path : "its own subject");
 }
 
@@ -83,14 +84,16 @@ static int check_validity(const struct pki_check *c, struct pki_error *e) {
         time_t from, to;
 
         if (!to_time(X509_get0_notBefore(c->crt), &from) || !to_time(X509_get0_notAfter(c->crt), &to))
-                return pki_fail(e, -EINVAL, c->path, remedy_for(c), "its validity cannot be read");
+                return pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                                "failed to parse the certificate's validity period");
         if (c->now < from)
                 return pki_fail(e, -EINVAL, c->path, "check this machine's clock",
-                                "is not yet valid: from %s, and now is %s", time_text(from, a),
-                                time_text(c->now, b));
+                                "the certificate is not valid until %s, and the current time is %s",
+                                time_text(from, a), time_text(c->now, b));
         if (c->now > to)
-                return pki_fail(e, -EINVAL, c->path, remedy_for(c), "expired at %s, and now is %s",
-                                time_text(to, a), time_text(c->now, b));
+                return pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                                "the certificate expired at %s, and the current time is %s", time_text(to, a),
+                                time_text(c->now, b));
         return 0;
 }
 
@@ -126,12 +129,12 @@ static int check_subject(const struct pki_check *c, struct pki_error *e) {
         char a[NAME_TEXT], b[NAME_TEXT];
 
         if (!want)
-                return pki_fail_crypto(e, c->path, "writing a name");
+                return pki_fail_crypto(e, c->path, "encode a name");
         if (c->spec->ca || X509_NAME_cmp(want, have) == 0 || has_former_subject(have, c->spec) ||
             (c->in_use && has_same_rights(have, c->spec)))
                 return 0;
-        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "subject is %s, wanted is %s", name_text(have, a),
-                        name_text(want, b));
+        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "the certificate's subject is %s, expected %s",
+                        name_text(have, a), name_text(want, b));
 }
 
 static int check_constraints(const struct pki_check *c, struct pki_error *e) {
@@ -139,8 +142,8 @@ static int check_constraints(const struct pki_check *c, struct pki_error *e) {
 
         if (is_ca == c->spec->ca)
                 return 0;
-        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "is %s",
-                        is_ca ? "a CA certificate" : "no CA certificate");
+        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "the certificate %s",
+                        is_ca ? "must not be a CA certificate" : "is not a CA certificate");
 }
 
 static int check_key_usage(const struct pki_check *c, struct pki_error *e) {
@@ -149,7 +152,7 @@ static int check_key_usage(const struct pki_check *c, struct pki_error *e) {
         /* All bits are set when there is no such extension. */
         if ((X509_get_key_usage(c->crt) & want) == want)
                 return 0;
-        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "its key usage lacks %s",
+        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "the certificate's key usage does not include %s",
                         c->spec->ca ? "Certificate Sign" : "Digital Signature");
 }
 
@@ -158,10 +161,12 @@ static int check_ext_key_usage(const struct pki_check *c, struct pki_error *e) {
 
         if ((c->spec->eku & PKI_EKU_SERVER) && !(have & XKU_SSL_SERVER))
                 return pki_fail(e, -EINVAL, c->path, remedy_for(c),
-                                "its extended key usage lacks TLS Web Server Authentication");
+                                "the certificate's extended key usage does not include TLS Web Server "
+                                "Authentication");
         if ((c->spec->eku & PKI_EKU_CLIENT) && !(have & XKU_SSL_CLIENT))
                 return pki_fail(e, -EINVAL, c->path, remedy_for(c),
-                                "its extended key usage lacks TLS Web Client Authentication");
+                                "the certificate's extended key usage does not include TLS Web Client "
+                                "Authentication");
         return 0;
 }
 
@@ -175,7 +180,8 @@ static int check_sans(const struct pki_check *c, struct pki_error *e) {
                 const GENERAL_NAME *want = sk_GENERAL_NAME_value(c->spec->sans, i);
 
                 if (!pki_san_has(have, want))
-                        return pki_fail(e, -EINVAL, c->path, remedy_for(c), "lacks the SAN %s",
+                        return pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                                        "the certificate is missing the SAN %s",
                                         pki_san_text(want, text, sizeof text));
         }
         return 0;
@@ -201,8 +207,8 @@ int pki_check_key_fits(X509 *crt, const EVP_PKEY *key, const char *crt_path, con
 
         if (pub && EVP_PKEY_eq(pub, key) == 1)
                 return 0;
-        return pki_fail(e, -EINVAL, key_path, "put the right one of the two back",
-                        "is not the private key of the certificate in %s", crt_path);
+        return pki_fail(e, -EINVAL, key_path, "restore the matching key or certificate",
+                        "the private key does not match the certificate in %s", crt_path);
 }
 
 int pki_check_private(const char *path, mode_t mode, struct pki_error *e) {
@@ -214,11 +220,13 @@ int pki_check_private(const char *path, mode_t mode, struct pki_error *e) {
         if (stat(path, &st) < 0)
                 return pki_fail_errno(e, -errno, path, "read");
         if (st.st_uid != geteuid() && st.st_uid != 0)
-                return pki_fail(e, -EINVAL, path, "chown it to root",
-                                "holds a private key and is owned by user %u", (unsigned)st.st_uid);
+                return pki_fail(e, -EINVAL, path, "change its owner to root",
+                                "the file contains a private key but is owned by user %u",
+                                (unsigned)st.st_uid);
         if ((st.st_mode & 07777 & ~mode) == 0)
                 return 0;
-        snprintf(remedy, sizeof remedy, "chmod it to %04o", (unsigned)mode);
-        return pki_fail(e, -EINVAL, path, remedy, "holds a private key and has mode %04o",
+        snprintf(remedy, sizeof remedy, "change its mode to %04o", (unsigned)mode);
+        return pki_fail(e, -EINVAL, path, remedy,
+                        "the file contains a private key but has the insecure mode %04o",
                         (unsigned)st.st_mode & 07777);
 }

@@ -8,18 +8,19 @@
 #include "pki/kubelet.h"
 #include <errno.h>
 
-static const char remove_it[] = "remove it, and it is made again";
+static const char remove_it[] = "remove the file so that triarch can recreate it";
 
 int pki_conf_server(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         const struct pki_params *p = x->p;
-        bool away = p->kubelet_to_endpoint && t->row->form == PKI_KUBELET;
-        bool to_self = (t->row->flags & PKI_TO_SELF && !away) || !p->endpoint_host;
+        bool to_endpoint = p->kubelet_to_endpoint && t->row->form == PKI_KUBELET;
+        bool to_self = (t->row->flags & PKI_TO_SELF && !to_endpoint) || !p->endpoint_host;
         const char *host = to_self ? p->advertise_address : p->endpoint_host;
         bool v6 = strchr(host, ':') != NULL;
 
         if (snprintf(t->server, sizeof t->server, "https://%s%s%s:%u", v6 ? "[" : "", host, v6 ? "]" : "",
                      to_self ? p->bind_port : p->endpoint_port) >= (int)sizeof t->server)
-                return pki_fail(e, -EINVAL, NULL, "shorten it", "the name \"%.100s\" is too long", host);
+                return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
+                                host);
         return 0;
 }
 
@@ -46,8 +47,8 @@ static int read_conf(struct pki_item *t, struct pki_kubeconfig *ret, struct pki_
 static int check_server(const struct pki_item *t, const struct pki_kubeconfig *k, struct pki_error *e) {
         if (strcmp(k->server, t->server) == 0)
                 return 0;
-        return pki_fail(e, -EINVAL, t->path, remove_it, "its server is %.150s, wanted is %s", k->server,
-                        t->server);
+        return pki_fail(e, -EINVAL, t->path, remove_it, "the kubeconfig's server is %.150s, expected %s",
+                        k->server, t->server);
 }
 
 static int check_ca(const struct pki_item *t, const struct pki_kubeconfig *k, struct pki_error *e) {
@@ -55,54 +56,54 @@ static int check_ca(const struct pki_item *t, const struct pki_kubeconfig *k, st
 
         if (pki_cert_from_pem(k->ca_pem, strlen(k->ca_pem), &crt) < 0)
                 return pki_fail(e, -EINVAL, t->path, remove_it,
-                                "its certificate-authority-data holds no certificate");
-        /* The certificate may have been made again; what counts is whose it is. */
+                                "certificate-authority-data does not contain a certificate");
+        /* Compare only the keys, because the CA certificate may have been reissued. */
         if (EVP_PKEY_eq(X509_get0_pubkey(crt), X509_get0_pubkey(t->ca->crt)) == 1)
                 return 0;
-        return pki_fail(e, -EINVAL, t->path, remove_it, "its certificate-authority-data is not the CA of %s",
-                        t->ca->crt_path);
+        return pki_fail(e, -EINVAL, t->path, remove_it,
+                        "certificate-authority-data does not match the CA in %s", t->ca->crt_path);
 }
 
-/* A kubeconfig whose certificate an external CA makes, NAME.conf.crt. */
-static int take_signed(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
+/* Loads NAME.conf.crt, the certificate that an external CA has issued for a kubeconfig. */
+static int load_signed(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         char path[PATH_MAX], remedy[256];
         int r = pki_row_path(t->row, x->p, "conf.crt", path);
 
         if (r < 0)
-                return pki_fail(e, r, t->path, NULL, "is too long a path");
+                return pki_fail(e, r, t->path, NULL, "the path is too long");
         r = pki_load_cert(path, &t->pair.crt, e);
         t->pair.new_crt = r == 0;
         if (r != -ENOENT)
                 return r;
-        snprintf(remedy, sizeof remedy, "let the CA sign %.90s.csr, and put the certificate into %.90s.crt",
+        snprintf(remedy, sizeof remedy, "have the CA sign %.90s.csr, and save the certificate as %.90s.crt",
                  t->path, t->path);
-        return pki_fail(e, -EINVAL, t->path, remedy, "waits for its certificate");
+        return pki_fail(e, -EINVAL, t->path, remedy, "the kubeconfig has no client certificate yet");
 }
 
-static int take_key(struct pki_item *t, const struct pki_kubeconfig *k, struct pki_error *e) {
+static int load_embedded_key(struct pki_item *t, const struct pki_kubeconfig *k, struct pki_error *e) {
         if (pki_key_from_pem(k->key_pem, strlen(k->key_pem), &t->pair.key) == 0)
                 return 0;
-        return pki_fail(e, -EINVAL, t->path, remove_it, "its client-key-data holds no private key");
+        return pki_fail(e, -EINVAL, t->path, remove_it, "client-key-data does not contain a private key");
 }
 
-/* Fills the pair out of the embedded data. */
-static int take_embedded(const struct pki_run *x, struct pki_item *t, const struct pki_kubeconfig *k,
+/* Loads the pair from the embedded data. */
+static int load_embedded(const struct pki_run *x, struct pki_item *t, const struct pki_kubeconfig *k,
                          struct pki_error *e) {
         int r;
 
         if (!k->key_pem)
                 return pki_fail(e, -EINVAL, t->path, remove_it,
-                                "has no client-certificate-data and client-key-data");
-        if (!k->crt_pem && (r = take_signed(x, t, e)) < 0)
+                                "the kubeconfig needs both client-certificate-data and client-key-data");
+        if (!k->crt_pem && (r = load_signed(x, t, e)) < 0)
                 return r;
         if (k->crt_pem && pki_cert_from_pem(k->crt_pem, strlen(k->crt_pem), &t->pair.crt) < 0)
                 return pki_fail(e, -EINVAL, t->path, remove_it,
-                                "its client-certificate-data holds no certificate");
-        if ((r = take_key(t, k, e)) < 0)
+                                "client-certificate-data does not contain a certificate");
+        if ((r = load_embedded_key(t, k, e)) < 0)
                 return r;
         if (EVP_PKEY_eq(X509_get0_pubkey(t->pair.crt), t->pair.key) != 1)
                 return pki_fail(e, -EINVAL, t->path, remove_it,
-                                "its client-key-data is not the key of its client-certificate-data");
+                                "client-key-data does not match client-certificate-data");
         return 0;
 }
 
@@ -126,7 +127,7 @@ static int load_in_use(const struct pki_run *x, struct pki_item *t, struct pki_e
                 return r;
         if (!pki_credential_is_usable(&c))
                 return pki_fail(e, -EINVAL, t->path, remove_it,
-                                "its client certificate is missing or does not match its key");
+                                "the client certificate is missing or does not match its key");
         t->pair.crt = TAKE_PTR(c.pair.crt);
         t->pair.key = TAKE_PTR(c.pair.key);
         c.entry.ca_pem = c.ca_pem ? TAKE_PTR(c.ca_pem) : strdup("");
@@ -139,16 +140,16 @@ int pki_conf_load(const struct pki_run *x, struct pki_item *t, struct pki_error 
 
         if (r == 0 && x->p->runs)
                 return load_in_use(x, t, e);
-        if (r < 0 || (r = read_conf(t, &k, e)) < 0 || !k.server) /* there is none */
+        if (r < 0 || (r = read_conf(t, &k, e)) < 0 || !k.server) /* the file does not exist */
                 return r;
         if (x->p->requests) {
                 t->satisfied = k.crt_pem || !k.key_pem;
-                return t->satisfied ? 0 : take_key(t, &k, e);
+                return t->satisfied ? 0 : load_embedded_key(t, &k, e);
         }
         if ((r = check_server(t, &k, e)) < 0 || (r = check_ca(t, &k, e)) < 0)
                 return r;
         t->by_file = t->row->form == PKI_KUBELET && points_to_current(&k);
-        return t->by_file ? pki_kubelet_load_valid(x->p, &t->pair, e) : take_embedded(x, t, &k, e);
+        return t->by_file ? pki_kubelet_load_valid(x->p, &t->pair, e) : load_embedded(x, t, &k, e);
 }
 
 int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **ret, struct pki_error *e) {
@@ -164,13 +165,13 @@ int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **re
                 k.crt_file = k.key_file = current;
         else if (pki_key_to_pem(t->pair.key, &key_pem) < 0 ||
                  (t->pair.crt && pki_cert_to_pem(t->pair.crt, &crt_pem) < 0))
-                return pki_fail_crypto(e, t->path, "writing a key");
+                return pki_fail_crypto(e, t->path, "encode a key");
         if (pki_cert_to_pem(t->ca->crt, &ca_pem) < 0)
-                return pki_fail_crypto(e, t->path, "writing a certificate");
+                return pki_fail_crypto(e, t->path, "encode a certificate");
         k.ca_pem = ca_pem;
         k.crt_pem = crt_pem;
         k.key_pem = key_pem;
-        return pki_kubeconfig_render(&k, ret) < 0 ? pki_fail_crypto(e, t->path, "writing YAML") : 0;
+        return pki_kubeconfig_render(&k, ret) < 0 ? pki_fail_crypto(e, t->path, "encode the kubeconfig") : 0;
 }
 
 static int put_conf(const struct pki_run *x, const struct pki_item *t, struct pki_error *e) {
@@ -190,7 +191,7 @@ int pki_conf_write(const struct pki_run *x, const struct pki_item *t, struct pki
         return t->by_file ? pki_kubelet_write(x, &t->pair, e) : 0;
 }
 
-/* kubelet.conf and its certificate, unless that has ended: then nothing can be said of it any more. */
+/* Loads kubelet.conf, and validates its certificate unless that has expired. */
 static int load_kubelet_conf(const struct pki_run *x, struct pki_item *ca, struct pki_item *t,
                              struct pki_error *e) {
         int r;
@@ -205,7 +206,8 @@ static int load_kubelet_conf(const struct pki_run *x, struct pki_item *ca, struc
         return pki_item_check(x, t, &t->pair, e);
 }
 
-/* What is to be behind the link: what the kubelet has put there itself, or the pair out of kubelet.conf. */
+/* Chooses the pair that the symlink will point to: the kubelet's own if it has one, otherwise the pair
+ * embedded in kubelet.conf. */
 static int choose_pair(const struct pki_run *x, struct pki_item *t, struct pki_pair *own,
                        struct pki_error *e) {
         int r = pki_kubelet_load_valid(x->p, own, e);
@@ -213,14 +215,14 @@ static int choose_pair(const struct pki_run *x, struct pki_item *t, struct pki_p
         if (r < 0 || own->crt)
                 return r < 0 ? r : pki_item_check(x, t, own, e);
         if (t->by_file)
-                return pki_fail(e, -EINVAL, own->crt_path, "run init phase kubeconfig kubelet",
-                                "is missing, but %s names it", t->path);
+                return pki_fail(e, -EINVAL, own->crt_path, "run `triarch init phase kubeconfig kubelet`",
+                                "the file is missing, but %s refers to it", t->path);
         pki_kubelet_take(own, &t->pair);
         return 0;
 }
 
-/* The pair goes behind the link before kubelet.conf names the link: killed in between, the next run
- * finds the pair there and goes on. */
+/* The pair and the symlink are written before kubelet.conf refers to them. If the process is killed in
+ * between, the next run finds the pair and continues. */
 int pki_kubelet_finalize(const struct pki_params *p, pki_report_fn report, void *userdata,
                          struct pki_error *e) {
         const struct pki_run x = { p, report, userdata, (gid_t)-1 };
@@ -233,8 +235,8 @@ int pki_kubelet_finalize(const struct pki_params *p, pki_report_fn report, void 
         if ((r = load_kubelet_conf(&x, &ca, &t, e)) < 0)
                 return r;
         if (!t.exists)
-                return pki_fail(e, -EINVAL, t.path, "make it first: init phase kubeconfig kubelet",
-                                "is missing");
+                return pki_fail(e, -EINVAL, t.path, "run `triarch init phase kubeconfig kubelet` first",
+                                "the kubeconfig is missing");
         if ((r = choose_pair(&x, &t, &own, e)) < 0 || (r = pki_kubelet_write(&x, &own, e)) < 0)
                 return r;
         made = !t.by_file;

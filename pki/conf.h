@@ -1,20 +1,22 @@
-/* Rows of the table that are kubeconfigs. */
+/* The rows of the certificate table that are kubeconfigs. */
 #ifndef PKI_CONF_H
 #define PKI_CONF_H
 
 #include "pki/item.h"
 
-/* The server that it leads to: load() does that itself. */
+/* Sets t->server to the URL that the kubeconfig must point to. pki_conf_load() calls this itself. */
 int pki_conf_server(const struct pki_run *x, struct pki_item *t, struct pki_error *e);
 
-/* Everything about one that exists but what its certificate says. t->ca must be there. */
+/* Loads an existing kubeconfig, and validates everything except the contents of its client certificate.
+ * t->ca must be set. */
 int pki_conf_load(const struct pki_run *x, struct pki_item *t, struct pki_error *e);
 
-/* Write what is new and report it, with the kubelet's pair where it names that. */
+/* Writes the kubeconfig if it is new, and reports it. Does the same for the kubelet's rotated pair if the
+ * kubeconfig refers to it. */
 int pki_conf_write(const struct pki_run *x, const struct pki_item *t, struct pki_error *e);
 
-/* Its text: with by_file naming the file that the kubelet rotates, else with the pair in it, of which the
- * certificate may be still to come. *ret is malloc'ed and a secret. */
+/* Renders the kubeconfig. With by_file, it refers to the file that the kubelet rotates. Otherwise it
+ * embeds the pair, whose certificate may still be missing. *ret is malloc'ed and secret. */
 int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **ret, struct pki_error *e);
 
 #endif

@@ -20,7 +20,7 @@ struct source {
         char path[PATH_MAX];
 };
 
-static const char recreate[] = "remove it, then run `triarch init phase kubeconfig all`";
+static const char recreate[] = "remove the file, then run `triarch init phase kubeconfig all`";
 
 void pki_credential_done(struct pki_credential *c) {
         pki_kubeconfig_done(&c->entry);
@@ -33,16 +33,19 @@ bool pki_credential_is_usable(const struct pki_credential *c) {
                pki_result(EVP_PKEY_eq(X509_get0_pubkey(c->pair.crt), c->pair.key) == 1, -EINVAL) == 0;
 }
 
-/* client-go resolves a relative path against the directory of the kubeconfig. */
+/* Resolves a file name as client-go does: a relative path starts at the directory of the kubeconfig. */
 static int resolve(const struct source *s, const char *file, char out[PATH_MAX], struct pki_error *e) {
         int n = *file == '/' ? snprintf(out, PATH_MAX, "%s%s", s->p->root, file)
                              : snprintf(out, PATH_MAX, "%s%s/%s", s->p->root, s->p->kube_dir, file);
 
-        return n < PATH_MAX ? 0 : pki_fail(e, -ENAMETOOLONG, s->path, NULL, "names a path that is too long");
+        return n < PATH_MAX ? 0
+                            : pki_fail(e, -ENAMETOOLONG, s->path, NULL,
+                                       "the kubeconfig refers to a path that is too long");
 }
 
 static int fail_missing(const struct source *s, const char *path, struct pki_error *e) {
-        return pki_fail(e, -EINVAL, s->path, recreate, "names the file %.300s, which is missing", path);
+        return pki_fail(e, -EINVAL, s->path, recreate, "the kubeconfig refers to %.300s, which is missing",
+                        path);
 }
 
 static int load_crt(const struct source *s, struct pki_credential *c, struct pki_error *e) {
@@ -51,11 +54,11 @@ static int load_crt(const struct source *s, struct pki_credential *c, struct pki
 
         if (k->crt_pem && pki_cert_from_pem(k->crt_pem, strlen(k->crt_pem), &c->pair.crt) < 0)
                 return pki_fail(e, -EINVAL, s->path, recreate,
-                                "its client-certificate-data holds no certificate");
+                                "client-certificate-data does not contain a certificate");
         if (k->crt_pem)
                 return 0;
         if (!k->crt_file)
-                return pki_fail(e, -EINVAL, s->path, recreate, "has no client certificate");
+                return pki_fail(e, -EINVAL, s->path, recreate, "the kubeconfig has no client certificate");
         c->form = PKI_CREDENTIAL_FILE;
         if ((r = resolve(s, k->crt_file, c->pair.crt_path, e)) < 0)
                 return r;
@@ -68,11 +71,12 @@ static int load_key(const struct source *s, struct pki_credential *c, struct pki
         int r;
 
         if (k->key_pem && pki_key_from_pem(k->key_pem, strlen(k->key_pem), &c->pair.key) < 0)
-                return pki_fail(e, -EINVAL, s->path, recreate, "its client-key-data holds no private key");
+                return pki_fail(e, -EINVAL, s->path, recreate,
+                                "client-key-data does not contain a private key");
         if (k->key_pem)
                 return 0;
         if (!k->key_file)
-                return pki_fail(e, -EINVAL, s->path, recreate, "has no client key");
+                return pki_fail(e, -EINVAL, s->path, recreate, "the kubeconfig has no client key");
         if ((r = resolve(s, k->key_file, c->pair.key_path, e)) < 0)
                 return r;
         r = pki_load_key(c->pair.key_path, PKI_ANY_MODE, &c->pair.key, e);
@@ -87,7 +91,7 @@ static void load_ca(const struct source *s, struct pki_credential *c) {
                 (void)file_read(c->ca_path, PKI_MAX_FILE, &c->ca_pem, &size);
 }
 
-/* -ENOENT without *e: the list of contexts ends before this one. */
+/* Loads one context. Returns -ENOENT without filling *e if the index is past the end of the list. */
 static int load_context(const struct source *s, int context, struct pki_credential *c, struct pki_error *e) {
         struct pki_params in_use = *s->p;
         char why[200] = "out of memory";
@@ -119,7 +123,8 @@ static enum rank rank_of(const struct source *s, const struct pki_credential *c)
         return strcmp(cn, s->row->cn) == 0 ? RANK_BEST : RANK_OTHER_USER;
 }
 
-/* A component uses its current context, so that one wins if it has a certificate of this cluster. */
+/* Chooses the best context. A component uses its current context, so that one wins if it has a certificate
+ * of this cluster. */
 static int choose_context(const struct source *s) {
         enum rank best = RANK_UNREADABLE;
         int chosen = PKI_CURRENT_CONTEXT, r = 0;
@@ -147,6 +152,6 @@ int pki_credential_load(const struct pki_params *p, const struct pki_row *row, c
 
         *ret = (struct pki_credential){ 0 };
         if (pki_row_path(row, p, "conf", s.path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "the path is too long");
         return load_context(&s, choose_context(&s), ret, e);
 }

@@ -1,15 +1,16 @@
-/* Certificate signing requests (PKCS#10) for a CA that is elsewhere. */
+/* Certificate signing requests (CSRs, PKCS#10) for an external CA. */
 #ifndef PKI_CSR_H
 #define PKI_CSR_H
 
 #include "pki/pair.h"
 
-/* Subject, SANs and usages of the specification, asked for as extensions; signed by the key. *ret is
- * malloc'ed. -ENOMEM. */
+/* Encodes a CSR, signed by the key, with the subject of the specification and with its SANs and usages as
+ * extensions. *ret is malloc'ed. Returns 0 or -ENOMEM. */
 int pki_csr_to_pem(const struct pki_spec *spec, EVP_PKEY *key, char **ret);
-/* Tells whether the request in the file is for this key and has all SANs of the specification. */
+/* Returns true if the CSR in the file is for this key and has all SANs of the specification. */
 bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKEY *key);
-/* Into the file (real path, 0644), unless that is there already: the request may be on its way. */
+/* Writes a CSR to the real path `path` (0644). An existing file is kept, because it may already have been
+ * submitted. */
 int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
                   struct pki_error *e);
 

@@ -3,11 +3,11 @@
 #include "pki/key.h"
 #include <errno.h>
 
-/* Everything is read, checked and made in memory before the first file is written. */
+/* The items of one call. All are read, validated and generated in memory before the first file is written. */
 struct set {
         struct pki_run run;
         bool selected[PKI_ROWS];
-        struct pki_item items[PKI_ROWS]; /* filled where selected, and the CAs of those */
+        struct pki_item items[PKI_ROWS]; /* filled for the selected rows and their CAs */
 };
 
 static void set_freep(struct set **s) {
@@ -21,8 +21,8 @@ static int set_select(struct set *s, enum pki_dir dir, const char *name) {
 
         for (size_t i = 0; i < PKI_ROWS; i++) {
                 const struct pki_row *row = &pki_rows[i];
-                bool unasked = strcmp(row->name, "super-admin") == 0 && !s->run.p->super_admin;
-                bool named = row->dir == dir && (all ? !unasked : strcmp(name, row->name) == 0);
+                bool excluded = strcmp(row->name, "super-admin") == 0 && !s->run.p->super_admin;
+                bool named = row->dir == dir && (all ? !excluded : strcmp(name, row->name) == 0);
 
                 s->selected[i] = named && pki_row_needed(row, s->run.p);
                 any = any || named;
@@ -30,7 +30,7 @@ static int set_select(struct set *s, enum pki_dir dir, const char *name) {
         return any ? 0 : -ENOENT;
 }
 
-static bool is_there(const struct pki_params *p, const struct pki_row *row, const char *ending) {
+static bool row_file_exists(const struct pki_params *p, const struct pki_row *row, const char *ending) {
         char path[PATH_MAX];
 
         return pki_row_path(row, p, ending, path) == 0 && access(path, F_OK) == 0;
@@ -40,7 +40,8 @@ static struct pki_item *set_signer(struct set *s, const struct pki_row *row) {
         return &s->items[pki_row_find(row->signer) - pki_rows];
 }
 
-/* A CA that is needed but not selected must be there; in a dry run it may be one that is still to be made. */
+/* Loads the CA of a row. A CA that is needed but not selected must exist, except in a dry run, where an
+ * earlier phase may not have written it. */
 static int set_load_signer(struct set *s, const struct pki_row *row, struct pki_error *e) {
         const struct pki_row *ca = pki_row_find(row->signer);
         struct pki_item *t = set_signer(s, row);
@@ -48,7 +49,7 @@ static int set_load_signer(struct set *s, const struct pki_row *row, struct pki_
 
         if (t->row)
                 return 0;
-        if (!s->run.p->dry_run || row->dir != PKI_CERT_DIR || is_there(s->run.p, ca, "crt"))
+        if (!s->run.p->dry_run || row->dir != PKI_CERT_DIR || row_file_exists(s->run.p, ca, "crt"))
                 return pki_ca_load(&s->run, ca->name, t, e);
         r = pki_item_init(&s->run, ca, t, e);
         return r < 0 ? r : pki_item_load(&s->run, t, e);
@@ -76,14 +77,14 @@ static int set_make_keys(struct set *s, struct pki_error *e) {
         size_t n = 0;
 
         for (struct pki_item *t = s->items; t < s->items + PKI_ROWS; t++)
-                if (t->row && !t->pair.key && !t->pair.crt) { /* an external CA has its certificate alone */
+                if (t->row && !t->pair.key && !t->pair.crt) { /* an external CA has only a certificate */
                         t->pair.new_key = true;
                         keys[n++] = &t->pair.key;
                 }
-        return pki_keys_generate(s->run.p->alg, keys, n) < 0 ? pki_fail_crypto(e, NULL, "making keys") : 0;
+        return pki_keys_generate(s->run.p->alg, keys, n) < 0 ? pki_fail_crypto(e, NULL, "generate keys") : 0;
 }
 
-static int set_settle(struct set *s, struct pki_error *e) {
+static int set_sign_or_check(struct set *s, struct pki_error *e) {
         int r = 0;
 
         for (struct pki_item *t = s->items; t < s->items + PKI_ROWS && r == 0; t++)
@@ -101,13 +102,13 @@ static int set_write(const struct set *s, struct pki_error *e) {
         return r;
 }
 
-/* Where its signer's key is elsewhere. A kubeconfig holds the CA, which must be there; another CA that is not
- * is still to be made. */
+/* Writes a CSR for the row if its CA is external. A kubeconfig embeds the CA certificate, so that CA must
+ * exist. Any other missing CA is skipped, because it will be created locally. */
 static int set_request(struct set *s, const struct pki_row *row, struct pki_error *e) {
         const struct pki_row *ca = pki_row_find(row->signer);
         int r = row->dir == PKI_KUBE_DIR ? set_load_signer(s, row, e) : 0;
 
-        if (r < 0 || !is_there(s->run.p, ca, "crt") || is_there(s->run.p, ca, "key"))
+        if (r < 0 || !row_file_exists(s->run.p, ca, "crt") || row_file_exists(s->run.p, ca, "key"))
                 return r;
         r = set_load_row(s, row, e);
         return r < 0 ? r : pki_item_request(&s->run, &s->items[row - pki_rows], e);
@@ -118,7 +119,7 @@ static int ensure(const struct pki_run *x, enum pki_dir dir, const char *name, s
         int r;
 
         if (!s)
-                return pki_fail_errno(e, -ENOMEM, NULL, "begun");
+                return pki_fail_errno(e, -ENOMEM, NULL, "allocate memory");
         s->run = *x;
         if ((r = set_select(s, dir, name)) < 0)
                 return pki_fail(e, r, NULL, NULL, "there is no %s named \"%s\"",
@@ -127,7 +128,7 @@ static int ensure(const struct pki_run *x, enum pki_dir dir, const char *name, s
                 if (s->selected[i] && pki_rows[i].signer)
                         r = set_request(s, &pki_rows[i], e);
         if (x->p->requests || (r = set_load(s, e)) < 0 || (r = set_make_keys(s, e)) < 0 ||
-            (r = set_settle(s, e)) < 0)
+            (r = set_sign_or_check(s, e)) < 0)
                 return r;
         return set_write(s, e);
 }

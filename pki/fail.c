@@ -17,14 +17,14 @@ int pki_fail(struct pki_error *e, int r, const char *file, const char *remedy, c
         return r;
 }
 
-int pki_fail_errno(struct pki_error *e, int r, const char *file, const char *done) {
-        return pki_fail(e, r, file, NULL, "cannot be %s: %s", done, strerror(-r));
+int pki_fail_errno(struct pki_error *e, int r, const char *file, const char *action) {
+        return pki_fail(e, r, file, NULL, "failed to %s: %s", action, strerror(-r));
 }
 
-int pki_fail_crypto(struct pki_error *e, const char *file, const char *doing) {
+int pki_fail_crypto(struct pki_error *e, const char *file, const char *action) {
         unsigned long code = ERR_peek_last_error();
         const char *why = code ? ERR_reason_error_string(code) : NULL;
 
-        return pki_fail(e, -ENOMEM, file, NULL, "OpenSSL failed at %s: %s", doing,
+        return pki_fail(e, -ENOMEM, file, NULL, "OpenSSL failed to %s: %s", action,
                         why ? why : "out of memory");
 }

@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-/* ---- what the row asks for ---- */
+/* ---- specification ---- */
 
 static bool is_ca(const struct pki_row *row) {
         return row->form == PKI_PAIR && !row->signer;
@@ -32,7 +32,7 @@ static int item_paths(const struct pki_run *x, struct pki_item *t, struct pki_er
 
         if (pki_row_path(row, x->p, pki_row_key(row), t->pair.key_path) < 0 ||
             pki_row_path(row, x->p, pki_row_crt(row), t->pair.crt_path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, t->pair.key_path, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, t->pair.key_path, NULL, "the path is too long");
         memcpy(t->path, t->pair.crt_path, sizeof t->path);
         return 0;
 }
@@ -48,9 +48,10 @@ int pki_item_init(const struct pki_run *x, const struct pki_row *row, struct pki
         t->pair.key_gid = for_agent ? x->agent_gid : (gid_t)-1;
         init_spec(x, t);
         if (!t->sans)
-                return pki_fail_crypto(e, NULL, "listing SANs");
+                return pki_fail_crypto(e, NULL, "build the list of SANs");
         if (snprintf(t->cn, sizeof t->cn, "%s%s", row->cn, node) >= (int)sizeof t->cn)
-                return pki_fail(e, -EINVAL, NULL, "shorten it", "the name \"%.100s\" is too long", node);
+                return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
+                                node);
         r = row->sans ? row->sans(row, x->p, t->sans, e) : 0;
         return r < 0 ? r : item_paths(x, t, e);
 }
@@ -80,16 +81,18 @@ int pki_fail_external(struct pki_error *e, const char *path, const struct pki_pa
         char remedy[256];
 
         snprintf(remedy, sizeof remedy,
-                 "let the CA sign what `triarch certs generate-csr` writes, or put the key there: %.100s",
+                 "have the CA sign the CSRs from `triarch certs generate-csr`, or copy the CA key to %.100s",
                  ca->key_path);
         return pki_fail(e, -EINVAL, path, remedy,
-                        "needs a certificate, and the key of its CA (%.200s) is not here", ca->crt_path);
+                        "failed to issue a certificate: the key of the CA (%.200s) is not on this machine",
+                        ca->crt_path);
 }
 
 /* ---- load ---- */
 
-/* What this CA has signed, and would be worthless under a new one; NULL: nothing is there. triarch's own are
- * refused when their turn comes, and the kubelet goes on with its own under any CA. */
+/* Returns the path of an existing file that this CA signed and that a new CA would invalidate, or NULL.
+ * triarch's own certificates are skipped because they are validated later, and the kubelet's serving
+ * certificate works under any CA. */
 static const char *find_dependent(const struct pki_params *p, const struct pki_row *ca, char out[PATH_MAX]) {
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
                 if (row->signer && !strcmp(row->signer, ca->name) && row->dir < PKI_TRIARCH_DIR &&
@@ -98,7 +101,8 @@ static const char *find_dependent(const struct pki_params *p, const struct pki_r
         return NULL;
 }
 
-/* kube-controller-manager signs with a file of one certificate, and does not start with another. */
+/* Returns true if the file contains more than one certificate. kube-controller-manager does not start with
+ * such a signing certificate file. */
 static bool holds_several(const char *path) {
         static const char begin[] = "-----BEGIN CERTIFICATE-----";
         CLEANUP(freep) char *text = NULL;
@@ -118,19 +122,21 @@ static int load_ca(const struct pki_run *x, struct pki_item *t, struct pki_error
 
         if (r < 0)
                 return r;
-        if (pair->lost_key) /* an external CA: what it has signed must be there */
+        if (pair->lost_key) /* an external CA: the certificates that it signs must exist */
                 return 0;
         if (pair->key && !strcmp(t->row->name, PKI_CLUSTER_CA) && !find_dependent(x->p, t->row, path) &&
             holds_several(pair->crt_path))
-                return pki_fail(
-                        e, -EINVAL, pair->crt_path,
-                        "keep that of the cluster's CA alone, without those above it",
-                        "holds several certificates, with which kube-controller-manager does not start");
+                return pki_fail(e, -EINVAL, pair->crt_path,
+                                "keep only the cluster's CA certificate, and remove its parent CAs",
+                                "the file contains more than one certificate, which prevents "
+                                "kube-controller-manager from starting");
         if (!pair->key && find_dependent(x->p, t->row, path))
-                return pki_fail(
-                        e, -EINVAL, pair->crt_path,
-                        "put certificate and key back; to begin a new cluster instead, remove that too",
-                        "is missing, and so is its key, but %s, which it has signed, is there", path);
+                return pki_fail(e, -EINVAL, pair->crt_path,
+                                "restore the CA certificate and key, or remove that file too if you want to "
+                                "create a new cluster",
+                                "the CA certificate and its key are missing, but %s, which this CA signed, "
+                                "still exists",
+                                path);
         return 0;
 }
 
@@ -142,8 +148,8 @@ int pki_ca_load(const struct pki_run *x, const char *name, struct pki_item *ca, 
                 return r;
         if (ca->pair.crt)
                 return pki_item_check(x, ca, &ca->pair, e);
-        snprintf(remedy, sizeof remedy, "make it first: init phase certs %s", name);
-        return pki_fail(e, -EINVAL, ca->path, remedy, "is missing");
+        snprintf(remedy, sizeof remedy, "run `triarch init phase certs %s` first", name);
+        return pki_fail(e, -EINVAL, ca->path, remedy, "the CA certificate is missing");
 }
 
 static void drop_crt(struct pki_pair *pair) {
@@ -151,7 +157,7 @@ static void drop_crt(struct pki_pair *pair) {
         pair->crt = NULL;
 }
 
-/* A key that the agent cannot read is as good as none. */
+/* Checks that the agent's group can read the key. */
 static int check_group(const struct pki_pair *pair, struct pki_error *e) {
         char remedy[64];
         struct stat st;
@@ -160,13 +166,14 @@ static int check_group(const struct pki_pair *pair, struct pki_error *e) {
                 return 0;
         if (st.st_gid == pair->key_gid && (st.st_mode & 0040))
                 return 0;
-        snprintf(remedy, sizeof remedy, "chown it to root:%u and chmod it to 0640", (unsigned)pair->key_gid);
+        snprintf(remedy, sizeof remedy, "change its owner to root:%u and its mode to 0640",
+                 (unsigned)pair->key_gid);
         return pki_fail(e, -EINVAL, pair->key_path, remedy,
-                        "cannot be read by the agent: group %u, mode %04o", (unsigned)st.st_gid,
-                        (unsigned)st.st_mode & 07777);
+                        "the agent cannot read the key, which has group %u and mode %04o",
+                        (unsigned)st.st_gid, (unsigned)st.st_mode & 07777);
 }
 
-/* Without its key a certificate is of no use, and counts as missing. */
+/* Loads a leaf. A certificate without its key is useless and is treated as missing. */
 static int load_leaf(struct pki_pair *pair, struct pki_error *e) {
         int r = pki_pair_load(pair, e);
 
@@ -192,7 +199,7 @@ static int sign(const struct pki_run *x, struct pki_item *t, struct pki_error *e
                 return pki_fail_external(e, t->path, t->ca);
         if (pki_cert_issue(&t->spec, pair->key, t->ca ? t->ca->crt : NULL, t->ca ? t->ca->key : pair->key,
                            x->p->now, &pair->crt) < 0)
-                return pki_fail_crypto(e, t->path, "issuing a certificate");
+                return pki_fail_crypto(e, t->path, "issue a certificate");
         pair->new_crt = true;
         return 0;
 }
@@ -200,7 +207,7 @@ static int sign(const struct pki_run *x, struct pki_item *t, struct pki_error *e
 int pki_item_settle(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         if (t->row->form == PKI_KEYS)
                 return 0;
-        /* A leaf that has ended serves nobody any more, and what it said is in the table. */
+        /* An expired leaf is useless, and the table has everything that is needed to issue it again. */
         if (t->ca && t->pair.crt && pki_cert_expired(t->pair.crt, x->p->now)) {
                 drop_crt(&t->pair);
                 t->pair.ended = true;
@@ -222,9 +229,9 @@ int pki_item_request(const struct pki_run *x, struct pki_item *t, struct pki_err
                 return 0;
         t->pair.new_key = !t->pair.key;
         if (pki_keys_generate(x->p->alg, keys, 1) < 0)
-                return pki_fail_crypto(e, t->path, "making a key");
+                return pki_fail_crypto(e, t->path, "generate a key");
         if (pki_row_path(t->row, x->p, conf ? "conf.csr" : "csr", path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, t->path, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, t->path, NULL, "the path is too long");
         r = conf ? pki_conf_write(x, t, e) : pki_pair_write_key(x, &t->pair, e);
         return r < 0 ? r : pki_csr_write(x, path, &t->spec, t->pair.key, e);
 }

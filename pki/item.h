@@ -1,50 +1,53 @@
-/* One row of the table on its way through load, make a key, sign, check and write. */
+/* The processing of one row of the certificate table: load, generate a key, sign, validate and write. */
 #ifndef PKI_ITEM_H
 #define PKI_ITEM_H
 
 #include "pki/pair.h"
 #include "pki/table.h"
 
-/* spec borrows from the rest: not to be copied. */
+/* Do not copy this struct: `spec` points into the other fields. */
 struct pki_item {
-        const struct pki_row *row; /* NULL: nothing of this is needed */
-        const struct pki_pair *ca; /* who signs; NULL of a CA */
-        char path[PATH_MAX];       /* FILE.crt or FILE.conf, under the root */
+        const struct pki_row *row; /* NULL: the item is unused */
+        const struct pki_pair *ca; /* the signer; NULL for a CA */
+        char path[PATH_MAX];       /* FILE.crt or FILE.conf, including the root */
         char cn[300];
         GENERAL_NAMES *sans;
-        struct pki_spec spec; /* what the certificate must say */
+        struct pki_spec spec; /* what the certificate must contain */
         struct pki_pair pair;
 
-        /* Of a kubeconfig (pki/conf.h). */
+        /* Kubeconfigs only (pki/conf.h). */
         char server[300];
         bool exists;
-        bool by_file;   /* it names the file that the kubelet rotates, which holds the pair */
-        bool satisfied; /* where requests are made: it needs none */
+        bool by_file;   /* refers to the file that the kubelet rotates, which holds the pair */
+        bool satisfied; /* when CSRs are written: this item needs none */
 };
 
-/* What the row asks for, and nothing read yet but what its SANs are made of. done() also after an error. */
+/* Builds the specification for the row, and reads only the files that its SANs depend on. Call
+ * pki_item_done() after an error too. */
 int pki_item_init(const struct pki_run *x, const struct pki_row *row, struct pki_item *t,
                   struct pki_error *e);
 void pki_item_done(struct pki_item *t);
 
-/* -EINVAL unless the pair's certificate, here or elsewhere, is what the item asks for. */
+/* Returns -EINVAL unless the certificate of `pair`, which need not be the item's own, meets the item's
+ * specification. */
 int pki_item_check(const struct pki_run *x, const struct pki_item *t, const struct pki_pair *pair,
                    struct pki_error *e);
 
-/* Read what is there. Of a CA that is missing with its key, nothing that it has signed may be there. */
+/* Loads the existing files. If a CA's certificate and key are both missing, no certificate that it signed
+ * may exist. */
 int pki_item_load(const struct pki_run *x, struct pki_item *t, struct pki_error *e);
-/* Then, with a key: check the certificate, or sign one where there is none, or only a leaf's that has ended.
- */
+/* Validates the certificate, or signs a new one if it is missing or is an expired leaf. The item must be
+ * loaded and have a key. */
 int pki_item_settle(const struct pki_run *x, struct pki_item *t, struct pki_error *e);
-/* Write what is new, and report every file. */
+/* Writes the new files and reports every file. */
 int pki_item_write(const struct pki_run *x, const struct pki_item *t, struct pki_error *e);
-/* After load(), in place of the rest: write a key and, beside where its certificate is to come, the request
- * for it; nothing where one is there. */
+/* Writes a key, and a CSR next to the future certificate. Does nothing if an unexpired certificate exists.
+ * Call it after pki_item_load(), instead of the remaining steps. */
 int pki_item_request(const struct pki_run *x, struct pki_item *t, struct pki_error *e);
 
-/* The CA of that name, with its key, checked. -EINVAL with a message also when it is missing. */
+/* Loads and validates the named CA with its key. Returns -EINVAL and fills *e if it is invalid or missing. */
 int pki_ca_load(const struct pki_run *x, const char *name, struct pki_item *ca, struct pki_error *e);
-/* -EINVAL: `path` needs a certificate, and the key of its CA is elsewhere. */
+/* Reports that `path` needs a certificate from an external CA, and returns -EINVAL. */
 int pki_fail_external(struct pki_error *e, const char *path, const struct pki_pair *ca);
 
 #endif

@@ -45,7 +45,7 @@ static void *worker(void *arg) {
         return NULL;
 }
 
-/* A key on a curve costs less than the thread that would make it. */
+/* Returns the number of extra threads to start. Generating an EC key costs less than starting a thread. */
 static size_t helpers_for(enum pki_alg alg, size_t n) {
         long cpus = sysconf(_SC_NPROCESSORS_ONLN);
         size_t most = cpus < 1 ? 1 : cpus > MAX_THREADS ? MAX_THREADS : (size_t)cpus;
@@ -62,7 +62,7 @@ int pki_keys_generate(enum pki_alg alg, EVP_PKEY **keys[], size_t n) {
 
         while (have < want && pthread_create(&threads[have], NULL, worker, &w) == 0)
                 have++;
-        worker(&w); /* also the way when no thread could be had */
+        worker(&w); /* does all the work if no thread could be started */
         while (have > 0)
                 pthread_join(threads[--have], NULL);
         ERR_clear_error();
@@ -101,7 +101,7 @@ int pki_key_public_to_pem(const EVP_PKEY *key, char **ret) {
         return pki_bio_text(bio, ret);
 }
 
-/* Without this, OpenSSL asks the terminal for the passphrase of an encrypted key. */
+/* Keeps OpenSSL from prompting on the terminal for the passphrase of an encrypted key. */
 static int no_passphrase(char *buf, int size, int rwflag, void *userdata) {
         (void)buf;
         (void)size;

@@ -24,8 +24,8 @@ void pki_kubeconfig_done(struct pki_kubeconfig *k) {
         *k = (struct pki_kubeconfig){ 0 };
 }
 
-/* Rendering: add() and the like return a node's id, or 0 when memory ran out or an argument was 0;
- * so a chain of them needs one check at its end. */
+/* The rendering helpers return a node ID, or 0 if memory ran out or an argument was 0. A chain of calls
+ * therefore needs only one check at its end. */
 
 static int scalar(yaml_document_t *doc, const char *text, yaml_scalar_style_t style) {
         return text ? yaml_document_add_scalar(doc, NULL, (const yaml_char_t *)text, (int)strlen(text), style)
@@ -38,7 +38,7 @@ static int map_put(yaml_document_t *doc, int map, const char *key, int value) {
         return map && k && value && yaml_document_append_mapping_pair(doc, map, k, value) ? map : 0;
 }
 
-/* Quoted: a name like "yes" or "007" stays a string for every reader. */
+/* Adds a quoted value, so that a name like "yes" or "007" is a string for every parser. */
 static int map_put_text(yaml_document_t *doc, int map, const char *key, const char *value) {
         return map_put(doc, map, key, scalar(doc, value, YAML_DOUBLE_QUOTED_SCALAR_STYLE));
 }
@@ -57,8 +57,9 @@ static int map_new(yaml_document_t *doc) {
         return yaml_document_add_mapping(doc, NULL, YAML_BLOCK_MAPPING_STYLE);
 }
 
-/* - KEY: value
- *   name: NAME */
+/* Builds a list with one entry:
+ *   - KEY: value
+ *     name: NAME */
 static int list_of_one(yaml_document_t *doc, const char *key, int value, const char *name) {
         int list = yaml_document_add_sequence(doc, NULL, YAML_BLOCK_SEQUENCE_STYLE);
         int entry = map_put_text(doc, map_put(doc, map_new(doc), key, value), "name", name);
@@ -99,7 +100,7 @@ static int to_bio(void *bio, unsigned char *data, size_t size) {
         return BIO_write(bio, data, (int)size) == (int)size;
 }
 
-/* yaml_emitter_dump() takes the document over, also when it fails. */
+/* Emits the document. yaml_emitter_dump() takes ownership of it, even when it fails. */
 static bool dump(yaml_document_t *doc, BIO *bio) {
         yaml_emitter_t emitter;
         CLEANUP(yaml_emitter_deletep) yaml_emitter_t *em = &emitter;
@@ -134,7 +135,7 @@ int pki_kubeconfig_render(const struct pki_kubeconfig *k, char **ret) {
         return dump(&doc, bio) ? pki_bio_text(bio, ret) : -ENOMEM;
 }
 
-/* NULL for what is no scalar, or holds a NUL byte. */
+/* Returns the text of a scalar, or NULL if the node is not a scalar or contains a NUL byte. */
 static const char *text_of(const yaml_node_t *node) {
         const char *text;
 
@@ -156,7 +157,7 @@ static yaml_node_t *get(yaml_document_t *doc, const yaml_node_t *map, const char
         return NULL;
 }
 
-/* In the list ROOT[list], the entry called `name`; of that, the value of `key`. */
+/* Finds the entry called `name` in the list ROOT[list], and returns the value of its `key`. */
 static yaml_node_t *find(yaml_document_t *doc, const yaml_node_t *root, const char *list, const char *name,
                          const char *key) {
         const yaml_node_t *seq = get(doc, root, list);
@@ -173,14 +174,14 @@ static yaml_node_t *find(yaml_document_t *doc, const yaml_node_t *root, const ch
         return NULL;
 }
 
-static int refuse(char why[200], const char *what, const char *name) {
-        snprintf(why, 200, "has no %s%s%.100s", what, *name ? " " : "", name);
+static int fail_missing(char why[200], const char *what, const char *name) {
+        snprintf(why, 200, "the kubeconfig has no %s%s%.100s", what, *name ? " " : "", name);
         return -EINVAL;
 }
 
-/* A field that may be absent, plain or base64. */
-static int take(yaml_document_t *doc, const yaml_node_t *map, const char *key, bool base64, char **ret,
-                char why[200]) {
+/* Reads an optional field, as plain text or as base64. */
+static int read_field(yaml_document_t *doc, const yaml_node_t *map, const char *key, bool base64, char **ret,
+                      char why[200]) {
         const char *text = text_of(get(doc, map, key));
         int r;
 
@@ -190,29 +191,29 @@ static int take(yaml_document_t *doc, const yaml_node_t *map, const char *key, b
                 return (*ret = strdup(text)) ? 0 : -ENOMEM;
         r = pki_base64_decode(text, ret);
         if (r == -EINVAL)
-                snprintf(why, 200, "its %s is not base64", key);
-        if (r == 0 && !**ret) { /* nothing is as good as absent */
+                snprintf(why, 200, "%s is not valid base64", key);
+        if (r == 0 && !**ret) { /* treat an empty value as absent */
                 free(*ret);
                 *ret = NULL;
         }
         return r;
 }
 
-static int take_cluster(yaml_document_t *doc, const yaml_node_t *root, struct pki_kubeconfig *ret,
+static int read_cluster(yaml_document_t *doc, const yaml_node_t *root, struct pki_kubeconfig *ret,
                         char why[200]) {
         const yaml_node_t *cluster = find(doc, root, "clusters", ret->cluster, "cluster");
         int r;
 
         if (!cluster)
-                return refuse(why, "cluster", ret->cluster);
-        if ((r = take(doc, cluster, "server", false, &ret->server, why)) < 0 ||
-            (r = take(doc, cluster, "certificate-authority", false, &ret->ca_file, why)) < 0 ||
-            (r = take(doc, cluster, "certificate-authority-data", true, &ret->ca_pem, why)) < 0)
+                return fail_missing(why, "cluster", ret->cluster);
+        if ((r = read_field(doc, cluster, "server", false, &ret->server, why)) < 0 ||
+            (r = read_field(doc, cluster, "certificate-authority", false, &ret->ca_file, why)) < 0 ||
+            (r = read_field(doc, cluster, "certificate-authority-data", true, &ret->ca_pem, why)) < 0)
                 return r;
-        return ret->server ? 0 : refuse(why, "server for its cluster", "");
+        return ret->server ? 0 : fail_missing(why, "server for its cluster", "");
 }
 
-static int take_user(yaml_document_t *doc, const yaml_node_t *root, struct pki_kubeconfig *ret,
+static int read_user(yaml_document_t *doc, const yaml_node_t *root, struct pki_kubeconfig *ret,
                      char why[200]) {
         const struct {
                 const char *key;
@@ -229,13 +230,13 @@ static int take_user(yaml_document_t *doc, const yaml_node_t *root, struct pki_k
         int r = 0;
 
         if (!user)
-                return refuse(why, "user", ret->user);
+                return fail_missing(why, "user", ret->user);
         for (size_t i = 0; i < ARRAY_SIZE(fields) && r == 0; i++)
-                r = take(doc, user, fields[i].key, fields[i].base64, fields[i].to, why);
+                r = read_field(doc, user, fields[i].key, fields[i].base64, fields[i].to, why);
         return r;
 }
 
-/* NULL past the end of the list. */
+/* Returns the i-th context, or NULL past the end of the list. */
 static const yaml_node_t *context_at(yaml_document_t *doc, const yaml_node_t *root, int i) {
         const yaml_node_t *seq = get(doc, root, "contexts");
 
@@ -245,7 +246,7 @@ static const yaml_node_t *context_at(yaml_document_t *doc, const yaml_node_t *ro
         return yaml_document_get_node(doc, seq->data.sequence.items.start[i]);
 }
 
-static int take_all(yaml_document_t *doc, int index, struct pki_kubeconfig *ret, char why[200]) {
+static int read_context(yaml_document_t *doc, int index, struct pki_kubeconfig *ret, char why[200]) {
         const yaml_node_t *root = yaml_document_get_root_node(doc), *context;
         const yaml_node_t *entry = index == PKI_CURRENT_CONTEXT ? NULL : context_at(doc, root, index);
         const char *current = text_of(entry ? get(doc, entry, "name") : get(doc, root, "current-context"));
@@ -255,16 +256,16 @@ static int take_all(yaml_document_t *doc, int index, struct pki_kubeconfig *ret,
         if (index != PKI_CURRENT_CONTEXT && !entry)
                 return -ENOENT;
         if (!current)
-                return refuse(why, "current-context", "");
+                return fail_missing(why, "current-context", "");
         context = find(doc, root, "contexts", current, "context");
         cluster = text_of(get(doc, context, "cluster"));
         user = text_of(get(doc, context, "user"));
         if (!cluster || !user)
-                return refuse(why, "cluster and user in its context", current);
+                return fail_missing(why, "cluster or no user in context", current);
         if (!(ret->cluster = strdup(cluster)) || !(ret->user = strdup(user)))
                 return -ENOMEM;
-        r = take_cluster(doc, root, ret, why);
-        return r < 0 ? r : take_user(doc, root, ret, why);
+        r = read_cluster(doc, root, ret, why);
+        return r < 0 ? r : read_user(doc, root, ret, why);
 }
 
 static int load(const char *text, size_t size, yaml_document_t *ret, char why[200]) {
@@ -278,7 +279,7 @@ static int load(const char *text, size_t size, yaml_document_t *ret, char why[20
         yaml_parser_set_input_string(p, (const unsigned char *)text, size);
         if (yaml_parser_load(p, ret))
                 return 0;
-        snprintf(why, 200, "is not YAML: line %zu: %s", p->problem_mark.line + 1,
+        snprintf(why, 200, "invalid YAML at line %zu: %s", p->problem_mark.line + 1,
                  p->problem ? p->problem : "unknown problem");
         return -EINVAL;
 }
@@ -293,16 +294,16 @@ int pki_kubeconfig_parse_context(const char *text, size_t size, int context, str
         if ((r = load(text, size, &document, why)) < 0)
                 return r;
         doc = &document;
-        return take_all(doc, context, ret, why);
+        return read_context(doc, context, ret, why);
 }
 
 int pki_kubeconfig_parse(const char *text, size_t size, struct pki_kubeconfig *ret, char why[200]) {
         int r = pki_kubeconfig_parse_context(text, size, PKI_CURRENT_CONTEXT, ret, why);
 
-        return r < 0 || ret->ca_pem ? r : refuse(why, "certificate-authority-data", "");
+        return r < 0 || ret->ca_pem ? r : fail_missing(why, "certificate-authority-data", "");
 }
 
-/* Replacing: libyaml counts characters from behind a byte-order mark. */
+/* Converts libyaml's character index, which starts after a byte-order mark, to a byte offset. */
 
 static size_t byte_of(const char *text, size_t size, size_t index) {
         size_t i = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
@@ -347,7 +348,7 @@ static int replace_field(char **text, const char *list, const char *name, const 
         doc = &document;
         node = get(doc, find(doc, yaml_document_get_root_node(doc), list, name, key), field);
         if (!text_of(node))
-                return refuse(why, field, "");
+                return fail_missing(why, field, "");
         if ((r = splice(*text, strlen(*text), node, pem, &next)) < 0)
                 return r;
         secret_free(*text);
@@ -367,7 +368,7 @@ static int check_replaced(const char *text, const struct pki_kubeconfig_edit *ed
         if (r < 0 || (is_replaced(k.ca_pem, edit->ca_pem) && is_replaced(k.crt_pem, edit->crt_pem) &&
                       is_replaced(k.key_pem, edit->key_pem)))
                 return r;
-        return refuse(why, "embedded certificate that can be replaced", "");
+        return fail_missing(why, "embedded certificate that can be replaced", "");
 }
 
 int pki_kubeconfig_replace(const char *text, size_t size, const struct pki_kubeconfig_edit *edit, char **ret,

@@ -15,7 +15,7 @@ static void dir_closep(DIR **d) {
                 closedir(*d);
 }
 
-/* The dates in the names sort as text. "" when there is none. */
+/* Finds the newest dated file, or "" if there is none. The timestamps in the names sort as text. */
 static void find_latest(const char *dir, char name[NAME_MAX + 1]) {
         CLEANUP(dir_closep) DIR *d = opendir(dir);
 
@@ -33,7 +33,7 @@ static int new_name(time_t now, char name[NAME_MAX + 1]) {
         return strftime(name, NAME_MAX + 1, "kubelet-client-%Y-%m-%d-%H-%M-%S.pem", &tm) ? 0 : -EOVERFLOW;
 }
 
-/* The name of the dated file, in PKI_KUBELET_DIR. */
+/* Finds the name of the dated file in PKI_KUBELET_DIR. */
 static int find_name(const struct pki_params *p, struct pki_pair *pair, char name[NAME_MAX + 1],
                      struct pki_error *e) {
         char path[PATH_MAX], target[PATH_MAX];
@@ -44,8 +44,8 @@ static int find_name(const struct pki_params *p, struct pki_pair *pair, char nam
         n = readlink(path, target, sizeof target - 1);
         pair->linked = n >= 0;
         if (n < 0 && errno == EINVAL)
-                return pki_fail(e, -EINVAL, path, "remove it, and it is made again",
-                                "is not a symbolic link, as the kubelet needs it");
+                return pki_fail(e, -EINVAL, path, "remove the file so that triarch can recreate it",
+                                "the file is not a symbolic link, which the kubelet requires");
         if (n < 0) {
                 snprintf(path, sizeof path, "%s%s", p->root, PKI_KUBELET_DIR);
                 find_latest(path, name);
@@ -54,8 +54,10 @@ static int find_name(const struct pki_params *p, struct pki_pair *pair, char nam
         target[n] = '\0';
         base = strrchr(target, '/') ? strrchr(target, '/') + 1 : target;
         if (fnmatch(pattern, base, 0) != 0)
-                return pki_fail(e, -EINVAL, path, "remove it, and it is made again",
-                                "leads to \"%.200s\", which is no kubelet-client-TIME.pem", target);
+                return pki_fail(e, -EINVAL, path, "remove the link so that triarch can recreate it",
+                                "the symbolic link points to \"%.200s\", expected a file named "
+                                "kubelet-client-TIME.pem",
+                                target);
         snprintf(name, NAME_MAX + 1, "%.*s", NAME_MAX, base);
         return 0;
 }
@@ -74,7 +76,7 @@ int pki_kubelet_load(const struct pki_params *p, struct pki_pair *pair, struct p
         if (r < 0)
                 return r;
         if (!set_path(p, pair, name))
-                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "the path is too long");
         pair->key_mode = p->runs ? PKI_ANY_MODE : 0600;
         return pki_pair_load(pair, e);
 }
@@ -86,7 +88,7 @@ int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct p
         do /* the previous file may be from the same second */
                 if (new_name(at++, name) < 0 || !set_path(p, pair, name))
                         return pki_fail(e, -EINVAL, pair->crt_path, "check this machine's clock",
-                                        "cannot be followed by a new one");
+                                        "failed to build the file name for the next certificate");
         while (p->runs && access(pair->crt_path, F_OK) == 0);
         pki_pair_done(pair);
         pair->linked = false;
@@ -112,15 +114,15 @@ static int put_pair(const struct pki_pair *pair, struct pki_error *e) {
 
         if (pki_key_to_pem(pair->key, &key_pem) < 0 || pki_cert_to_pem(pair->crt, &crt_pem) < 0 ||
             asprintf(&both, "%s%s", crt_pem, key_pem) < 0)
-                return pki_fail_crypto(e, pair->crt_path, "writing a key");
+                return pki_fail_crypto(e, pair->crt_path, "encode a key");
         return pki_put(pair->crt_path, 0600, (gid_t)-1, both, false, e);
 }
 
-/* Relative, so that it also holds while the tree lies under a root. */
+/* Creates the symlink with a relative target, so that it also works under --root. */
 static int make_link(const char *path, const char *name, struct pki_error *e) {
-        int r = file_symlink_replace(name, path); /* may still lead to one that has ended */
+        int r = file_symlink_replace(name, path); /* may still point to an expired certificate */
 
-        return r < 0 ? pki_fail_errno(e, r, path, "made") : 0;
+        return r < 0 ? pki_fail_errno(e, r, path, "create the symbolic link") : 0;
 }
 
 int pki_kubelet_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
@@ -130,7 +132,7 @@ int pki_kubelet_write(const struct pki_run *x, const struct pki_pair *pair, stru
 
         snprintf(path, sizeof path, "%s%s", x->p->root, PKI_KUBELET_HOME);
         if (!dry_run && (r = file_mkdir_p(path, 0700)) < 0)
-                return pki_fail_errno(e, r, path, "made");
+                return pki_fail_errno(e, r, path, "create the directory");
         if (pair->new_crt && !dry_run && (r = put_pair(pair, e)) < 0)
                 return r;
         pki_report(x, pair->new_crt, pair->crt_path);

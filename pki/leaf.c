@@ -48,7 +48,8 @@ static int load_conf(const struct pki_params *p, const struct pki_row *row, cons
         return 0;
 }
 
-/* Behind the table's: the API server's for an etcd elsewhere, which ends as silently as any. */
+/* Returns the i-th row. With an external etcd, the API server's client certificate for it follows the rows
+ * of the table, because it can expire unnoticed like any other. */
 static const struct pki_row *row_at(const struct pki_params *p, size_t i, bool *ret_foreign) {
         *ret_foreign = false;
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
@@ -58,8 +59,9 @@ static const struct pki_row *row_at(const struct pki_params *p, size_t i, bool *
         return *ret_foreign ? pki_row_find("apiserver-etcd-client") : NULL;
 }
 
-/* With serverTLSBootstrap the cluster signs the kubelet's, too, and it is behind a link like the client's.
- * The link's directory is not followed: under a root it would lead out of it. */
+/* Returns true and sets `path` if the kubelet rotates its serving certificate. With serverTLSBootstrap,
+ * the cluster signs that certificate, and it has a symlink like the client certificate. The directory of
+ * the symlink's target is ignored, because it would lead outside of --root. */
 static bool is_rotated(const struct pki_params *p, const struct pki_row *row, char path[PATH_MAX]) {
         char link[PATH_MAX], target[PATH_MAX];
         const char *base;
@@ -77,9 +79,10 @@ static bool is_rotated(const struct pki_params *p, const struct pki_row *row, ch
         return true;
 }
 
-/* Missing, empty (kubeadm was killed while it wrote it), or another one's. Whoever may not read the key
- * cannot tell. That of an external CA is elsewhere. */
-static bool is_unfit(const struct pki_params *p, const struct pki_row *row, const X509 *crt) {
+/* Returns true if the key is missing, is empty (kubeadm was killed while writing it), or belongs to
+ * another certificate. Returns false if the caller may not read the key, and for a CA, whose key may be
+ * external. */
+static bool has_wrong_key(const struct pki_params *p, const struct pki_row *row, const X509 *crt) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         char path[PATH_MAX];
 
@@ -103,9 +106,9 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
         ret->signer = row->signer;
         pki_row_title(row, ret->name);
         if (pki_row_path(row, p, pki_row_crt(row), path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "the path is too long");
         if (foreign && snprintf(path, sizeof path, "%s%s", p->root, p->etcd_crt) >= (int)sizeof path)
-                return pki_fail(e, -ENAMETOOLONG, p->etcd_crt, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, p->etcd_crt, NULL, "the path is too long");
         rotated = is_rotated(p, row, path);
         snprintf(ret->path, sizeof ret->path, "%s", path + strlen(p->root));
         r = row->dir == PKI_KUBE_DIR ? load_conf(p, row, path, ret, &crt, e) : pki_load_cert(path, &crt, e);
@@ -114,10 +117,10 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
         if (r < 0)
                 return r == -ENOENT ? 1 : r;
         if (!to_time(X509_get0_notBefore(crt), &ret->begins) || !to_time(X509_get0_notAfter(crt), &ret->ends))
-                return pki_fail(e, -EINVAL, path, NULL, "its validity cannot be read");
+                return pki_fail(e, -EINVAL, path, NULL, "failed to parse the certificate's validity period");
         if (X509_digest(crt, EVP_sha256(), ret->hash, NULL) != 1)
-                return pki_fail_crypto(e, path, "hashing it");
-        ret->unfit |= !foreign && !rotated && is_unfit(p, row, crt);
+                return pki_fail_crypto(e, path, "hash a certificate");
+        ret->unfit |= !foreign && !rotated && has_wrong_key(p, row, crt);
         ret->missing = false;
         return 1;
 }

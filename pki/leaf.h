@@ -1,30 +1,31 @@
-/* The certificates of this machine as they are, one after the other: what each is called, who signs it, when
- * it ends. For whom only looks: what a certificate says is not checked, and nothing is written. */
+/* A read-only inventory of this machine's certificates, with the name, signer and expiration time of each.
+ * The contents of the certificates are not validated. */
 #ifndef PKI_LEAF_H
 #define PKI_LEAF_H
 
 #include "pki/pki.h"
 
 #define PKI_LEAF_KUBELET "kubelet.conf"   /* the kubelet's client certificate */
-#define PKI_LEAF_SERVING "kubelet-server" /* and that of its port */
+#define PKI_LEAF_SERVING "kubelet-server" /* the kubelet's serving certificate */
 
 struct pki_leaf {
-        char name[32];       /* as of `kubeadm certs renew NAME`: "apiserver", "admin.conf" */
-        const char *signer;  /* the CA's name: "ca", "etcd-ca", "front-proxy-ca"; NULL: it is one itself */
-        char path[PATH_MAX]; /* where the certificate is, without the root */
-        bool missing;        /* there is none */
-        bool optional;       /* it is missing, and a working master may lack it */
-        bool outdated_ca;    /* its kubeconfig has only an earlier certificate of the CA */
-        bool unfit;          /* the key beside it is another one's, or none */
-        bool external; /* it is not signed here: the CA's key is elsewhere, or another CA has signed it */
+        char name[32];          /* as in `kubeadm certs renew NAME`: "apiserver", "admin.conf" */
+        const char *signer;     /* the CA's name: "ca", "etcd-ca", "front-proxy-ca"; NULL for a CA */
+        char path[PATH_MAX];    /* the certificate's file, without the root */
+        bool missing;           /* the certificate does not exist */
+        bool optional;          /* it is missing, and a healthy master may lack it */
+        bool outdated_ca;       /* its kubeconfig has only an earlier certificate of the CA */
+        bool unfit;             /* its key is missing or does not match */
+        bool external;          /* not signed locally: the CA is external, or another CA signed it */
         time_t begins, ends;    /* 0 when missing */
-        unsigned char hash[32]; /* SHA-256 of the whole certificate, by which a port's is told from it */
+        unsigned char hash[32]; /* SHA-256 fingerprint, to compare with what a server presents */
 };
 
-/* The i-th, in the order of the table. Overwrites *ret. 1; 0 past the end; -EINVAL and others with *e, when
- * one is there and cannot be read (*ret then has its names). */
+/* Overwrites *ret with the i-th certificate in table order. Returns 1, or 0 past the end. If the
+ * certificate exists but cannot be read, returns -EINVAL or another negative errno and fills *e; *ret then
+ * has its names. */
 int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, struct pki_error *e);
-/* The same by its name; 0: there is no such name. */
+/* Looks up a certificate by name, like pki_leaf_at(). Returns 0 for an unknown name. */
 int pki_leaf_named(const struct pki_params *p, const char *name, struct pki_leaf *ret);
 
 #endif

@@ -42,8 +42,8 @@ int pki_node_request(const char *key_pem, char **ret_csr_pem) {
         return request_to_pem(request, ret_csr_pem);
 }
 
-/* What a CA of this cluster may sign for. */
-static bool key_is_fit(const EVP_PKEY *key) {
+/* Returns true if the cluster's CA may sign a certificate for this type and size of key. */
+static bool key_is_supported(const EVP_PKEY *key) {
         int bits = EVP_PKEY_get_bits(key);
         char group[32];
         size_t n;
@@ -54,27 +54,27 @@ static bool key_is_fit(const EVP_PKEY *key) {
                (!strcmp(group, SN_X9_62_prime256v1) || !strcmp(group, SN_secp384r1));
 }
 
-/* The public key of a request that is signed by it. */
+/* Returns the public key of a CSR, after verifying that this key signed the CSR. */
 static int request_key(const char *csr_pem, EVP_PKEY **ret, struct pki_error *e) {
         CLEANUP(BIO_free_allp) BIO *bio = BIO_new_mem_buf(csr_pem, -1);
         CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 
         if (!bio)
-                return pki_fail_crypto(e, NULL, "reading a certificate request");
+                return pki_fail_crypto(e, NULL, "read a certificate request");
         request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL);
         key = request ? X509_REQ_get_pubkey(request) : NULL;
         ERR_clear_error();
         if (!key)
-                return pki_fail(e, -EINVAL, NULL, NULL, "this is no certificate request");
-        if (!key_is_fit(key))
+                return pki_fail(e, -EINVAL, NULL, NULL, "failed to parse the certificate request");
+        if (!key_is_supported(key))
                 return pki_fail(e, -EINVAL, NULL, NULL,
-                                "the certificate request is for a key that is neither RSA of 2048 to 4096 "
-                                "bits nor EC P-256 or P-384");
+                                "unsupported key in the certificate request: expected RSA with 2048 to 4096 "
+                                "bits, or EC P-256 or P-384");
         if (X509_REQ_verify(request, key) != 1) {
                 ERR_clear_error();
                 return pki_fail(e, -EINVAL, NULL, NULL,
-                                "the certificate request is not signed by the key that it names");
+                                "the certificate request is not signed by its own key");
         }
         *ret = TAKE_PTR(key);
         return 0;
@@ -100,7 +100,7 @@ int pki_node_issue(const struct pki_params *p, const char *csr_pem, const char *
         t.spec.as_old_as_ca = false;
         if (pki_cert_issue(&t.spec, key, ca.pair.crt, ca.pair.key, p->now, &crt) < 0 ||
             pki_cert_to_pem(crt, ret_crt_pem) < 0)
-                return pki_fail_crypto(e, NULL, "issuing a certificate");
+                return pki_fail_crypto(e, NULL, "issue a certificate");
         return 0;
 }
 
@@ -108,26 +108,27 @@ static int load_ca(const struct pki_params *p, struct pki_pair *ca, struct pki_e
         int r = pki_row_path(pki_row_find(PKI_CLUSTER_CA), p, "crt", ca->crt_path);
 
         if (r < 0)
-                return pki_fail(e, r, p->cert_dir, NULL, "is too long a path");
+                return pki_fail(e, r, p->cert_dir, NULL, "the path is too long");
         r = pki_load_cert(ca->crt_path, &ca->crt, e);
-        return r == -ENOENT ? pki_fail(e, -EINVAL, ca->crt_path, NULL, "is missing") : r;
+        return r == -ENOENT ? pki_fail(e, -EINVAL, ca->crt_path, NULL, "the CA certificate is missing") : r;
 }
 
-/* What the master has sent, into t->pair. */
-static int take_given(const struct pki_run *x, struct pki_item *t, const char *key_pem, const char *crt_pem,
-                      struct pki_error *e) {
+/* Parses the key and the certificate from the master into t->pair, and validates them. */
+static int load_received(const struct pki_run *x, struct pki_item *t, const char *key_pem,
+                         const char *crt_pem, struct pki_error *e) {
         struct pki_pair *pair = &t->pair;
         int r;
 
         snprintf(pair->crt_path, sizeof pair->crt_path, "the certificate from the master");
         if (pki_key_from_pem(key_pem, strlen(key_pem), &pair->key) < 0 ||
             pki_cert_from_pem(crt_pem, strlen(crt_pem), &pair->crt) < 0)
-                return pki_fail(e, -EINVAL, pair->crt_path, NULL, "is none, or its key is none");
+                return pki_fail(e, -EINVAL, pair->crt_path, NULL,
+                                "failed to parse the certificate or its key");
         r = pki_item_check(x, t, pair, e);
         return r < 0 ? r : pki_check_key_fits(pair->crt, pair->key, pair->crt_path, "this node's key", e);
 }
 
-/* The pair that is there already, or else the one from the master. */
+/* Keeps an existing pair, or else writes the one from the master. */
 static int put_pair(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         CLEANUP(pki_pair_done) struct pki_pair own = { 0 };
         int r = pki_kubelet_load(x->p, &own, e);
@@ -139,7 +140,7 @@ static int put_pair(const struct pki_run *x, struct pki_item *t, struct pki_erro
         return pki_kubelet_write(x, &own, e);
 }
 
-/* Last: the pair is there when kubelet.conf names it. */
+/* Writes kubelet.conf. This is the last step, so that the pair exists when kubelet.conf refers to it. */
 static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL, *old = NULL;
         size_t n;
@@ -152,8 +153,9 @@ static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_erro
         if (r < 0 && r != -ENOENT)
                 return pki_fail_errno(e, r, t->path, "read");
         if (r == 0 && strcmp(old, text) != 0)
-                return pki_fail(e, -EINVAL, t->path, "remove it, and it is made again",
-                                "exists and is not this node's in this cluster");
+                return pki_fail(e, -EINVAL, t->path, "remove the file so that triarch can recreate it",
+                                "the file already exists and differs from the kubeconfig for this node in "
+                                "this cluster");
         if (r < 0 && (r = pki_put(t->path, 0600, (gid_t)-1, text, false, e)) < 0)
                 return r;
         pki_report(x, !old, t->path);
@@ -172,7 +174,7 @@ int pki_node_install(const struct pki_params *p, const char *key_pem, const char
         if ((r = pki_item_init(&x, pki_row_find("kubelet"), &t, e)) < 0 || (r = load_ca(p, &ca, e)) < 0)
                 return r;
         t.ca = &ca;
-        if ((r = take_given(&x, &t, key_pem, crt_pem, e)) < 0 || (r = put_pair(&x, &t, e)) < 0)
+        if ((r = load_received(&x, &t, key_pem, crt_pem, e)) < 0 || (r = put_pair(&x, &t, e)) < 0)
                 return r;
         return put_conf(&x, &t, e);
 }

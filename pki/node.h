@@ -1,26 +1,28 @@
-/* The client certificate of a worker's kubelet: asked for by the node with a PKCS#10 request, issued by a
- * master, installed on the node as the kubelet itself would, which renews it from then on.
+/* The client certificate of a worker's kubelet. The node requests it with a CSR (PKCS#10), and a master
+ * issues it. The node installs it in the kubelet's own format, and the kubelet renews it from then on.
  *
- * Of the request nothing is taken but its public key: whose the certificate is, the issuer says. */
+ * Only the public key is taken from the CSR. The issuer decides the identity in the certificate. */
 #ifndef PKI_NODE_H
 #define PKI_NODE_H
 
 #include "pki/pki.h"
 
-/* A new P-256 key, as the kubelet makes them. *ret is malloc'ed and a secret. -ENOMEM. */
+/* Generates a P-256 key, as the kubelet does. *ret_key_pem is malloc'ed and secret. Returns 0 or -ENOMEM. */
 int pki_node_key(char **ret_key_pem);
-/* The request for it, signed by it. -EINVAL: that is no key. */
+/* Creates a CSR for the key, signed by that key. Returns -EINVAL if the key cannot be parsed. */
 int pki_node_request(const char *key_pem, char **ret_csr_pem);
 
-/* By the cluster's CA under p->cert_dir, for system:node:NODE_NAME in system:nodes, clientAuth, p->now to a
- * year later. -EINVAL: no request, not signed by the key that it names, or that key is neither RSA of
- * 2048 to 4096 bits nor EC of P-256 or P-384. */
+/* Issues a clientAuth certificate for system:node:NODE_NAME in the group system:nodes, signed by the
+ * cluster CA in p->cert_dir and valid for one year from p->now. Returns -EINVAL if the CSR cannot be
+ * parsed, is not signed by its own key, or has a key other than RSA with 2048 to 4096 bits, EC P-256 or EC
+ * P-384. */
 int pki_node_issue(const struct pki_params *p, const char *csr_pem, const char *node_name, char **ret_crt_pem,
                    struct pki_error *e);
 
-/* Key and certificate into kubelet-client-TIME.pem behind the link, and kubelet.conf that names the link, for
- * the endpoint of p; ca.crt must be under p->cert_dir. What is there already and fits is kept: the kubelet
- * may have renewed it. -EINVAL: the certificate is not p->node_name's, of that CA, for that key. */
+/* Writes the key and certificate to kubelet-client-TIME.pem, creates the symlink, and writes a
+ * kubelet.conf that refers to the symlink and points to the endpoint in p. ca.crt must exist in
+ * p->cert_dir. Valid existing files are kept, because the kubelet may have renewed the certificate.
+ * Returns -EINVAL unless that CA issued the certificate for p->node_name and this key. */
 int pki_node_install(const struct pki_params *p, const char *key_pem, const char *crt_pem,
                      pki_report_fn report, void *userdata, struct pki_error *e);
 

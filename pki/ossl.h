@@ -1,4 +1,4 @@
-/* Cleanup attributes for OpenSSL's objects, and its results, for use inside pki/ and its tests. */
+/* Cleanup attributes for OpenSSL objects and a helper for OpenSSL results, for pki/ and its tests. */
 #ifndef PKI_OSSL_H
 #define PKI_OSSL_H
 
@@ -27,7 +27,7 @@ DEFINE_CLEANUP(AUTHORITY_KEYID *, AUTHORITY_KEYID_free)
 DEFINE_CLEANUP(GENERAL_NAME *, GENERAL_NAME_free)
 DEFINE_CLEANUP(GENERAL_NAMES *, GENERAL_NAMES_free)
 
-/* 0, or r with OpenSSL's error queue emptied. */
+/* Returns 0 if `ok`. Otherwise clears OpenSSL's error queue and returns r. */
 static inline int pki_result(bool ok, int r) {
         if (!ok)
                 ERR_clear_error();

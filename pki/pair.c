@@ -22,10 +22,11 @@ static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_
         int r = file_read(path, PKI_MAX_FILE, ret, ret_size);
 
         if (r == -EINVAL)
-                return pki_fail(e, r, path, NULL, "is not a regular file");
+                return pki_fail(e, r, path, NULL, "not a regular file");
         if (r == 0 && !pki_text_is_plain(*ret, *ret_size)) /* kube-apiserver would not find the PEM in it */
-                return pki_fail(e, -EINVAL, path, "save it as UTF-8 without a mark, or as ASCII",
-                                "begins with a byte-order mark, or is UTF-16, as Windows saves text");
+                return pki_fail(e, -EINVAL, path, "save it as ASCII, or as UTF-8 without a byte-order mark",
+                                "the file starts with a byte-order mark or is UTF-16, which is common for "
+                                "files saved on Windows");
         return r < 0 && r != -ENOENT ? pki_fail_errno(e, r, path, "read") : r;
 }
 
@@ -38,12 +39,12 @@ int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error
                 return r;
         r = pki_key_from_pem(text, n, ret);
         if (r == -EINVAL)
-                return pki_fail(e, r, path, "put the right key back",
-                                "holds no private key in PEM form that can be read without a passphrase");
+                return pki_fail(e, r, path, "restore the correct key",
+                                "the file contains no unencrypted private key in PEM format");
         if (r == -EOPNOTSUPP)
-                return pki_fail(e, -EINVAL, path, "put an ECDSA or RSA key there",
-                                "is a key of an algorithm that is not supported");
-        return r < 0 ? pki_fail_crypto(e, path, "reading a key") : 0;
+                return pki_fail(e, -EINVAL, path, "replace it with an ECDSA or RSA key",
+                                "the key uses an unsupported algorithm");
+        return r < 0 ? pki_fail_crypto(e, path, "read a key") : 0;
 }
 
 int pki_load_cert(const char *path, X509 **ret, struct pki_error *e) {
@@ -55,9 +56,9 @@ int pki_load_cert(const char *path, X509 **ret, struct pki_error *e) {
                 return r;
         r = pki_cert_from_pem(text, n, ret);
         if (r == -EINVAL)
-                return pki_fail(e, r, path, "put the right certificate back, or remove it",
-                                "holds no certificate in PEM form");
-        return r < 0 ? pki_fail_crypto(e, path, "reading a certificate") : 0;
+                return pki_fail(e, r, path, "restore the correct certificate, or remove the file",
+                                "the file contains no certificate in PEM format");
+        return r < 0 ? pki_fail_crypto(e, path, "read a certificate") : 0;
 }
 
 int pki_pair_load(struct pki_pair *pair, struct pki_error *e) {
@@ -84,8 +85,9 @@ static int load_public(const char *path, EVP_PKEY **ret, struct pki_error *e) {
         if (r < 0)
                 return pki_fail_errno(e, r, path, "read");
         if (pki_key_public_from_pem(text, n, ret) < 0)
-                return pki_fail(e, -EINVAL, path, "remove it, and it is made again from sa.key",
-                                "holds no public key in PEM form");
+                return pki_fail(e, -EINVAL, path,
+                                "remove the file so that triarch can recreate it from sa.key",
+                                "the file contains no public key in PEM format");
         return 0;
 }
 
@@ -101,11 +103,14 @@ int pki_pair_load_keys(struct pki_pair *pair, struct pki_error *e) {
         pair->new_crt = !pub;
         if (pub && !pair->key)
                 return pki_fail(e, -EINVAL, pair->key_path,
-                                "copy it from another master; in a new cluster, remove sa.pub",
-                                "is missing, but %s is there, and it cannot be made again", pair->crt_path);
+                                "copy it from another master, or remove sa.pub if this is a new cluster",
+                                "the private key is missing and cannot be recreated, because its public key "
+                                "%s exists",
+                                pair->crt_path);
         if (pub && EVP_PKEY_eq(pub, pair->key) != 1)
-                return pki_fail(e, -EINVAL, pair->crt_path, "remove it, and it is made again from sa.key",
-                                "is not the public half of %s", pair->key_path);
+                return pki_fail(e, -EINVAL, pair->crt_path,
+                                "remove the file so that triarch can recreate it from sa.key",
+                                "the public key does not match %s", pair->key_path);
         return 0;
 }
 
@@ -120,38 +125,40 @@ int pki_put(const char *path, mode_t mode, gid_t gid, const char *text, bool rep
                 *slash = '\0';
                 r = file_mkdir_p(dir, 0755);
                 if (r < 0)
-                        return pki_fail_errno(e, r, dir, "made");
+                        return pki_fail_errno(e, r, dir, "create the directory");
         }
         r = file_write(path, mode, gid, text, strlen(text), replace ? 0 : FILE_EXCL);
         if (r == -EEXIST)
-                return pki_fail(e, r, path, "run this again", "was made by someone else meanwhile");
-        return r < 0 ? pki_fail_errno(e, r, path, "written") : 0;
+                return pki_fail(e, r, path, "run the command again",
+                                "another process created the file at the same time");
+        return r < 0 ? pki_fail_errno(e, r, path, "write") : 0;
 }
 
 static int put_key(const struct pki_pair *pair, struct pki_error *e) {
         CLEANUP(secret_freep) char *pem = NULL;
 
         if (pki_key_to_pem(pair->key, &pem) < 0)
-                return pki_fail_crypto(e, pair->key_path, "writing a key");
+                return pki_fail_crypto(e, pair->key_path, "encode a key");
         return pki_put(pair->key_path, pair->key_mode, pair->key_gid, pem, false, e);
 }
 
-/* A certificate that has ended, or whose key is lost, is of no use to anyone: the new one takes its place. */
+/* Writes the certificate or public key. An existing certificate is replaced if it has expired or its key
+ * is lost, because it is useless then. */
 static int put_crt(const struct pki_pair *pair, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
 
         if ((pair->crt ? pki_cert_to_pem(pair->crt, &pem) : pki_key_public_to_pem(pair->key, &pem)) < 0)
-                return pki_fail_crypto(e, pair->crt_path, "writing a certificate");
+                return pki_fail_crypto(e, pair->crt_path, "encode a certificate");
         return pki_put(pair->crt_path, pair->crt ? 0644 : 0600, (gid_t)-1, pem, pair->lost_key || pair->ended,
                        e);
 }
 
-/* What a certificate would say. */
+/* Reports the contents of a certificate in a dry run. */
 static int show_crt(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL;
 
         if (pki_cert_describe(pair->crt, &text) < 0)
-                return pki_fail_crypto(e, pair->crt_path, "describing a certificate");
+                return pki_fail_crypto(e, pair->crt_path, "describe a certificate");
         if (x->report)
                 x->report(x->userdata, PKI_TEXT, text);
         return 0;
@@ -160,7 +167,7 @@ static int show_crt(const struct pki_run *x, const struct pki_pair *pair, struct
 int pki_pair_write_key(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
         int r = pair->new_key && !x->p->dry_run ? put_key(pair, e) : 0;
 
-        if (r == 0 && pair->key) /* that of an external CA is elsewhere */
+        if (r == 0 && pair->key) /* an external CA has no local key */
                 pki_report(x, pair->new_key, pair->key_path);
         return r;
 }

@@ -30,7 +30,7 @@ int pki_ca_pin(const char *ca_crt_path, char out[PKI_PIN_SIZE], struct pki_error
                 return pki_fail_errno(e, r, ca_crt_path, "read");
         if (r < 0)
                 return r;
-        return pki_cert_pin(crt, out) < 0 ? pki_fail_crypto(e, ca_crt_path, "hashing a public key") : 0;
+        return pki_cert_pin(crt, out) < 0 ? pki_fail_crypto(e, ca_crt_path, "hash a public key") : 0;
 }
 
 int pki_cluster_id(const char *ca_crt_path, char out[PKI_CLUSTER_ID_SIZE], struct pki_error *e) {

@@ -7,7 +7,7 @@
 #include <openssl/hmac.h>
 #include <stdbool.h>
 
-/* Big-endian, n bytes. */
+/* Writes v as n big-endian bytes. */
 static void put_uint(uint8_t *out, uint64_t v, size_t n) {
         while (n > 0) {
                 out[--n] = (uint8_t)v;

@@ -1,22 +1,23 @@
-/* The cryptography of enrolment: tokens, proof of their possession, the sealed bundle. Secrets are compared
- * in constant time and wiped. 0 or negative errno throughout; -EBADMSG: tag or proof is wrong.
+/* The cryptography of enrollment: tokens, proof of their possession, and the encrypted bundle. Secrets are
+ * compared in constant time and wiped. Functions return 0 or a negative errno; -EBADMSG means that a tag or
+ * proof is wrong.
  *
- * The bytes, which stay as they are in every later release. A || B: one after the other; text in quotes is
- * its ASCII bytes without a final NUL. HKDF is HKDF-SHA-256 (RFC 5869) with 32 bytes of output; AEAD is
- * AES-256-GCM with a random nonce of 12 bytes and a tag of 16. Vectors: tests/unit/pki/test_pki_proof.c.
+ * The formats below must not change in later releases. A || B is concatenation, and quoted text stands for
+ * its ASCII bytes without a final NUL. HKDF is HKDF-SHA-256 (RFC 5869) with 32 bytes of output. AEAD is
+ * AES-256-GCM with a random 12-byte nonce and a 16-byte tag. Test vectors: tests/unit/pki/test_pki_proof.c.
  *
- *   token          ID.SECRET: 6 and 16 characters out of a-z0-9, each drawn uniformly: the secret has 82.7
- *                  bits
+ *   token          ID.SECRET: 6 and 16 characters, each drawn uniformly from a-z0-9, which gives the secret
+ *                  82.7 bits
  *   Kp             HKDF(SECRET, salt "triarch token v1", info ID)
- *   wrapping key   HKDF(d, salt "triarch kp wrap v1", info ""); d: the private number of the cluster CA's
- *                  key, as long as the order of its curve (32 bytes with P-256) or as its modulus
- *   wrapped Kp     nonce || AEAD(wrapping key, nonce, Kp, additional data ID) || tag: 60 bytes, and all that
- *                  the server keeps of a token's secret
- *   transcript     pki/transcript.h
+ *   wrapping key   HKDF(d, salt "triarch kp wrap v1", info ""). d is the private number of the cluster CA's
+ *                  key, padded to the length of the curve's order (32 bytes for P-256) or of the modulus
+ *   wrapped Kp     nonce || AEAD(wrapping key, nonce, Kp, additional data ID) || tag. These 60 bytes are all
+ *                  that the server stores of a token's secret
+ *   transcript     see pki/transcript.h
  *   proof          HMAC-SHA-256(Kp, transcript)
  *   sealing key    HKDF(X25519(ephemeral, joiner) || Kp, salt "triarch bundle v1", info SHA-256(transcript))
- *   sealed bundle  E || nonce || AEAD(sealing key, nonce, bundle, additional data E) || tag; E: the server's
- *                  public key of X25519, new for each bundle. 60 bytes longer than the bundle */
+ *   sealed bundle  E || nonce || AEAD(sealing key, nonce, bundle, additional data E) || tag, which is 60
+ *                  bytes longer than the bundle. E is the server's X25519 public key, new for each bundle */
 #ifndef PKI_PROOF_H
 #define PKI_PROOF_H
 
@@ -33,12 +34,12 @@ enum {
         PKI_WRAPPED_SIZE = 12 + PKI_KP_SIZE + 16, /* nonce, ciphertext, tag */
 };
 
-/* Uniform over [a-z0-9] (rejection sampling), from RAND_bytes. */
+/* Generates a token from RAND_bytes, uniformly over [a-z0-9] (rejection sampling). */
 int pki_token_generate(char out[PKI_TOKEN_SIZE]);
-/* -EINVAL when not [a-z0-9]{6}\.[a-z0-9]{16}. */
+/* Returns -EINVAL unless the token matches [a-z0-9]{6}\.[a-z0-9]{16}. */
 int pki_token_check(const char *token);
-/* Where the text has its first token that is a word of its own: no letter, digit or "_" beside it. NULL:
- * none. */
+/* Returns the first token in the text that is a separate word (not adjacent to a letter, digit or "_"), or
+ * NULL. */
 const char *pki_token_find(const char *text);
 int pki_token_kp(const char *token, uint8_t kp[PKI_KP_SIZE]);
 
@@ -48,7 +49,7 @@ int pki_kp_wrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1], const 
 int pki_kp_unwrap(const char *ca_key_path, const char id[PKI_TOKEN_ID + 1],
                   const uint8_t in[PKI_WRAPPED_SIZE], uint8_t kp[PKI_KP_SIZE]);
 
-/* What both sides must agree on: pki/transcript.h. */
+/* The values that both sides must agree on; see pki/transcript.h. */
 struct pki_transcript {
         const char *cluster_id, *token_id, *role, *node_name, *node_address;
         int64_t clock_ns;
@@ -63,7 +64,8 @@ int pki_proof_check(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *
 int pki_x25519_generate(uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]);
 int pki_x25519_public(const uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]);
 
-/* *ret is malloc'ed. What open returns holds keys: wipe it. */
+/* Encrypt and decrypt a bundle. *ret is malloc'ed. The decrypted bundle contains keys, so the caller must
+ * wipe it. */
 int pki_bundle_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, const void *plain,
                     size_t size, uint8_t **ret, size_t *ret_size);
 int pki_bundle_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,

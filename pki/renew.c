@@ -20,18 +20,19 @@ static void renewal_done(struct renewal *r) {
         secret_free(r->text);
 }
 
-/* ---- what the new one says ---- */
+/* ---- the new certificate ---- */
 
-/* Out of a certificate's SANs. What is no name at all is in none. */
+/* Removes the dropped names from a certificate's SANs. An invalid name is ignored, because no certificate
+ * contains it. */
 static int drop_names(GENERAL_NAMES *sans, const char *const *dropped) {
-        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *gone = GENERAL_NAMES_new();
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *unwanted = GENERAL_NAMES_new();
 
-        if (!gone)
+        if (!unwanted)
                 return -ENOMEM;
         for (; dropped && *dropped; dropped++)
-                (void)pki_san_add(gone, *dropped);
+                (void)pki_san_add(unwanted, *dropped);
         for (int i = sk_GENERAL_NAME_num(sans); i-- > 0;)
-                if (pki_san_has(gone, sk_GENERAL_NAME_value(sans, i)))
+                if (pki_san_has(unwanted, sk_GENERAL_NAME_value(sans, i)))
                         GENERAL_NAME_free(sk_GENERAL_NAME_delete(sans, i));
         return 0;
 }
@@ -45,7 +46,7 @@ int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e
         GENERAL_NAMES *sans = sans_of(r->pair.crt);
 
         if (drop_names(sans, r->dropped) < 0 || pki_san_merge(r->want.sans, sans) < 0)
-                return pki_fail_crypto(e, r->path, "listing SANs");
+                return pki_fail_crypto(e, r->path, "build the list of SANs");
         *ret = r->want.spec;
         ret->as_old_as_ca = true;
         if (r->pair.crt && !pki_signed_by_kubelet(r->pair.crt))
@@ -59,8 +60,8 @@ static bool lacks_names(const struct renewal *r) {
         return !pki_san_has_all(sans, r->want.sans);
 }
 
-/* The old certificate must go however long it lasts: no client can use it now, or its CA is being replaced.
- */
+/* Returns true if the old certificate must be replaced regardless of its remaining validity: for example,
+ * no client can use it now, or its CA is being replaced. */
 static bool is_obsolete(const struct renewal *r) {
         return r->unfit || r->dropped ||
                ASN1_TIME_cmp_time_t(X509_get0_notBefore(r->pair.crt), r->x.p->now) > 0 ||
@@ -86,26 +87,28 @@ int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error 
                 spec.valid_s = remaining_s(r) < UINT_MAX ? (unsigned)remaining_s(r) : UINT_MAX;
         }
         if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->x.p->now, ret) < 0)
-                return pki_fail_crypto(e, r->path, "issuing a certificate");
+                return pki_fail_crypto(e, r->path, "issue a certificate");
         return PKI_RENEW_DONE;
 }
 
 int renewal_make_key(const struct renewal *r, EVP_PKEY **ret, struct pki_error *e) {
         EVP_PKEY **keys[] = { ret };
 
-        return pki_keys_generate(r->x.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "making a key") : 0;
+        return pki_keys_generate(r->x.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "generate a key")
+                                                           : 0;
 }
 
-/* ---- a pair of files ---- */
+/* ---- certificate and key in separate files ---- */
 
-/* Has somebody put another key beside it, as `kubeadm certs renew` does? Then that one gets a certificate. */
+/* Returns -EAGAIN if another process has replaced the key, as `kubeadm certs renew` does. The retry then
+ * issues a certificate for the new key. */
 static int check_key(const struct renewal *r, struct pki_error *e) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         int k = pki_load_key(r->pair.key_path, r->pair.key_mode, &key, e);
 
         if (k == 0 && EVP_PKEY_eq(key, r->pair.key) != 1)
-                k = pki_fail(e, -EAGAIN, r->pair.key_path, "run this again",
-                             "was changed by somebody else meanwhile");
+                k = pki_fail(e, -EAGAIN, r->pair.key_path, "run the command again",
+                             "another process changed the file during the renewal");
         return k;
 }
 
@@ -113,17 +116,17 @@ static int put_key(const struct renewal *r, struct pki_error *e) {
         CLEANUP(secret_freep) char *pem = NULL;
 
         if (pki_key_to_pem(r->pair.key, &pem) < 0)
-                return pki_fail_crypto(e, r->pair.key_path, "writing a key");
+                return pki_fail_crypto(e, r->pair.key_path, "encode a key");
         return pki_put(r->pair.key_path, 0600, (gid_t)-1, pem, true, e);
 }
 
-static int tell_watcher(const struct renewal *r, const X509 *crt, struct pki_error *e) {
+static int notify_watcher(const struct renewal *r, const X509 *crt, struct pki_error *e) {
         unsigned char hash[32];
 
         if (!r->watch)
                 return 0;
         if (X509_digest(crt, EVP_sha256(), hash, NULL) != 1)
-                return pki_fail_crypto(e, r->path, "hashing a certificate");
+                return pki_fail_crypto(e, r->path, "hash a certificate");
         return r->watch->on_signed(r->watch->userdata, hash, e);
 }
 
@@ -131,7 +134,7 @@ static int renew_pair(struct renewal *r, struct pki_error *e) {
         CLEANUP(X509_freep) X509 *crt = NULL;
         int k = renewal_sign(r, r->pair.key, &crt, e);
 
-        if (k != PKI_RENEW_DONE || (k = tell_watcher(r, crt, e)) < 0)
+        if (k != PKI_RENEW_DONE || (k = notify_watcher(r, crt, e)) < 0)
                 return k;
         if ((r->pair.new_key && (k = put_key(r, e)) < 0) || (k = renewal_replace_crt(r, crt, e)) < 0)
                 return k;
@@ -146,8 +149,9 @@ static bool is_rotated(const struct renewal *r) {
                faccessat(AT_FDCWD, link, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/* No server starts without its key, so a leaf gets another one where it is missing, or empty, as a `kubeadm
- * certs renew` leaves it that was killed. The agent's has a group, which is not known here. */
+/* Loads the key, or generates a new one if it is missing or empty, because no server starts without its
+ * key. A killed `kubeadm certs renew` can leave an empty key. The agent's key is not generated, because it
+ * needs a group that is unknown here. */
 static int load_key(struct renewal *r, struct pki_error *e) {
         struct pki_pair *pair = &r->pair;
         struct stat st;
@@ -156,36 +160,37 @@ static int load_key(struct renewal *r, struct pki_error *e) {
         if (!none)
                 return pki_load_key(pair->key_path, pair->key_mode, &pair->key, e);
         if (r->row->flags & PKI_FOR_AGENT)
-                return pki_fail(
-                        e, -EINVAL, pair->key_path,
-                        "remove it and the certificate, and `triarch init phase certs triarch` makes both",
-                        "is missing or empty");
+                return pki_fail(e, -EINVAL, pair->key_path,
+                                "remove the key and its certificate, then run `triarch init phase certs "
+                                "triarch` to recreate both",
+                                "the key file is missing or empty");
         pair->new_key = true;
         return renewal_make_key(r, &pair->key, e);
 }
 
-/* A key that is not the certificate's: kubeadm was killed before it wrote that. */
+/* Loads the certificate and its key. They may not match if kubeadm was killed between writing the two. */
 static int load_pair(struct renewal *r, struct pki_error *e) {
         struct pki_pair *pair = &r->pair;
         int k;
 
         if (is_rotated(r))
-                return pki_fail(
-                        e, -EREMOTE, r->path, "approve its requests: kubectl get csr",
-                        "is not in use: the cluster signs what the kubelet serves (serverTLSBootstrap)");
+                return pki_fail(e, -EREMOTE, r->path,
+                                "approve the kubelet's CSRs, which `kubectl get csr` lists",
+                                "the file is not in use, because the cluster signs the kubelet's serving "
+                                "certificate (serverTLSBootstrap)");
         r->holds_crt = true;
-        *pair = r->want.pair; /* its paths and modes */
+        *pair = r->want.pair; /* copies the paths and modes */
         if ((k = renewal_read(r, e)) < 0 || (k = load_key(r, e)) < 0)
                 return k;
         if (pki_cert_from_pem(r->text, r->size, &pair->crt) < 0)
                 return pki_fail(e, -EINVAL, r->path,
-                                "remove it, and `triarch init phase certs` makes it again",
-                                "holds no certificate in PEM form");
+                                "remove the file, then run `triarch init phase certs` to recreate it",
+                                "the file contains no certificate in PEM format");
         r->unfit = EVP_PKEY_eq(X509_get0_pubkey(pair->crt), pair->key) != 1;
         return 0;
 }
 
-/* ---- all of it ---- */
+/* ---- entry points ---- */
 
 const struct pki_row *renewal_row(const char *name) {
         char title[PKI_TITLE_SIZE];
@@ -202,14 +207,14 @@ static int load(struct renewal *r, const char *name, struct pki_error *e) {
         int k;
 
         if (!(r->row = renewal_row(name)))
-                return pki_fail(e, -ENOENT, NULL, NULL,
-                                "there is no certificate named \"%s\" that can be renewed", name);
+                return pki_fail(e, -ENOENT, NULL, NULL, "\"%s\" is not the name of a renewable certificate",
+                                name);
         if (r->x.p->witness && r->row->flags & PKI_CONTROL_PLANE)
                 return pki_fail(e, -EREMOTE, NULL, "renew it on a master",
-                                "this machine is a witness, and has no %s", name);
+                                "this machine is a witness and has no certificate named %s", name);
         if (!pki_row_needed(r->row, r->x.p))
-                return pki_fail(e, -EREMOTE, NULL, "renew it where that etcd has its CA",
-                                "etcd is elsewhere, and so is %s", name);
+                return pki_fail(e, -EREMOTE, NULL, "renew it with the CA of the external etcd",
+                                "triarch does not manage %s, because etcd is external", name);
         pki_row_title(r->row, r->title);
         if ((k = pki_item_init(&r->x, r->row, &r->want, e)) < 0)
                 return k;
@@ -223,8 +228,8 @@ static int check_signer(const struct renewal *r, struct pki_error *e) {
         if (!r->pair.crt || pki_trust_issued(r->ca.pair.crt_path, r->pair.crt) ||
             pki_signed_by_kubelet(r->pair.crt))
                 return 0;
-        return pki_fail(e, -EREMOTE, r->path, "renew it where it was made", "was not signed by %s",
-                        r->ca.pair.crt_path);
+        return pki_fail(e, -EREMOTE, r->path, "renew it with the CA that issued it",
+                        "the certificate was not signed by %s", r->ca.pair.crt_path);
 }
 
 int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
@@ -245,8 +250,9 @@ int pki_rename(const struct pki_params *p, const char *name, const char *const *
         if ((k = check_signer(&r, e)) < 0)
                 return k;
         if (!r.ca.pair.key)
-                return pki_fail(e, -EREMOTE, r.path, "put a certificate with the new names there first",
-                                "cannot get other names here: the key of its CA is elsewhere");
+                return pki_fail(
+                        e, -EREMOTE, r.path, "install a certificate with the new SANs first",
+                        "cannot change the certificate's SANs: the key of its CA is not on this machine");
         return dry ? PKI_RENEW_DONE : renew_pair(&r, e);
 }
 

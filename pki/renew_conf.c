@@ -28,12 +28,11 @@ static int edit(const struct renewal *r, const struct pki_kubeconfig_edit *chang
         return k < 0 ? pki_fail(e, k, r->path, NULL, "%s", why) : renewal_replace(r, text, e);
 }
 
-/* The modification time of a kubeconfig decides whether its component must restart
- * (agent/maintenance/restart.h).
- */
+/* Updates the modification time of the kubeconfig, which decides whether its component must restart
+ * (agent/maintenance/restart.h). */
 static int touch_conf(const struct renewal *r, struct pki_error *e) {
         return utimensat(AT_FDCWD, r->want.path, NULL, 0) < 0
-                       ? pki_fail_errno(e, -errno, r->want.path, "written")
+                       ? pki_fail_errno(e, -errno, r->want.path, "update the modification time")
                        : PKI_RENEW_DONE;
 }
 
@@ -49,7 +48,8 @@ static int put_ca_file(struct renewal *r, const char *pem, struct pki_error *e) 
         return (k = renewal_put(r->conf.ca_path, &st, pem, e)) < 0 ? k : touch_conf(r, e);
 }
 
-/* Operators extend or rotate ca.crt, and the client would go on to trust the copy that expires. */
+/* Updates the kubeconfig's copy of the CA certificate. After the operator extends or rotates ca.crt, the
+ * client would otherwise continue to trust the old copy, which expires. */
 static int update_ca(struct renewal *r, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
         int k = r->conf.ca_pem ? pki_trust_compare(r->ca.pair.crt_path, r->conf.ca_pem, &pem)
@@ -74,7 +74,7 @@ static int put_embedded(const struct renewal *r, X509 *crt, const EVP_PKEY *key,
         CLEANUP(freep) char *crt_pem = NULL;
 
         if (pki_cert_to_pem(crt, &crt_pem) < 0 || (key && pki_key_to_pem(key, &key_pem) < 0))
-                return pki_fail_crypto(e, r->path, "writing a certificate");
+                return pki_fail_crypto(e, r->path, "encode a certificate");
         return edit(r, &(struct pki_kubeconfig_edit){ r->conf.context, NULL, crt_pem, key_pem }, e);
 }
 
@@ -89,7 +89,7 @@ static int put_file(struct renewal *r, X509 *crt, struct pki_error *e) {
         return touch_conf(r, e);
 }
 
-/* Writes the next of the files that the kubelet rotates, and points the link at it. */
+/* Writes the next of the files that the kubelet rotates, and points the symlink at it. */
 static int put_rotated(const struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
         CLEANUP(pki_pair_done) struct pki_pair next = { 0 };
         int k = pki_kubelet_next(r->x.p, &next, e);
@@ -110,7 +110,7 @@ int renewal_put_conf(struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_e
         return r->conf.form == PKI_CREDENTIAL_FILE ? put_file(r, *crt, e) : put_embedded(r, *crt, *key, e);
 }
 
-/* The key changes only if one atomic write replaces it together with the certificate. */
+/* Returns true if one atomic write can replace the key together with the certificate. */
 static bool gets_new_key(const struct renewal *r) {
         return r->conf.form == PKI_CREDENTIAL_ROTATED ||
                (r->conf.form == PKI_CREDENTIAL_EMBEDDED && r->conf.entry.key_pem);

@@ -1,4 +1,4 @@
-/* Where what was renewed goes, and where the file before it stays. */
+/* Replacement of renewed files, and backups of their previous versions. */
 #include "agent/util/file.h"
 #include "pki/fail.h"
 #include "pki/renew_priv.h"
@@ -14,10 +14,11 @@ static int fail_missing(const struct renewal *r, struct pki_error *e) {
             access(request, F_OK) == 0)
                 snprintf(remedy, sizeof remedy, "have the external CA sign %.200s", request);
         else
-                snprintf(remedy, sizeof remedy, "`triarch init phase %s %s` makes it",
+                snprintf(remedy, sizeof remedy, "run `triarch init phase %s %s` to create it",
                          r->row->dir == PKI_KUBE_DIR ? "kubeconfig" : "certs",
                          r->row->dir == PKI_TRIARCH_DIR ? "triarch" : r->row->name);
-        return pki_fail(e, -ENOENT, r->path, r->row->dir == PKI_KUBELETS_DIR ? NULL : remedy, "is missing");
+        return pki_fail(e, -ENOENT, r->path, r->row->dir == PKI_KUBELETS_DIR ? NULL : remedy,
+                        "the file is missing");
 }
 
 int renewal_read(struct renewal *r, struct pki_error *e) {
@@ -31,21 +32,22 @@ int renewal_read(struct renewal *r, struct pki_error *e) {
         return k < 0 ? pki_fail_errno(e, k, r->path, "read") : 0;
 }
 
-static int keep_before(const struct renewal *r, struct pki_error *e) {
+static int write_backup(const struct renewal *r, struct pki_error *e) {
         const char *ending = r->holds_crt ? ".crt" : "";
         char path[PATH_MAX];
         int k;
 
         snprintf(path, sizeof path, "%s%s", r->x.p->root, PKI_BEFORE_DIR);
         if ((k = file_mkdir_p(path, 0700)) < 0)
-                return pki_fail_errno(e, k, path, "made");
+                return pki_fail_errno(e, k, path, "create the directory");
         snprintf(path, sizeof path, "%s%s/%s%s", r->x.p->root, PKI_BEFORE_DIR, r->title, ending);
         k = file_write(path, 0600, (gid_t)-1, r->text, r->size, 0);
-        return k < 0 ? pki_fail_errno(e, k, path, "written") : 0;
+        return k < 0 ? pki_fail_errno(e, k, path, "write") : 0;
 }
 
-/* A copy of what is about to end is worth less than a control plane. */
-static bool is_spare(const struct renewal *r, int error) {
+/* Returns true if the renewal may continue without a backup. Keeping the control plane running matters
+ * more than a copy of a certificate that is about to expire. */
+static bool can_skip_backup(const struct renewal *r, int error) {
         return (error == -ENOSPC || error == -EDQUOT || error == -EROFS) &&
                (!r->pair.crt || pki_cert_expired(r->pair.crt, r->x.p->now + DAY_S));
 }
@@ -72,19 +74,19 @@ int renewal_put(const char *path, const struct stat *st, const char *text, struc
                 k = -errno;
         if (k == 0)
                 k = file_end(&part);
-        return k < 0 ? pki_fail_errno(e, k, path, "written") : PKI_RENEW_DONE;
+        return k < 0 ? pki_fail_errno(e, k, path, "write") : PKI_RENEW_DONE;
 }
 
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e) {
         CLEANUP(secret_freep) char *now = NULL;
         size_t n;
-        int k = r->backed_up ? 0 : keep_before(r, e);
+        int k = r->backed_up ? 0 : write_backup(r, e);
 
-        if (k < 0 && !is_spare(r, k))
+        if (k < 0 && !can_skip_backup(r, k))
                 return k;
         if (file_read(r->path, PKI_MAX_FILE, &now, &n) < 0 || n != r->size || memcmp(now, r->text, n) != 0)
-                return pki_fail(e, -EAGAIN, r->path, "run this again",
-                                "was changed by somebody else meanwhile");
+                return pki_fail(e, -EAGAIN, r->path, "run the command again",
+                                "another process changed the file during the renewal");
         return renewal_put(r->path, &r->st, text, e);
 }
 
@@ -102,6 +104,6 @@ int renewal_replace_crt(const struct renewal *r, X509 *crt, struct pki_error *e)
         if (pki_cert_to_pem(crt, &pem) < 0 ||
             asprintf(&text, "%.*s%s%s", begin && key && key < begin ? (int)(begin - r->text) : 0, r->text,
                      pem, rest) < 0)
-                return pki_fail_crypto(e, r->path, "writing a certificate");
+                return pki_fail_crypto(e, r->path, "encode a certificate");
         return renewal_replace(r, text, e);
 }

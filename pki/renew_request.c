@@ -1,4 +1,4 @@
-/* Of a CA whose key is elsewhere: the request for a leaf, and what comes back. */
+/* Renewal with an external CA: writing a leaf's CSR, and installing the signed certificate. */
 #include "pki/csr.h"
 #include "pki/fail.h"
 #include "pki/renew_priv.h"
@@ -9,9 +9,9 @@ static bool same_subject(const X509 *a, const X509 *b) {
         return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
 }
 
-/* What was signed for a kubeconfig waits as NAME.conf.crt, for longer than it is needed. That of a pair is
- * put into its place by who brings it. */
-static int take_answer(struct renewal *r, struct pki_error *e) {
+/* Installs a kubeconfig's signed certificate from NAME.conf.crt if it expires later than the current one.
+ * That file remains after it has been used. The operator installs the certificate of a pair directly. */
+static int install_signed(struct renewal *r, struct pki_error *e) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
         char path[PATH_MAX];
@@ -21,11 +21,11 @@ static int take_answer(struct renewal *r, struct pki_error *e) {
             ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) <= 0)
                 return PKI_RENEW_KEPT;
         if (!pki_signed_by(crt, r->ca.pair.crt))
-                return pki_fail(e, -EINVAL, path, "let that CA sign the request", "was not signed by %s",
-                                r->ca.pair.crt_path);
+                return pki_fail(e, -EINVAL, path, "have that CA sign the CSR",
+                                "the certificate was not signed by %s", r->ca.pair.crt_path);
         if (!same_subject(crt, r->pair.crt))
-                return pki_fail(e, -EINVAL, path, "let the CA take the subject of the request",
-                                "has another subject than %s", r->path);
+                return pki_fail(e, -EINVAL, path, "have the CA use the subject of the CSR",
+                                "the certificate's subject differs from the subject in %s", r->path);
         return renewal_put_conf(r, &key, &crt, e);
 }
 
@@ -41,27 +41,28 @@ int pki_renew_request(const struct pki_params *p, const char *name, char out[PAT
         return row ? request_path(row, &here, out) : -ENOENT;
 }
 
-/* A request that is newer than the certificate stays if it is still correct: the CA may be working on it. */
+/* A CSR that is newer than the certificate is kept if it is still correct, because the CA may be
+ * processing it. */
 int renewal_request(struct renewal *r, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
         struct pki_spec spec;
         char path[PATH_MAX];
         struct stat st;
-        int k = take_answer(r, e);
+        int k = install_signed(r, e);
 
         if (r->pair.new_key)
-                return pki_fail(
-                        e, -EINVAL, r->pair.key_path,
-                        "remove it and the certificate, and `triarch certs generate-csr` makes it again",
-                        "is missing or empty");
+                return pki_fail(e, -EINVAL, r->pair.key_path,
+                                "remove the key and its certificate, then run `triarch certs generate-csr` "
+                                "to create a new key",
+                                "the key file is missing or empty");
         if (k != PKI_RENEW_KEPT || (k = renewal_specify(r, &spec, e)) < 0)
                 return k;
         if (request_path(r->row, r->x.p, path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, r->path, NULL, "is too long a path");
+                return pki_fail(e, -ENAMETOOLONG, r->path, NULL, "the path is too long");
         if (stat(path, &st) == 0 && st.st_mtim.tv_sec > r->st.st_mtim.tv_sec &&
             pki_csr_covers(path, &spec, r->pair.key))
                 return PKI_RENEW_REQUESTED;
         if (pki_csr_to_pem(&spec, r->pair.key, &pem) < 0)
-                return pki_fail_crypto(e, path, "writing a request");
+                return pki_fail_crypto(e, path, "encode a CSR");
         return (k = pki_put(path, 0644, (gid_t)-1, pem, true, e)) < 0 ? k : PKI_RENEW_REQUESTED;
 }

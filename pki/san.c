@@ -39,7 +39,7 @@ bool pki_san_has(const GENERAL_NAMES *names, const GENERAL_NAME *name) {
         return false;
 }
 
-static int place_of_dns(const GENERAL_NAMES *names, const char *text) {
+static int dns_index(const GENERAL_NAMES *names, const char *text) {
         int i = 0;
 
         for (; i < sk_GENERAL_NAME_num(names); i++) {
@@ -51,7 +51,7 @@ static int place_of_dns(const GENERAL_NAMES *names, const char *text) {
         return i;
 }
 
-/* Takes the bytes as an IA5String or OCTET STRING, both the same struct underneath. */
+/* Adds the bytes as an IA5String or an OCTET STRING, which share one struct in OpenSSL. */
 static int add(GENERAL_NAMES *names, int type, const void *data, size_t size, int place) {
         CLEANUP(GENERAL_NAME_freep) GENERAL_NAME *g = GENERAL_NAME_new();
         ASN1_STRING *s = ASN1_STRING_type_new(type == GEN_IPADD ? V_ASN1_OCTET_STRING : V_ASN1_IA5STRING);
@@ -77,7 +77,7 @@ int pki_san_add(GENERAL_NAMES *names, const char *text) {
         if (inet_pton(AF_INET6, text, ip) == 1)
                 return add(names, GEN_IPADD, ip, 16, -1);
         if (dns_ok(text))
-                return add(names, GEN_DNS, text, strlen(text), place_of_dns(names, text));
+                return add(names, GEN_DNS, text, strlen(text), dns_index(names, text));
         return -EINVAL;
 }
 
@@ -94,7 +94,7 @@ int pki_san_merge(GENERAL_NAMES *names, const GENERAL_NAMES *more) {
                 if (pki_san_has(names, name))
                         continue;
                 if (name->type == GEN_DNS)
-                        place = place_of_dns(names, (const char *)name->d.ia5->data);
+                        place = dns_index(names, (const char *)name->d.ia5->data);
                 copy = GENERAL_NAME_dup(name);
                 if (!copy || sk_GENERAL_NAME_insert(names, copy, place) <= 0)
                         return pki_result(false, -ENOMEM);

@@ -52,7 +52,7 @@ int pki_seal_key_parse(const char *text, bool public, uint8_t key[PKI_X25519_SIZ
         return r;
 }
 
-/* ---- pieces ---- */
+/* ---- encryption ---- */
 
 struct piece_ad {
         uint8_t v[9];
@@ -125,7 +125,7 @@ static int seal_piece(struct pki_sealer *s, bool last) {
         return r;
 }
 
-/* A full piece waits for more: the last one is known only at the end. */
+/* A full chunk is held back until more data arrives, because the last chunk is known only at the end. */
 int pki_sealer_write(struct pki_sealer *s, const void *data, size_t size) {
         const uint8_t *from = data;
         int r;
@@ -156,19 +156,19 @@ void pki_sealer_free(struct pki_sealer *s) {
         free(s);
 }
 
-/* ---- and open again ---- */
+/* ---- decryption ---- */
 
 struct pki_opener {
         pki_seal_read_fn read;
         void *userdata;
-        /* One byte more than a piece is read, which tells whether it is the last. */
+        /* One byte beyond the chunk is read, to detect whether the chunk is the last one. */
         uint8_t key[PKI_AEAD_KEY], plain[PKI_SEAL_PIECE], sealed[SEALED + 1];
         size_t size; /* of sealed */
         uint64_t number;
         bool ended;
 };
 
-/* As much as there is, up to `size`. */
+/* Reads until `size` bytes or the end of the stream. */
 static ssize_t read_full(const struct pki_opener *o, uint8_t *to, size_t size) {
         size_t n = 0;
 

@@ -9,7 +9,8 @@ bool pki_signed_by(X509 *crt, X509 *ca) {
         return yes;
 }
 
-/* NAME of "NAME@1734807600", as the kubelet calls itself there, or of "NAME-ca@..." with an ending. */
+/* Extracts NAME from a common name such as "NAME@1734807600", which the kubelet uses in its self-signed
+ * certificate. With the ending "-ca", extracts it from "NAME-ca@...". */
 static bool common_name(const X509_NAME *name, const char *ending, char out[256]) {
         int n = X509_NAME_get_text_by_NID(name, NID_commonName, out, 256);
         char *at = n > 0 ? strrchr(out, '@') : NULL;

@@ -1,4 +1,4 @@
-/* Who has signed a certificate: this cluster's CA, the kubelet for itself, or somebody else. */
+/* Checks for the signer of a certificate: the cluster's CA, the kubelet itself, or another CA. */
 #ifndef PKI_SIGNER_H
 #define PKI_SIGNER_H
 
@@ -6,11 +6,12 @@
 #include "pki/table.h"
 
 bool pki_signed_by(X509 *crt, X509 *ca);
-/* Is it what a kubelet writes for its port when it starts without one (kubelet.crt)? */
+/* Returns true for the self-signed serving certificate that a kubelet creates when it has none
+ * (kubelet.crt). */
 bool pki_signed_by_kubelet(X509 *crt);
 
-/* Is what this row asks for signed elsewhere: because its CA's key is not here, or because crt (NULL: not
- * known) is another CA's? */
+/* Returns true if the row's certificate is signed externally: the key of its CA is not on this machine, or
+ * another CA issued `crt`. `crt` is NULL if it is unknown. */
 bool pki_signed_elsewhere(const struct pki_params *p, const struct pki_row *row, X509 *crt);
 
 #endif

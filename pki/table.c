@@ -8,8 +8,8 @@ static int add_san(GENERAL_NAMES *names, const char *what, const char *text, str
 
         if (r == -EINVAL)
                 return pki_fail(e, r, NULL, "correct it in the configuration",
-                                "%s \"%s\" is neither an IP address nor a DNS name", what, text);
-        return r < 0 ? pki_fail_crypto(e, NULL, "listing SANs") : 0;
+                                "invalid %s \"%s\": expected an IP address or a DNS name", what, text);
+        return r < 0 ? pki_fail_crypto(e, NULL, "build the list of SANs") : 0;
 }
 
 static int add_list(GENERAL_NAMES *names, const char *what, const char *const *list, struct pki_error *e) {
@@ -23,7 +23,7 @@ static int add_list(GENERAL_NAMES *names, const char *what, const char *const *l
 static int sans_own_name(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
                          struct pki_error *e) {
         (void)p;
-        return add_san(names, "the name of the CA", row->cn, e);
+        return add_san(names, "CA name", row->cn, e);
 }
 
 static int sans_apiserver(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
@@ -32,12 +32,12 @@ static int sans_apiserver(const struct pki_row *row, const struct pki_params *p,
         const struct {
                 const char *what, *text;
         } wanted[] = {
-                { "the node's name", p->node_name },
+                { "node name", p->node_name },
                 { "SAN", "kubernetes" },
                 { "SAN", "kubernetes.default" },
                 { "SAN", "kubernetes.default.svc" },
-                { "the cluster's DNS domain, as in", in_domain },
-                { "the first service address", p->service_ip },
+                { "cluster DNS domain in", in_domain },
+                { "first service IP", p->service_ip },
                 { "advertiseAddress", p->advertise_address },
                 { "controlPlaneEndpoint", p->endpoint_host },
         };
@@ -48,14 +48,14 @@ static int sans_apiserver(const struct pki_row *row, const struct pki_params *p,
         for (size_t i = 0; i < ARRAY_SIZE(wanted) && r == 0; i++)
                 if (wanted[i].text)
                         r = add_san(names, wanted[i].what, wanted[i].text, e);
-        return r < 0 ? r : add_list(names, "certSANs", p->cert_sans, e);
+        return r < 0 ? r : add_list(names, "certSANs entry", p->cert_sans, e);
 }
 
 static int sans_etcd(const struct pki_params *p, const char *what, const char *const *more,
                      GENERAL_NAMES *names, struct pki_error *e) {
         const char *const wanted[] = { p->node_name, "localhost", p->advertise_address,
                                        "127.0.0.1",  "::1",       NULL };
-        int r = add_list(names, "the node's name or address", wanted, e);
+        int r = add_list(names, "node name or node IP", wanted, e);
 
         return r < 0 ? r : add_list(names, what, more, e);
 }
@@ -63,34 +63,34 @@ static int sans_etcd(const struct pki_params *p, const char *what, const char *c
 static int sans_etcd_server(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
                             struct pki_error *e) {
         (void)row;
-        return sans_etcd(p, "serverCertSANs", p->etcd_server_sans, names, e);
+        return sans_etcd(p, "serverCertSANs entry", p->etcd_server_sans, names, e);
 }
 
 static int sans_etcd_peer(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
                           struct pki_error *e) {
         (void)row;
-        return sans_etcd(p, "peerCertSANs", p->etcd_peer_sans, names, e);
+        return sans_etcd(p, "peerCertSANs entry", p->etcd_peer_sans, names, e);
 }
 
-/* The URI tells the enrolment server's certificate from every other that the CA signs, a kubelet's
- * serving certificate above all. */
+/* Adds the SANs of the enrollment server. The URI distinguishes its certificate from all others that the
+ * CA signs, especially from a kubelet's serving certificate. */
 static int sans_enroll(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
                        struct pki_error *e) {
         char ca_path[PATH_MAX], id[PKI_CLUSTER_ID_SIZE], uri[sizeof id + 32];
         int r = pki_row_path(pki_row_find(row->signer), p, "crt", ca_path);
 
         if (r < 0 || (r = pki_cluster_id(ca_path, id, e)) < 0 ||
-            (r = add_san(names, "the node's name", p->node_name, e)) < 0 ||
+            (r = add_san(names, "node name", p->node_name, e)) < 0 ||
             (p->advertise_address && (r = add_san(names, "advertiseAddress", p->advertise_address, e)) < 0))
                 return r;
         snprintf(uri, sizeof uri, "triarch://%s/enroll", id);
-        return pki_san_add_uri(names, uri) < 0 ? pki_fail_crypto(e, NULL, "listing SANs") : 0;
+        return pki_san_add_uri(names, uri) < 0 ? pki_fail_crypto(e, NULL, "build the list of SANs") : 0;
 }
 
-/* What the kubelet asks for where serverTLSBootstrap lets the cluster sign it. */
+/* Adds the SANs that the kubelet itself requests with serverTLSBootstrap. */
 static int sans_kubelet(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
                         struct pki_error *e) {
-        int r = add_san(names, "the node's name", p->node_name, e);
+        int r = add_san(names, "node name", p->node_name, e);
 
         (void)row;
         return r < 0 || !p->advertise_address ? r
@@ -176,7 +176,7 @@ int pki_row_path(const struct pki_row *row, const struct pki_params *p, const ch
         return n < PATH_MAX ? 0 : -ENAMETOOLONG;
 }
 
-/* The i-th name of a directory. */
+/* Returns the name of the i-th row in a directory. */
 static const char *name_in(enum pki_dir dir, size_t i) {
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
                 if (row->dir == dir && i-- == 0)
@@ -199,7 +199,7 @@ bool pki_certs_placeless(const char *name) {
                (!row->sans || row->sans == sans_own_name);
 }
 
-/* Two files for a pair, the key first; one for a kubeconfig. */
+/* Returns the i-th path in these directories. A pair has two files, the key first; a kubeconfig has one. */
 static const char *path_in(unsigned dirs, const struct pki_params *p, size_t i, char out[PATH_MAX]) {
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
                 size_t files = !(dirs >> row->dir & 1) || !pki_row_needed(row, p) ? 0

@@ -8,25 +8,25 @@
 
 static const char mark[] = "\xef\xbb\xbf";
 
-/* With its mark, or without one: of the first letter, which is ASCII in all that is read here, one byte is 0.
- */
+/* Detects UTF-16 with or without a byte-order mark. Every supported file starts with an ASCII character,
+ * and in UTF-16 one of that character's two bytes is 0. */
 static bool is_utf16(const char *text, size_t size) {
         return size >= 2 &&
                (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2) || !text[0] != !text[1]);
 }
 
-static bool has_mark(const char *text, size_t size) {
+static bool has_bom(const char *text, size_t size) {
         return size >= sizeof mark - 1 && !memcmp(text, mark, sizeof mark - 1);
 }
 
 bool pki_text_is_plain(const char *text, size_t size) {
-        return !has_mark(text, size) && !is_utf16(text, size);
+        return !has_bom(text, size) && !is_utf16(text, size);
 }
 
 int pki_text_settle(char *text, size_t *size) {
         if (is_utf16(text, *size))
                 return -EILSEQ;
-        if (has_mark(text, *size)) {
+        if (has_bom(text, *size)) {
                 *size -= sizeof mark - 1;
                 memmove(text, text + sizeof mark - 1, *size + 1);
         }
@@ -34,12 +34,12 @@ int pki_text_settle(char *text, size_t *size) {
 }
 
 const char *pki_text_why(int r) {
-        return r == -EILSEQ   ? "it is UTF-16; save it as UTF-8"
-               : r == -EINVAL ? "it is no regular file"
+        return r == -EILSEQ   ? "the file is encoded as UTF-16. Save it as UTF-8"
+               : r == -EINVAL ? "not a regular file"
                               : strerror(-r);
 }
 
-/* Secrets may be in it: what is grown or given up is wiped. */
+/* Enlarges the buffer and wipes the old one, because the text may contain secrets. */
 static int grow(char **text, size_t size, size_t room) {
         char *grown = malloc(room);
 
@@ -93,7 +93,7 @@ static int read_given(const char *path, size_t max, char **ret, size_t *ret_size
         return fd < 0 ? -errno : read_stream(fd, max, ret, ret_size);
 }
 
-static int settle(int r, char **text, size_t *size) {
+static int normalize(int r, char **text, size_t *size) {
         if (r == 0 && (r = pki_text_settle(*text, size)) < 0) {
                 secret_wipe(*text, *size);
                 free(*text);
@@ -103,9 +103,9 @@ static int settle(int r, char **text, size_t *size) {
 }
 
 int pki_text_read(const char *path, size_t max, char **ret, size_t *ret_size) {
-        return settle(file_read(path, max, ret, ret_size), ret, ret_size);
+        return normalize(file_read(path, max, ret, ret_size), ret, ret_size);
 }
 
 int pki_text_read_given(const char *path, size_t max, char **ret, size_t *ret_size) {
-        return settle(read_given(path, max, ret, ret_size), ret, ret_size);
+        return normalize(read_given(path, max, ret, ret_size), ret, ret_size);
 }

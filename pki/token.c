@@ -10,7 +10,8 @@
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz0123456789";
 enum { ALPHABET = sizeof alphabet - 1, FAIR = 256 - 256 % ALPHABET };
 
-/* A byte at or above FAIR would favour the first letters: another one is drawn. */
+/* Draws one random character. A byte at or above FAIR is rejected, because it would favor the first
+ * letters. */
 static int random_letter(char *out) {
         unsigned char b;
 

@@ -18,7 +18,7 @@ static void bundle_done(struct bundle *b) {
                 X509_free(b->v[--b->n]);
 }
 
-/* -EFBIG rather than a part, so that a replacement never drops a CA. */
+/* Parses a bundle. Returns -EFBIG instead of a partial result, so that a replacement never drops a CA. */
 static int bundle_parse(const char *pem, struct bundle *b) {
         CLEANUP(BIO_free_allp) BIO *bio = BIO_new_mem_buf(pem, -1);
 
@@ -52,7 +52,8 @@ static bool is_related(const X509 *a, const X509 *b) {
         return has_same_subject(a, b) || has_same_key(a, b);
 }
 
-/* The operator may have updated a copy before ca.crt. That must not be undone. */
+/* Returns true if `a` has the same key as `b` and does not expire earlier. The operator may have updated a
+ * copy before ca.crt, and that must not be undone. */
 static bool supersedes(const X509 *a, const X509 *b) {
         return has_same_key(a, b) && ASN1_TIME_compare(X509_get0_notAfter(a), X509_get0_notAfter(b)) >= 0;
 }
@@ -83,7 +84,8 @@ static enum pki_trust_state compare(const struct bundle *ca, const struct bundle
         return PKI_TRUST_CURRENT;
 }
 
-/* A CA with another key stays even if it has the same subject: servers may still use it during a rotation. */
+/* Merges ca.crt and the copy. A CA with another key is kept even if it has the same subject, because
+ * servers may still use it during a rotation. */
 static int merge(const struct bundle *ca, const struct bundle *copy, char **ret) {
         CLEANUP(BIO_free_allp) BIO *bio = BIO_new(BIO_s_mem());
         bool ok = bio != NULL;

@@ -4,13 +4,12 @@
 
 #include "pki/ossl.h"
 
-/* Tells whether the certificate was issued by the signing CA of the file, or by a predecessor with the same
- * subject that the file still lists, as it does during a CA rotation. */
+/* Returns true if the certificate was issued by the signing CA of the file, or by a predecessor with the
+ * same subject that the file still lists, as it does during a CA rotation. */
 bool pki_trust_issued(const char *ca_path, X509 *crt);
 
 enum pki_trust_state {
-        PKI_TRUST_CURRENT, /* the copy has all of ca.crt, or it trusts only unrelated CAs, such as a proxy's
-                            */
+        PKI_TRUST_CURRENT,    /* the copy has all of ca.crt, or only unrelated CAs, such as a proxy's */
         PKI_TRUST_INCOMPLETE, /* it has the signing CA, but lacks other certificates of ca.crt */
         PKI_TRUST_OUTDATED,   /* it has only an earlier certificate of the signing CA */
 };

@@ -9,8 +9,8 @@
 
 #define WRAP_LABEL "triarch kp wrap v1"
 
-/* The private number itself, big-endian, as long as the modulus or the order of the curve: the same
- * however the file encodes the key. */
+/* Extracts the private number, big-endian and padded to the length of the modulus or of the curve's order.
+ * The result does not depend on how the file encodes the key. */
 static int private_number(const EVP_PKEY *key, uint8_t *out, size_t size, size_t *ret_size) {
         bool rsa = EVP_PKEY_is_a(key, "RSA");
         size_t n = (size_t)(EVP_PKEY_get_bits(key) + 7) / 8;

@@ -13,7 +13,7 @@ int pki_x25519_public(const uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X2551
         return pki_result(key && EVP_PKEY_get_raw_public_key(key, pub, &n) == 1, -EIO);
 }
 
-/* Any 32 bytes are a private key (RFC 7748 section 5: clamped when used). */
+/* Any 32 bytes are a valid private key, because they are clamped when used (RFC 7748 section 5). */
 int pki_x25519_generate(uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]) {
         int r = pki_result(RAND_priv_bytes(priv, PKI_X25519_SIZE) == 1, -EIO);
 

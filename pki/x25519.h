@@ -1,5 +1,5 @@
-/* The shared secret of two X25519 keys; a secret: wipe it. -EBADMSG when the other side's key yields
- * the zero secret (RFC 7748 section 6.1). */
+/* X25519 key agreement. The caller must wipe the shared secret. Returns -EBADMSG if the peer's key yields
+ * the all-zero secret (RFC 7748 section 6.1). */
 #ifndef PKI_X25519_H
 #define PKI_X25519_H
 

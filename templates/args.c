@@ -57,7 +57,7 @@ static const char *text_of(yaml_document_t *doc, const struct tmpl_item *item) {
         return node && node->type == YAML_SCALAR_NODE ? (const char *)node->data.scalar.value : "";
 }
 
-/* Few items, and stable: by insertion. */
+/* Uses insertion sort, because the list is short and the sort must be stable. */
 void tmpl_args_sort(struct tmpl_items *items, yaml_document_t *doc) {
         for (size_t i = 1; i < items->n; i++) {
                 struct tmpl_item item = items->v[i];

@@ -1,7 +1,7 @@
 #include "templates/render.h"
 #include <string.h>
 
-/* Before 1.31 the whole of /etc/pki was mounted, then its two parts with certificates of CAs alone. */
+/* Before 1.31, kubeadm mounts all of /etc/pki. Later versions mount only its two CA subdirectories. */
 static const struct {
         const char *path;
         bool before, since;

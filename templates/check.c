@@ -16,8 +16,8 @@ int tmpl_error_set(struct tmpl_error *e, int r, const char *fmt, ...) {
         return r;
 }
 
-/* Bytes of the code point at s, 0 when it is not UTF-8 (RFC 3629 section 4: no overlong forms, no
- * surrogates, nothing above U+10FFFF). A NUL ends every string, so no read goes past one. */
+/* Returns the length in bytes of the code point at s, or 0 if it is not valid UTF-8 (RFC 3629 section 4:
+ * no overlong forms, no surrogates, nothing above U+10FFFF). Never reads past the terminating NUL. */
 static size_t utf8_length(const unsigned char *s) {
         static const struct {
                 unsigned char first, last, second_min, second_max, length;
@@ -47,14 +47,14 @@ int tmpl_text_check(const char *field, const char *s, struct tmpl_error *e) {
         for (; *p; p += n)
                 if (!(n = utf8_length(p)))
                         return tmpl_error_set(e, -EINVAL,
-                                              "%s: byte %zu (0x%02x) is not UTF-8, which YAML cannot carry",
+                                              "%s: byte %zu (0x%02x) is not valid UTF-8, which YAML requires",
                                               field, (size_t)(p - (const unsigned char *)s), *p);
         return 0;
 }
 
 static int check_required(const char *field, const char *s, struct tmpl_error *e) {
         if (!s || !*s)
-                return tmpl_error_set(e, -EINVAL, "%s: missing", field);
+                return tmpl_error_set(e, -EINVAL, "%s: a value is required", field);
         return tmpl_text_check(field, s, e);
 }
 
@@ -65,10 +65,11 @@ static int check_item(const char *component, const char *list, size_t i, const c
         snprintf(field, sizeof field, "%s.%s[%zu].%s", component, list, i, part);
         return strcmp(part, "value") != 0 ? check_required(field, s, e)
                : s                        ? tmpl_text_check(field, s, e)
-                                          : tmpl_error_set(e, -EINVAL, "%s: missing", field);
+                                          : tmpl_error_set(e, -EINVAL, "%s: a value is required", field);
 }
 
-/* The name of an argument or of a variable ends at its '='; one that holds a '=' is another name. */
+/* Validates arguments or environment variables. A name must not contain '=', because that would end the
+ * name. */
 static int check_pairs(const char *component, const char *list, const struct tmpl_pair *pairs, size_t n,
                        struct tmpl_error *e) {
         int r;
@@ -78,8 +79,8 @@ static int check_pairs(const char *component, const char *list, const struct tmp
                     (r = check_item(component, list, i, "value", pairs[i].value, e)) < 0)
                         return r;
                 if (strchr(pairs[i].name, '='))
-                        return tmpl_error_set(e, -EINVAL, "%s.%s[%zu].name: \"%s\" holds a '='", component,
-                                              list, i, pairs[i].name);
+                        return tmpl_error_set(e, -EINVAL, "%s.%s[%zu].name: \"%s\" must not contain '='",
+                                              component, list, i, pairs[i].name);
         }
         return 0;
 }
@@ -150,14 +151,16 @@ int tmpl_values_check(const struct tmpl_values *v, struct tmpl_error *e) {
         int r;
 
         if (!v->kubernetes_version)
-                return tmpl_error_set(e, -EINVAL, "kubernetesVersion: missing");
+                return tmpl_error_set(e, -EINVAL, "kubernetesVersion: a value is required");
         if (!tmpl_version_find(v->kubernetes_version))
                 return tmpl_error_set(e, -EOPNOTSUPP,
-                                      "kubernetesVersion: %s is not supported. Use a release from v1.%u.0 on",
+                                      "kubernetesVersion: %s is not supported. Use release v1.%u.0 or later",
                                       v->kubernetes_version, tmpl_minor_first());
         if (v->bind_port < 1 || v->bind_port > 65535)
-                return tmpl_error_set(e, -EINVAL, "localAPIEndpoint.bindPort: %u is not in 1..65535",
-                                      v->bind_port);
+                return tmpl_error_set(
+                        e, -EINVAL,
+                        "localAPIEndpoint.bindPort: invalid port %u: expected a number from 1 to 65535",
+                        v->bind_port);
         if ((r = check_scalars(v, e)) < 0)
                 return r;
         for (size_t i = 0; v->ca_host_dirs && v->ca_host_dirs[i]; i++)

@@ -1,13 +1,13 @@
-/* Refuses values that a rendered file could not carry, before anything is rendered. Internal. */
+/* Validation before rendering, which rejects values that a rendered file cannot represent. Internal. */
 #ifndef TEMPLATES_CHECK_H
 #define TEMPLATES_CHECK_H
 
 #include "templates/render.h"
 
-/* 0; -EINVAL or -EOPNOTSUPP with *e filled. */
+/* Validates all values. Returns 0, or -EINVAL or -EOPNOTSUPP with *e filled. */
 int tmpl_values_check(const struct tmpl_values *v, struct tmpl_error *e);
 
-/* One text that YAML is to carry. */
+/* Checks that YAML can represent the text. */
 int tmpl_text_check(const char *field, const char *s, struct tmpl_error *e);
 
 /* Fills *e, which may be NULL, and returns r. */

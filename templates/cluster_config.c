@@ -6,7 +6,7 @@
 #define V1BETA3 "kubeadm.k8s.io/v1beta3"
 #define V1BETA4 "kubeadm.k8s.io/v1beta4"
 
-/* What v1beta3 does not know, as "map.map.key". */
+/* The fields that v1beta3 lacks, as "map.map.key". */
 static const char *const later_fields[] = {
         "apiServer.extraEnvs",
         "controllerManager.extraEnvs",
@@ -21,7 +21,7 @@ static const char *const later_fields[] = {
 };
 static const char *const components[] = { "apiServer", "controllerManager", "scheduler", "etcd.local" };
 
-/* The map that holds the last key of a path, and that key; NULL: it is not there. */
+/* Returns the map that holds the last key of a path, or NULL if it is absent. Sets *ret_key to that key. */
 static struct ynode *walk(struct ynode *map, const char *path, const char **ret_key) {
         const char *dot;
 
@@ -41,7 +41,7 @@ static const char *text_of(const struct ynode *map, const char *key) {
         return value && value->kind == YNODE_SCALAR ? value->value : "";
 }
 
-/* v1beta4's list of names and values as v1beta3's map; of a repeated name the last one counts. */
+/* Converts extraArgs from v1beta4's list to v1beta3's map. If a name is repeated, the last value wins. */
 static int make_map(struct ynode *component) {
         const struct ynode *list = ynode_get(component, "extraArgs");
         CLEANUP(ynode_freep) struct ynode *map = NULL;
@@ -58,7 +58,7 @@ static int make_map(struct ynode *component) {
         return ynode_put(component, "extraArgs", TAKE_PTR(map));
 }
 
-/* There the choice is between RSA-2048 and, by a gate, ECDSA-P256. */
+/* Sets the key algorithm for v1beta3, which offers only RSA-2048, or ECDSA-P256 through a feature gate. */
 static int set_algorithm(struct ynode *root) {
         struct ynode *gates;
 
@@ -68,7 +68,7 @@ static int set_algorithm(struct ynode *root) {
         return gates ? ynode_put(gates, "PublicKeysECDSA", ynode_new_bool(true)) : -ENOMEM;
 }
 
-/* kubeadm refuses the whole configuration for a gate that its version does not know. */
+/* Removes the gates that this version does not know, because kubeadm would reject the whole configuration. */
 static void drop_gates(struct ynode *root, unsigned minor) {
         struct ynode *gates = ynode_get(root, "featureGates");
 
@@ -84,8 +84,9 @@ static void drop_gates(struct ynode *root, unsigned minor) {
                 ynode_free(ynode_take(root, "featureGates"));
 }
 
-/* What v1beta4 has learnt since its first version, 1.31. With ECDSA-P256 that kubeadm renews certificates of
- * the kind that comes nearest; those of P-384 that are there stay good. */
+/* Removes what was added to v1beta4 after 1.31, if this version lacks it. ECDSA-P384 becomes ECDSA-P256,
+ * the closest algorithm with which that kubeadm can renew certificates. Existing P-384 certificates stay
+ * valid. */
 static int to_older_v1beta4(struct ynode *root, const char *version) {
         struct ynode *map;
         const char *key;
@@ -113,8 +114,8 @@ static int to_v1beta3(struct ynode *root) {
         return r < 0 ? r : ynode_put(root, "apiVersion", ynode_new_text(V1BETA3));
 }
 
-/* Go writes 8760h0m0s where 8760h would do. */
-static int lengthen(struct ynode *root, const char *key) {
+/* Writes a duration as Go does: 8760h0m0s instead of 8760h. */
+static int normalize_duration(struct ynode *root, const char *key) {
         const char *have = text_of(root, key);
         size_t n = strlen(have);
         char text[64];
@@ -125,7 +126,7 @@ static int lengthen(struct ynode *root, const char *key) {
         return ynode_put(root, key, ynode_new_text(text));
 }
 
-/* The parts that kubeadm always writes, and the one value that it never writes. */
+/* Adds the sections that kubeadm always writes, and removes `disabled: false`, which it never writes. */
 static int fill_parts(struct ynode *root) {
         static const char *const parts[] = { "apiServer", "controllerManager", "dns", "proxy", "scheduler" };
         int r;
@@ -138,9 +139,9 @@ static int fill_parts(struct ynode *root) {
                 if (!part && (r = ynode_put(root, parts[i], ynode_new(YNODE_MAP))) < 0)
                         return r;
         }
-        if ((r = lengthen(root, "certificateValidityPeriod")) < 0)
+        if ((r = normalize_duration(root, "certificateValidityPeriod")) < 0)
                 return r;
-        return lengthen(root, "caCertificateValidityPeriod");
+        return normalize_duration(root, "caCertificateValidityPeriod");
 }
 
 int tmpl_cluster_config(const char *text, size_t size, char **ret, size_t *ret_size, struct tmpl_error *e) {
@@ -153,7 +154,8 @@ int tmpl_cluster_config(const char *text, size_t size, char **ret, size_t *ret_s
                 return r;
         if (root->kind != YNODE_MAP || strcmp(text_of(root, "apiVersion"), V1BETA4) != 0 ||
             strcmp(text_of(root, "kind"), "ClusterConfiguration") != 0)
-                return tmpl_error_set(e, -EINVAL, "this is no ClusterConfiguration of " V1BETA4);
+                return tmpl_error_set(e, -EINVAL,
+                                      "the document is not a ClusterConfiguration with apiVersion " V1BETA4);
         name = text_of(root, "kubernetesVersion");
         if ((version = tmpl_version_find(name)))
                 drop_gates(root, version->minor);

@@ -14,7 +14,7 @@ static const char booleans[] =
         "rotate-server-certificates serialize-image-pulls service-account-lookup "
         "use-service-account-credentials watch-cache";
 
-/* A "*" at the end of a name matches any rest. */
+/* Mutually exclusive flags. A "*" at the end of a name matches any suffix. */
 static const struct exclusion {
         const char *component, *flag, *other, *remedy;
 } exclusions[] = {

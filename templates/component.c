@@ -11,7 +11,7 @@ struct merge {
         struct tmpl_error *e;
 };
 
-/* kubeadm has its own value here without a word, or (rotateCertificates) always. */
+/* Returns true for keys that get no warning: kubeadm sets them silently, or always (rotateCertificates). */
 static bool is_silent(const char *key) {
         static const char *const keys[] = { "apiVersion", "kind", "cgroupDriver", "rotateCertificates" };
 
@@ -21,12 +21,12 @@ static bool is_silent(const char *key) {
         return false;
 }
 
-/* To kubeadm's decoder an empty string is no value. */
+/* Returns true if the value is set. kubeadm's decoder treats an empty string as unset. */
 static bool is_given(const struct ynode *value) {
         return value && !ynode_is_null(value) && !(value->kind == YNODE_SCALAR && !*value->value);
 }
 
-/* "a", "[a, b]" or what else it is, cut off where it is long. */
+/* Formats a value as "a", "[a, b]" or its type, truncated to fit. */
 static void describe(const struct ynode *value, char *out, size_t size) {
         size_t used;
 
@@ -51,7 +51,7 @@ static void warn(const struct merge *m, const struct ynode *given, const struct 
                 return;
         describe(given, a, sizeof a);
         describe(ours, b, sizeof b);
-        snprintf(text, sizeof text, "%s: %s is %s; kubeadm's value is %s", m->kind, m->path.text, a, b);
+        snprintf(text, sizeof text, "%s: %s is %s; kubeadm's default is %s", m->kind, m->path.text, a, b);
         m->warn(m->userdata, text);
 }
 
@@ -66,7 +66,7 @@ static int fill_entry(struct merge *m, struct ynode *given, const char *key, con
                 return ynode_put(given, key, ynode_copy(ours));
         before = tmpl_path_push_key(&m->path, key);
         if (value->kind != ours->kind)
-                r = tmpl_error_set(m->e, -EINVAL, "%s:%u: %s is %s, not %s", m->kind, value->line,
+                r = tmpl_error_set(m->e, -EINVAL, "%s:%u: %s is %s, expected %s", m->kind, value->line,
                                    m->path.text, tmpl_describe(value), tmpl_describe(ours));
         else if (ours->kind == YNODE_MAP)
                 r = fill(m, value, ours);
@@ -94,7 +94,8 @@ int tmpl_component_merge(const struct tmpl_component_texts *c, struct ynode **re
         if (c->given && (r = tmpl_doc_parse(c->given, strlen(c->given), c->kind, &tree, e)) < 0)
                 return r;
         if (tree && tree->kind != YNODE_MAP)
-                return tmpl_error_set(e, -EINVAL, "%s: is %s, not a map", c->kind, tmpl_describe(tree));
+                return tmpl_error_set(e, -EINVAL, "%s: the document must be a map, not %s", c->kind,
+                                      tmpl_describe(tree));
         if (tree && (r = fill(&m, tree, ours)) < 0)
                 return r;
         if (tree && ynode_get(ours, "rotateCertificates") &&

@@ -1,4 +1,4 @@
-/* The configurations of the kubelet and of kube-proxy: kubeadm's defaults beneath the administrator's.
+/* The configurations of the kubelet and kube-proxy: the operator's values merged over kubeadm's defaults.
  * Internal. */
 #ifndef TEMPLATES_COMPONENT_H
 #define TEMPLATES_COMPONENT_H
@@ -11,15 +11,15 @@ typedef void (*tmpl_warn_fn)(void *userdata, const char *text);
 struct tmpl_component_texts {
         const char *kind;     /* "KubeletConfiguration" */
         const char *defaults; /* YAML */
-        const char *given;    /* YAML over it, or NULL */
-        tmpl_warn_fn warn;    /* of what differs; may be NULL */
+        const char *given;    /* YAML that overrides the defaults, or NULL */
+        tmpl_warn_fn warn;    /* called for each difference; may be NULL */
         void *userdata;
 };
-/* -EINVAL, -ENOMEM. */
+/* Merges the two texts. Returns 0, -EINVAL or -ENOMEM. */
 int tmpl_component_merge(const struct tmpl_component_texts *c, struct ynode **ret, struct tmpl_error *e);
 
-/* This node's own part of the kubelet's configuration: the resolver beneath what was given, then the patches,
- * and above all the runtime's socket, where that version has it here. */
+/* Adds the node-specific parts of the kubelet's configuration, in this order: resolvConf unless it is set,
+ * the patches, and the CRI socket in the versions that have it in this file. */
 int tmpl_kubelet_finish(const struct tmpl_values *v, struct ynode **config, struct tmpl_error *e);
 
 #endif

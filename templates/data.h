@@ -10,10 +10,10 @@ struct tmpl_data {
         size_t size;
 };
 
-/* Ends with file == NULL. */
+/* The last entry has file == NULL. */
 extern const struct tmpl_data tmpl_data[];
 
-/* NULL: not compiled in. */
+/* Finds a template by file name. Returns NULL if it is not compiled in. */
 const struct tmpl_data *tmpl_data_find(const char *file);
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { SHOWN = 120, BACK = 60 }; /* bytes in all, and those of the word before the difference */
+enum { SHOWN = 120, BACK = 60 }; /* maximum bytes in total, and before the difference */
 
 static bool inside_character(char c) {
         return ((unsigned char)c & 0xc0) == 0x80;

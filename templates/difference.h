@@ -1,4 +1,4 @@
-/* Two long values in a message, cut to where they differ. */
+/* Excerpts of two long values that show where they differ, for messages. */
 #ifndef TEMPLATES_DIFFERENCE_H
 #define TEMPLATES_DIFFERENCE_H
 
@@ -6,8 +6,8 @@
 
 enum { TMPL_DIFFERENCE_SIZE = 136 };
 
-/* Of each text, NUL-terminated: all of it where both are short; else what begins with the first word that is
- * not the same in both, with "..." for what was left out. No character of UTF-8 is cut. */
+/* One NUL-terminated excerpt per text. If both texts are short, they are complete. Otherwise each excerpt
+ * starts at the first word that differs, and "..." marks omitted text. UTF-8 characters are never split. */
 struct tmpl_difference {
         char a[TMPL_DIFFERENCE_SIZE], b[TMPL_DIFFERENCE_SIZE];
 };

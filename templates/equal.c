@@ -5,24 +5,26 @@
 #include "templates/scalar.h"
 #include <errno.h>
 
-/* Aliases can make a small file a tree without end; real manifests are far below these. */
+/* Aliases can expand a small file into an infinite tree. Real manifests are far below these limits. */
 enum { MAX_SIZE = 1 << 20, MAX_DEPTH = 64, MAX_STEPS = 1 << 20, STEP_BYTES = 32 };
 
 struct compare {
         yaml_document_t *a, *b;
         unsigned depth;
         size_t steps;
-        struct tmpl_path path; /* where the walk is */
+        struct tmpl_path path; /* the current position */
         struct tmpl_error *e;
 };
 
 static int compare_nodes(struct compare *c, int a, int b);
 
 static int too_large(struct compare *c) {
-        return tmpl_error_set(c->e, -E2BIG, "%s: nested too deep or too large", tmpl_path_text(&c->path));
+        return tmpl_error_set(c->e, -E2BIG, "%s: the document is too large or nested too deeply",
+                              tmpl_path_text(&c->path));
 }
 
-/* False: no more of it. Also by the bytes: aliases repeat a long text as often as a short one. */
+/* Counts one step, and returns false when the budget is exhausted. Bytes count too, because aliases can
+ * repeat a long text as often as a short one. */
 static bool spend(struct compare *c, size_t bytes) {
         c->steps += 1 + bytes / STEP_BYTES;
         return c->steps <= MAX_STEPS;
@@ -42,8 +44,8 @@ static int compare_scalars(struct compare *c, const yaml_node_t *a, const yaml_n
         quote_x = x.type == YTYPE_STRING ? "\"" : "";
         quote_y = y.type == YTYPE_STRING ? "\"" : "";
         tmpl_difference(x.text, strlen(x.text), y.text, strlen(y.text), &shown);
-        return tmpl_error_set(c->e, 0, "%s: %s%s%s and %s%s%s", tmpl_path_text(&c->path), quote_x, shown.a,
-                              quote_x, quote_y, shown.b, quote_y);
+        return tmpl_error_set(c->e, 0, "%s: the values differ: %s%s%s and %s%s%s", tmpl_path_text(&c->path),
+                              quote_x, shown.a, quote_x, quote_y, shown.b, quote_y);
 }
 
 static int compare_sequences(struct compare *c, const yaml_node_t *a, const yaml_node_t *b) {
@@ -59,8 +61,8 @@ static int compare_sequences(struct compare *c, const yaml_node_t *a, const yaml
                 tmpl_path_pop(&c->path, before);
         }
         return n == m ? 1
-                      : tmpl_error_set(c->e, 0, "%s: %zu items and %zu items", tmpl_path_text(&c->path), n,
-                                       m);
+                      : tmpl_error_set(c->e, 0, "%s: the lists differ in length: %zu and %zu items",
+                                       tmpl_path_text(&c->path), n, m);
 }
 
 static bool same_key(const yaml_node_t *a, const yaml_node_t *b) {
@@ -69,11 +71,12 @@ static bool same_key(const yaml_node_t *a, const yaml_node_t *b) {
 }
 
 static int not_scalar(struct compare *c, const yaml_node_t *key) {
-        return tmpl_error_set(c->e, -EINVAL, "%s: a key is no scalar (line %zu)", tmpl_path_text(&c->path),
-                              key->start_mark.line + 1);
+        return tmpl_error_set(c->e, -EINVAL, "%s: a key must be a scalar (line %zu)",
+                              tmpl_path_text(&c->path), key->start_mark.line + 1);
 }
 
-/* The one value of a key. 1 and *ret; 0: not there; -EINVAL: there twice, or a key is no scalar. */
+/* Finds the value of a key. Returns 1 and sets *ret, 0 if the key is absent, or -EINVAL if the key is
+ * duplicated or any key is not a scalar. */
 static int find(struct compare *c, yaml_document_t *doc, const yaml_node_t *mapping, const yaml_node_t *key,
                 int *ret) {
         const yaml_node_pair_t *p;
@@ -89,7 +92,7 @@ static int find(struct compare *c, yaml_document_t *doc, const yaml_node_t *mapp
                 if (!same_key(k, key))
                         continue;
                 if (found++)
-                        return tmpl_error_set(c->e, -EINVAL, "%s: key %.100s is there twice (line %zu)",
+                        return tmpl_error_set(c->e, -EINVAL, "%s: duplicate key %.100s (line %zu)",
                                               tmpl_path_text(&c->path), k->data.scalar.value,
                                               k->start_mark.line + 1);
                 *ret = p->value;
@@ -118,7 +121,7 @@ static int compare_values(struct compare *c, const yaml_node_t *key, const yaml_
         if (!r && is_null(c->a, x))
                 return 1;
         if (!r)
-                return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the first",
+                return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the first document",
                                       tmpl_path_text(&c->path), key->data.scalar.value);
         before = tmpl_path_push_key(&c->path, (const char *)key->data.scalar.value);
         r = compare_nodes(c, x, y);
@@ -147,7 +150,7 @@ static int compare_mappings(struct compare *c, const yaml_node_t *a, const yaml_
                 if ((r = find(c, c->a, a, key, &unused)) < 0)
                         return r;
                 if (!r && !is_null(c->b, p->value))
-                        return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the second",
+                        return tmpl_error_set(c->e, 0, "%s: key %.100s is only in the second document",
                                               tmpl_path_text(&c->path), key->data.scalar.value);
         }
         return 1;
@@ -161,8 +164,9 @@ static int compare_nodes(struct compare *c, int a, int b) {
         if (!spend(c, 0) || c->depth >= MAX_DEPTH)
                 return too_large(c);
         if (!x || !y || x->type != y->type)
-                return x || y ? tmpl_error_set(c->e, 0, "%s: %s and %s", tmpl_path_text(&c->path),
-                                               kinds[x ? x->type : 0], kinds[y ? y->type : 0])
+                return x || y ? tmpl_error_set(c->e, 0, "%s: the types differ: %s and %s",
+                                               tmpl_path_text(&c->path), kinds[x ? x->type : 0],
+                                               kinds[y ? y->type : 0])
                               : 1;
         c->depth++;
         if (x->type == YAML_SCALAR_NODE)
@@ -179,10 +183,10 @@ static int load_error(const yaml_parser_t *parser, const char *which, struct tmp
         if (parser->error == YAML_MEMORY_ERROR)
                 return -ENOMEM;
         return tmpl_error_set(e, -EINVAL, "%s text: line %zu: %s", which, parser->problem_mark.line + 1,
-                              parser->problem ? parser->problem : "is not YAML");
+                              parser->problem ? parser->problem : "invalid YAML");
 }
 
-/* Exactly one document, or an empty text. */
+/* Loads exactly one document, or an empty text. */
 static int load_from(yaml_parser_t *parser, const char *which, yaml_document_t *doc, struct tmpl_error *e) {
         yaml_document_t next;
         bool more;
@@ -200,7 +204,7 @@ static int load_from(yaml_parser_t *parser, const char *which, yaml_document_t *
         if (!more)
                 return 0;
         yaml_document_delete(doc);
-        return tmpl_error_set(e, -EINVAL, "%s text: has more than one document", which);
+        return tmpl_error_set(e, -EINVAL, "%s text: expected one document, but found more", which);
 }
 
 static int load(const char *text, size_t size, const char *which, yaml_document_t *doc,
@@ -209,7 +213,7 @@ static int load(const char *text, size_t size, const char *which, yaml_document_
         int r;
 
         if (size > MAX_SIZE)
-                return tmpl_error_set(e, -EFBIG, "%s text: %zu bytes are too many", which, size);
+                return tmpl_error_set(e, -EFBIG, "%s text: the input is too large (%zu bytes)", which, size);
         if (!yaml_parser_initialize(&parser))
                 return -ENOMEM;
         yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);

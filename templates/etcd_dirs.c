@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* As kubeadm compares: by the beginning of the text, not by components. */
+/* Compares as kubeadm does: by string prefix, not by path components. */
 static bool begins(const char *path, const char *dir) {
         return !strncmp(path, dir, strlen(dir));
 }
@@ -23,7 +23,8 @@ static void remove_at(struct tmpl_etcd_dirs *dirs, size_t i) {
         dirs->n--;
 }
 
-/* Takes `dir`. One that another holds is not added; those that it holds are removed. */
+/* Adds `dir` and takes ownership of it. It is dropped if a listed directory contains it, and it replaces
+ * the listed directories that it contains. */
 static void add(struct tmpl_etcd_dirs *dirs, char *dir) {
         size_t k;
 

@@ -1,5 +1,4 @@
-/* The directories with the certificates of an external etcd that kube-apiserver must be able to see.
- * Internal. */
+/* The directories with an external etcd's certificates, which kube-apiserver must mount. Internal. */
 #ifndef TEMPLATES_ETCD_DIRS_H
 #define TEMPLATES_ETCD_DIRS_H
 
@@ -8,11 +7,12 @@
 enum { TMPL_ETCD_DIRS_MAX = 3 };
 
 struct tmpl_etcd_dirs {
-        char *v[TMPL_ETCD_DIRS_MAX]; /* sorted; none holds another */
+        char *v[TMPL_ETCD_DIRS_MAX]; /* sorted; none contains another */
         size_t n;
 };
 
-/* Without those that are mounted anyway. tmpl_etcd_dirs_done() is due in every case. -ENOMEM. */
+/* Lists the directories that are not already mounted. Returns 0 or -ENOMEM; call tmpl_etcd_dirs_done() in
+ * both cases. */
 int tmpl_etcd_dirs(const struct tmpl_values *v, struct tmpl_etcd_dirs *ret);
 void tmpl_etcd_dirs_done(struct tmpl_etcd_dirs *dirs);
 

@@ -12,10 +12,11 @@ struct expand {
         struct tmpl_error *e;
 };
 
-/* Each returns the node made in the output, 0 when it is to be left out, or negative errno. */
+/* Each expand function returns the new node in the output, 0 if the node is omitted, or a negative errno. */
 static int expand_node(struct expand *x, int id);
 
-/* One "${...}" whose inside is s: its value into f. 1; 0: leave the scalar out; negative errno. */
+/* Writes the value of one "${...}", whose contents are s, to f. Returns 1, 0 to omit the scalar, or a
+ * negative errno. */
 static int expand_reference(struct expand *x, const char *s, size_t size, FILE *f) {
         bool kind = size && strchr("?!#", *s);
         const char *value = NULL, *name = kind ? s + 1 : s;
@@ -23,13 +24,13 @@ static int expand_reference(struct expand *x, const char *s, size_t size, FILE *
         int r = tmpl_var(x->vars, name, name_size, &value);
 
         if (r < 0)
-                return tmpl_error_set(x->e, r, "template: ${%.*s} is unknown", (int)size, s);
+                return tmpl_error_set(x->e, r, "template: unknown variable ${%.*s}", (int)size, s);
         if (*s == '?')
                 return value != NULL;
         if (*s == '!')
                 return value == NULL;
         if (!value)
-                return tmpl_error_set(x->e, -EINVAL, "%.*s: missing", (int)name_size, name);
+                return tmpl_error_set(x->e, -EINVAL, "%.*s: a value is required", (int)name_size, name);
         return fputs(value, f) < 0 ? -ENOMEM : 1;
 }
 
@@ -40,7 +41,7 @@ static int expand_to(struct expand *x, const char *s, FILE *f) {
         for (; (open = strstr(s, "${")); s = close + 1) {
                 close = strchr(open, '}');
                 if (!close)
-                        return tmpl_error_set(x->e, -EINVAL, "template: \"%s\" is not closed", open);
+                        return tmpl_error_set(x->e, -EINVAL, "template: missing '}' in \"%s\"", open);
                 fwrite(s, 1, (size_t)(open - s), f);
                 r = expand_reference(x, open + 2, (size_t)(close - open - 2), f);
                 if (r <= 0)
@@ -49,7 +50,7 @@ static int expand_to(struct expand *x, const char *s, FILE *f) {
         return fputs(s, f) < 0 ? -ENOMEM : 1;
 }
 
-/* 1 and *ret (malloc'ed); 0: leave it out; negative errno. */
+/* Expands a string. Returns 1 with a malloc'ed *ret, 0 to omit the scalar, or a negative errno. */
 static int expand_text(struct expand *x, const char *s, char **ret) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
@@ -66,7 +67,8 @@ static int expand_text(struct expand *x, const char *s, char **ret) {
         return r;
 }
 
-/* In a block scalar stands what is in every reader's view a printable character or a line's end. */
+/* Returns true if the text suits a block scalar: it has several lines, and only characters that every
+ * parser treats as printable. */
 static bool is_block(const char *s) {
         if (!strchr(s, '\n'))
                 return false;
@@ -108,7 +110,7 @@ static int expand_item(struct expand *x, int id, struct tmpl_items *items) {
         if (!strncmp(s, "${@", 3)) {
                 int r = tmpl_items_add_marker(items, x->dst, x->vars, s + 3, strcspn(s + 3, "}"));
 
-                return r == -ENOENT ? tmpl_error_set(x->e, r, "template: %s is unknown", s) : r;
+                return r == -ENOENT ? tmpl_error_set(x->e, r, "template: unknown marker %s", s) : r;
         }
         if (tmpl_arg_replaced(x->vars->extra, s))
                 return 0;
@@ -172,16 +174,16 @@ static int expand_node(struct expand *x, int id) {
         case YAML_NO_NODE:
                 break;
         }
-        return tmpl_error_set(x->e, -EINVAL, "template: is empty");
+        return tmpl_error_set(x->e, -EINVAL, "template: the document is empty");
 }
 
 static int load_failed(const struct tmpl_data *template, const yaml_parser_t *parser, struct tmpl_error *e) {
         return tmpl_error_set(e, parser->error == YAML_MEMORY_ERROR ? -ENOMEM : -EINVAL,
                               "template: %s:%zu: %s", template->file, parser->problem_mark.line + 1,
-                              parser->problem ? parser->problem : "is not YAML");
+                              parser->problem ? parser->problem : "invalid YAML");
 }
 
-/* One document of the template; the emitter takes what is made of it. */
+/* Expands one document of the template, and passes the result to the emitter. */
 static int expand_document(const struct tmpl_vars *vars, yaml_document_t *src, yaml_emitter_t *emitter,
                            struct tmpl_error *e) {
         yaml_document_t dst;
@@ -190,7 +192,7 @@ static int expand_document(const struct tmpl_vars *vars, yaml_document_t *src, y
 
         if (!yaml_document_initialize(&dst, NULL, NULL, NULL, 1, 1))
                 return -ENOMEM;
-        r = expand_node(&x, 1); /* the root; and the first node made is the output's root */
+        r = expand_node(&x, 1); /* node 1 is the root, in the input and in the output */
         if (r <= 0) {
                 yaml_document_delete(&dst);
                 return r;
@@ -208,7 +210,7 @@ static int expand_all(const struct tmpl_data *template, const struct tmpl_vars *
                         return load_failed(template, parser, e);
                 if (!yaml_document_get_root_node(&src)) {
                         yaml_document_delete(&src);
-                        return n ? 0 : tmpl_error_set(e, -EINVAL, "template: is empty");
+                        return n ? 0 : tmpl_error_set(e, -EINVAL, "template: the file is empty");
                 }
                 r = expand_document(vars, &src, emitter, e);
                 yaml_document_delete(&src);

@@ -30,7 +30,7 @@ int tmpl_pause_image(const struct tmpl_values *v, char *out, size_t size) {
         return version ? print_image(out, size, v->image_repository, "pause", version->pause) : -EOPNOTSUPP;
 }
 
-/* CoreDNS has a directory of its own in the default registry; mirrors are flat. */
+/* Formats the CoreDNS image, which has its own directory in the default registry. Mirrors are flat. */
 static int coredns_image(const struct tmpl_values *v, char *out, size_t size) {
         const struct tmpl_version *version = tmpl_version_find(v->kubernetes_version);
         const char *repository = v->dns_image_repository ? v->dns_image_repository : v->image_repository;
@@ -42,8 +42,8 @@ static int coredns_image(const struct tmpl_values *v, char *out, size_t size) {
                            v->dns_image_tag ? v->dns_image_tag : version->coredns);
 }
 
-/* One release of flannel for all versions of Kubernetes: v0.28.9 of August 2026, with the plugin of its own
- * manifest. */
+/* All Kubernetes versions use one release of flannel: v0.28.9 (August 2026), with the CNI plugin version
+ * from its own manifest. */
 static int flannel_image(const struct tmpl_values *v, char *out, size_t size) {
         return print_image(out, size, v->flannel_image_repository, "flannel", "v0.28.9");
 }
@@ -52,7 +52,8 @@ static int flannel_cni_image(const struct tmpl_values *v, char *out, size_t size
         return print_image(out, size, v->flannel_image_repository, "flannel-cni-plugin", "v1.9.1-flannel3");
 }
 
-/* The images in kubeadm's order, then the network's; print NULL: one whose tag is the Kubernetes version. */
+/* The images in kubeadm's order, followed by flannel's. If `print` is NULL, the tag is the Kubernetes
+ * version. */
 static const struct image {
         const char *name;
         int (*print)(const struct tmpl_values *v, char *out, size_t size);

@@ -8,9 +8,9 @@
 
 static const char harmless[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./,:+@%";
 
-/* systemd reads the arguments twice. The file is read like a shell's: inside double quotes a
- * backslash protects '"', '\', '`' and '$'. The unit then has a bare $KUBELET_KUBEADM_ARGS, whose
- * value is split into words, where quotes count again and a backslash protects any character. */
+/* systemd parses the arguments twice, so they are escaped twice. First it reads the file like a shell:
+ * inside double quotes, a backslash escapes '"', '\', '`' and '$'. Then it splits the unit's unquoted
+ * $KUBELET_KUBEADM_ARGS into words, where quotes apply again and a backslash escapes any character. */
 static void put_file_char(FILE *f, char c) {
         if (strchr("\"\\`$", c))
                 fputc('\\', f);
@@ -35,15 +35,17 @@ static int check_arg(const struct tmpl_pair *arg, size_t i, struct tmpl_error *e
         static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
 
         if (arg->name[strspn(arg->name, letters)])
-                return tmpl_error_set(e, -EINVAL,
-                                      "nodeRegistration.kubeletExtraArgs[%zu].name: \"%s\" is no flag name",
-                                      i, arg->name);
+                return tmpl_error_set(
+                        e, -EINVAL,
+                        "nodeRegistration.kubeletExtraArgs[%zu].name: \"%s\" is not a valid flag name", i,
+                        arg->name);
         for (const char *p = arg->value; *p; p++)
                 if (((unsigned char)*p < ' ' && !strchr("\t\n", *p)) || *p == 0x7f)
-                        return tmpl_error_set(e, -EINVAL,
-                                              "nodeRegistration.kubeletExtraArgs[%zu].value: holds the "
-                                              "control character 0x%02x, which systemd does not pass on",
-                                              i, (unsigned char)*p);
+                        return tmpl_error_set(
+                                e, -EINVAL,
+                                "nodeRegistration.kubeletExtraArgs[%zu].value: the value contains the "
+                                "control character 0x%02x, which systemd cannot pass to the kubelet",
+                                i, (unsigned char)*p);
         return 0;
 }
 
@@ -82,7 +84,7 @@ static bool has(const struct tmpl_values *v, enum tmpl_trait trait) {
         return tmpl_version_has(v->kubernetes_version, v->gates, v->n_gates, trait);
 }
 
-/* kubeadm's own arguments, by name; value NULL: there is none. */
+/* Adds kubeadm's own arguments, sorted by name. An argument whose value is NULL is omitted. */
 static int add_defaults(struct words *w, const struct tmpl_values *v) {
         char pause[1024];
         int r = tmpl_pause_image(v, pause, sizeof pause);

@@ -4,8 +4,8 @@
 
 #include "templates/render.h"
 
-/* *ret is malloc'ed. Values that systemd would not load (control characters other than tab and line
- * break) are -EINVAL. */
+/* Renders the file into a malloc'ed *ret. Returns -EINVAL for a value that systemd would not load, which
+ * is one with a control character other than a tab or a line break. */
 int tmpl_kubelet_flags(const struct tmpl_values *v, char **ret, size_t *ret_size, struct tmpl_error *e);
 
 #endif

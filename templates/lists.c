@@ -12,12 +12,13 @@ int tmpl_node_scalar(yaml_document_t *doc, const char *s, yaml_scalar_style_t st
         return node ? node : -ENOMEM;
 }
 
-/* An address that has "::" is no number of YAML's, not even one with sixties. */
+/* Returns true for an IPv6 address with "::", which YAML cannot parse as a number, even in base 60. */
 static bool is_ipv6(const char *s) {
         return strstr(s, "::") && !s[strspn(s, "0123456789abcdefABCDEF:.")];
 }
 
-/* "100m", "200Mi", "5%": no letter that numbers can have. */
+/* Returns true for a quantity such as "100m", "200Mi" or "5%" whose unit has no letter that can occur in a
+ * YAML number. */
 static bool is_quantity(const char *s) {
         static const char units[] = "acdfghijklmnpqrstuvwyzACDFGHIJKLMNPQRSTUVWYZ";
         const char *unit = s + strspn(s, "0123456789");
@@ -25,7 +26,7 @@ static bool is_quantity(const char *s) {
         return unit > s && *unit && (!strcmp(unit, "%") || !unit[strspn(unit, units)]);
 }
 
-/* Go's "8760h0m0s". */
+/* Returns true for a Go duration such as "8760h0m0s". */
 static bool is_duration(const char *s) {
         size_t n;
 
@@ -39,9 +40,9 @@ static bool is_duration(const char *s) {
         return true;
 }
 
-/* Whether nothing but a string can be read in s when it stands without quotes: only characters that mean
- * nothing to YAML, and a beginning that is none of a number's. Whatever is not certain is quoted. So
- * manifests come out byte for byte as kubeadm writes them. */
+/* Returns true if s can only be parsed as a string when it is unquoted: it has no characters that are
+ * special in YAML, and it does not start like a number. Every doubtful case is quoted. With these rules,
+ * manifests match kubeadm's byte for byte. */
 static bool is_plainly_string(const char *s) {
         static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
         static const char safe[] =
@@ -58,10 +59,10 @@ static bool is_plainly_string(const char *s) {
         for (size_t i = 0; i < number; i++)
                 dots += s[i] == '.';
         return *s == '/' || (!strncmp(s, "--", 2) && s[2] && strchr(letters, s[2])) ||
-               (*s != '.' && dots == 3) /* an address */ || is_ipv6(s);
+               (*s != '.' && dots == 3) /* an IPv4 address */ || is_ipv6(s);
 }
 
-/* "[fd00::1]:6443", which kubeadm's encoder has in single quotes. */
+/* Returns true for an endpoint such as "[fd00::1]:6443", which kubeadm's encoder puts in single quotes. */
 static bool is_ipv6_endpoint(const char *s) {
         return *s == '[' && !s[strspn(s, "[]0123456789abcdef:.")];
 }
@@ -82,7 +83,7 @@ static int add_mapping(yaml_document_t *doc) {
         return node ? node : -ENOMEM;
 }
 
-/* `value` is a node, or the error that making it gave. */
+/* Adds a mapping entry. `value` is a node, or the error from creating it. */
 static int add_pair(yaml_document_t *doc, int mapping, const char *key, int value) {
         int k;
 
@@ -221,7 +222,7 @@ static int add_extra_volumes(struct tmpl_items *items, yaml_document_t *doc, con
         return r;
 }
 
-/* The volumes of the CA directories are called after them: etc-pki-tls-certs. */
+/* Adds the CA directories. Each volume is named after its path, such as etc-pki-tls-certs. */
 static int add_ca_dirs(struct tmpl_items *items, yaml_document_t *doc, const struct tmpl_vars *vars,
                        int (*make)(yaml_document_t *doc, const struct tmpl_volume *v)) {
         const char *const *dirs = vars->v->ca_host_dirs;
@@ -251,7 +252,7 @@ static int add_ca_volumes(struct tmpl_items *items, yaml_document_t *doc, const 
         return add_ca_dirs(items, doc, vars, make_volume);
 }
 
-/* The directories that external etcd's certificates are in, where no other volume holds them. */
+/* Adds the directories with an external etcd's certificates that no other volume covers. */
 static int add_etcd_dirs(struct tmpl_items *items, yaml_document_t *doc, const struct tmpl_vars *vars,
                          int (*make)(yaml_document_t *doc, const struct tmpl_volume *v)) {
         struct tmpl_etcd_dirs dirs;

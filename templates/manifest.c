@@ -4,10 +4,11 @@
 #include "templates/yaml_read.h"
 #include <errno.h>
 
-/* Aliases can make a small text a tree without end. */
+/* Aliases can expand a small text into an infinite tree. */
 enum { MAX_SIZE = 1 << 20, MAX_DEPTH = 64 };
 
-/* Only in a document that has been loaded can aliases be followed: its nodes are turned back into events. */
+/* Converts the nodes of a loaded document back into events, because aliases can be resolved only after
+ * loading. */
 struct reader {
         struct yaml_source source;
         yaml_document_t *doc;
@@ -24,7 +25,7 @@ static int refuse(struct reader *r, int error, size_t line, const char *what) {
         return tmpl_error_set(r->e, error, "%s:%zu: %s", r->name, line, what);
 }
 
-/* NULL: the end. */
+/* Returns the next node of the open map or list, or NULL at its end. */
 static const yaml_node_t *next_node(struct reader *r, struct open *above) {
         const yaml_node_t *n = above->node;
         const yaml_node_item_t *item;
@@ -47,17 +48,18 @@ static int check(struct reader *r, const yaml_node_t *n, bool key, unsigned dept
         size_t line = n->start_mark.line + 1;
 
         if (key && !scalar)
-                return refuse(r, -EINVAL, line, "a key that is no scalar");
+                return refuse(r, -EINVAL, line, "a key must be a scalar");
         if (!key && (++r->nodes > TMPL_MAX_NODES || depth > MAX_DEPTH))
-                return refuse(r, -E2BIG, line, "nested too deep or too large");
+                return refuse(r, -E2BIG, line, "the document is too large or nested too deeply");
         if (scalar && memchr(n->data.scalar.value, '\0', n->data.scalar.length))
-                return refuse(r, -EINVAL, line, "a NUL byte");
+                return refuse(r, -EINVAL, line, "NUL bytes are not allowed");
         if (scalar && !key && strcmp((const char *)n->tag, YAML_DEFAULT_SCALAR_TAG) != 0)
-                return refuse(r, -EINVAL, line, "a tag; values must be plain YAML");
+                return refuse(r, -EINVAL, line, "YAML tags are not supported. Use a plain value");
         return 0;
 }
 
-/* Each value in one form, so that they can be compared as texts; a key is what is written. */
+/* Creates a scalar event. Values are normalized so that they can be compared as text; keys stay as
+ * written. */
 static int make_scalar(const yaml_node_t *n, bool key, yaml_event_t *ret) {
         struct tmpl_scalar s = { .type = YTYPE_STRING, .text = (const char *)n->data.scalar.value };
         char number[32];
@@ -105,14 +107,15 @@ static int check_key(struct yaml_source *source, const struct ynode *key, const 
         struct reader *r = (struct reader *)source;
 
         if (!strcmp(key->value, "<<"))
-                return refuse(r, -EINVAL, key->line, "a merge key (<<); write the keys out");
+                return refuse(r, -EINVAL, key->line,
+                              "merge keys (<<) are not supported. List the keys explicitly");
         if (first)
-                return tmpl_error_set(r->e, -EINVAL, "%s:%u: the key \"%.100s\" is there twice", r->name,
-                                      key->line, key->value);
+                return tmpl_error_set(r->e, -EINVAL, "%s:%u: duplicate key \"%.100s\"", r->name, key->line,
+                                      key->value);
         return 0;
 }
 
-/* 1: there was a document. */
+/* Reads one document. Returns 1 if there was one, 0 at the end, or a negative errno. */
 static int read_document(struct reader *r, yaml_parser_t *parser, struct ydocs *ret) {
         CLEANUP(ynode_freep) struct ynode *root = NULL;
         yaml_document_t doc;
@@ -123,7 +126,7 @@ static int read_document(struct reader *r, yaml_parser_t *parser, struct ydocs *
                 return parser->error == YAML_MEMORY_ERROR
                                ? -ENOMEM
                                : refuse(r, -EINVAL, parser->problem_mark.line + 1,
-                                        parser->problem ? parser->problem : "is not YAML");
+                                        parser->problem ? parser->problem : "invalid YAML");
         r->doc = &doc;
         if (yaml_document_get_root_node(&doc))
                 k = ynode_read(&r->source, &root);
@@ -143,7 +146,7 @@ int tmpl_docs_parse(const char *text, size_t size, const char *name, struct ydoc
 
         *ret = (struct ydocs){ 0 };
         if (size > MAX_SIZE)
-                return tmpl_error_set(e, -E2BIG, "%s: %zu bytes are too many", name, size);
+                return tmpl_error_set(e, -E2BIG, "%s: the input is too large (%zu bytes)", name, size);
         if (!yaml_parser_initialize(&parser))
                 return -ENOMEM;
         yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);
@@ -162,7 +165,7 @@ int tmpl_doc_parse(const char *text, size_t size, const char *name, struct ynode
         if (r < 0)
                 return r;
         if (docs.n != 1)
-                return tmpl_error_set(e, -EINVAL, "%s: holds %zu documents, not one", name, docs.n);
+                return tmpl_error_set(e, -EINVAL, "%s: expected one document, but found %zu", name, docs.n);
         *ret = TAKE_PTR(docs.items[0]);
         return 0;
 }

@@ -1,21 +1,21 @@
-/* Manifests, patches and component configurations as trees (templates/yaml.h), as Kubernetes' decoder takes
- * them: aliases stand for what they name, and a plain scalar has its value for a text (16 for 0x10, true for
- * yes). Refused are tags other than !!str, keys that are there twice or are no scalars, and merge keys
- * ("<<"). Internal. */
+/* A parser that turns manifests, patches and component configurations into trees (templates/yaml.h), as
+ * Kubernetes' decoder reads them. Aliases are resolved, and plain scalars are normalized (0x10 becomes 16,
+ * yes becomes true). It rejects tags other than !!str, duplicate keys, keys that are not scalars, and
+ * merge keys ("<<"). Internal. */
 #ifndef TEMPLATES_MANIFEST_H
 #define TEMPLATES_MANIFEST_H
 
 #include "templates/patch.h"
 #include "templates/yaml.h"
 
-enum { TMPL_MAX_NODES = 1 << 13 }; /* in all documents of a text */
+enum { TMPL_MAX_NODES = 1 << 13 }; /* the total for all documents of a text */
 
-/* All documents of a text but the empty ones; `name` stands for it in messages. ydocs_done() is due in every
- * case. -EINVAL, -E2BIG, -ENOMEM with *e filled. */
+/* Parses all non-empty documents of a text. `name` identifies the text in messages. Returns 0, or -EINVAL,
+ * -E2BIG or -ENOMEM with *e filled. Call ydocs_done() in every case. */
 int tmpl_docs_parse(const char *text, size_t size, const char *name, struct ydocs *ret, struct tmpl_error *e);
-/* The only document of a text. */
+/* Parses a text that must contain exactly one document. */
 int tmpl_doc_parse(const char *text, size_t size, const char *name, struct ynode **ret, struct tmpl_error *e);
-/* "a map", "a list", "null", ... */
+/* Returns the type of a node for messages: "a map", "a list", "null" and so on. */
 const char *tmpl_describe(const struct ynode *n);
 
 #endif

@@ -33,7 +33,7 @@ static bool has_extension(const char *name) {
         return size > 5 && (!strcmp(name + size - 5, ".yaml") || !strcmp(name + size - 5, ".json"));
 }
 
-/* What follows the target: a suffix without '.' and '+', then '+' and a type, then the extension. */
+/* Parses what follows the target: a suffix without '.' and '+', then '+' and a type, then the extension. */
 static int parse_type(const char *name, const char *rest, enum tmpl_patch_type *ret, struct tmpl_error *e) {
         size_t size;
 
@@ -49,15 +49,14 @@ static int parse_type(const char *name, const char *rest, enum tmpl_patch_type *
                 }
         return tmpl_error_set(
                 e, -EINVAL,
-                "%s: \"%.*s\" after the '+' is no type of patch; there are strategic, merge and "
-                "json",
-                name, (int)size, rest);
+                "%s: unknown patch type \"%.*s\" after the '+': expected strategic, merge or json", name,
+                (int)size, rest);
 }
 
 int tmpl_patch_name(const char *name, const char **ret_target, enum tmpl_patch_type *ret_type,
                     struct tmpl_error *e) {
         if (!has_extension(name))
-                return tmpl_error_set(e, -ENOENT, "%s: ends neither in .yaml nor in .json", name);
+                return tmpl_error_set(e, -ENOENT, "%s: the file name does not end in .yaml or .json", name);
         for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
                 size_t size = strlen(targets[i].name);
 
@@ -66,7 +65,7 @@ int tmpl_patch_name(const char *name, const char **ret_target, enum tmpl_patch_t
                 *ret_target = targets[i].name;
                 return parse_type(name, name + size, ret_type, e);
         }
-        return tmpl_error_set(e, -ENOENT, "%s: begins with the name of nothing that can be patched", name);
+        return tmpl_error_set(e, -ENOENT, "%s: the file name does not start with a known patch target", name);
 }
 
 int tmpl_patch_fail(struct tmpl_patching *p, const struct ynode *at, const char *fmt, ...) {
@@ -85,12 +84,12 @@ static int apply_document(struct tmpl_patching *p, enum tmpl_patch_type type, st
         if (type == TMPL_PATCH_JSON)
                 return tmpl_patch_json(p, target, patch);
         if (patch->kind != YNODE_MAP)
-                return tmpl_patch_fail(p, patch, "the patch is %s, not a map", tmpl_describe(patch));
+                return tmpl_patch_fail(p, patch, "the patch must be a map, not %s", tmpl_describe(patch));
         return type == TMPL_PATCH_MERGE ? tmpl_patch_merge(p, target, patch)
                                         : tmpl_patch_strategic(p, *target, patch);
 }
 
-/* What the target is, no patch can change. */
+/* The type of the target, which a patch must not change. */
 struct kind {
         char api_version[64], kind[64];
 };
@@ -111,10 +110,11 @@ static int check_result(struct tmpl_patching *p, const struct ynode *tree, const
         read_kind(tree, &now);
         if (!strcmp(now.api_version, kept->api_version) && !strcmp(now.kind, kept->kind))
                 return 0;
-        return tmpl_patch_fail(p, patch, "leaves no %s of %s", kept->kind, kept->api_version);
+        return tmpl_patch_fail(p, patch, "the patch must not change the kind (%s) or the apiVersion (%s)",
+                               kept->kind, kept->api_version);
 }
 
-/* Checks after each file, so that the value's line belongs to this file. */
+/* Checks the types after each patch file, so that the line of a wrong value refers to that file. */
 static int check_types(const char *file, const struct ynode *tree, struct tmpl_error *e) {
         char why[256];
         const struct ynode *wrong = tmpl_find_wrong_type(tree, why, sizeof why);
@@ -147,8 +147,8 @@ static const struct target *find_target(const struct tmpl_patch *patches, size_t
         return NULL;
 }
 
-/* Within their own limits patches can go beyond a text's: by a path of a JSON patch values come to lie
- * deeper, or below a key "<<"; aliases repeat long texts. Nobody could read that, so it is not made. */
+/* Rejects a result that cannot be parsed again. Valid patches can produce one: a JSON patch path can nest
+ * values too deeply or create a "<<" key, and aliases can repeat long texts. */
 static int check_readable(const char *name, const char *text, size_t size, struct tmpl_error *e) {
         CLEANUP(ynode_freep) struct ynode *tree = NULL;
         char patched[64];

@@ -1,10 +1,10 @@
-/* Patches of rendered objects, as kubeadm's `patches` directory has them: strategic merge, JSON merge (RFC
- * 7386) and JSON patch (RFC 6902). Pure: names and texts in, text out.
+/* Patches for rendered objects, as in kubeadm's `patches` directory: strategic merge, JSON merge (RFC
+ * 7386) and JSON patch (RFC 6902). Pure: it takes names and texts and returns text.
  *
- * Strategic merge knows which lists of a Pod and of a Deployment are merged by a key (containers by name,
- * their ports by containerPort, ...); all others are replaced. Directives: "$patch: delete", "$patch:
- * replace",
- * "$retainKeys", "$deleteFromPrimitiveList/..."; "$setElementOrder/..." is ignored. */
+ * Strategic merge knows which lists of a Pod or Deployment are merged by a key (containers by name, their
+ * ports by containerPort, and so on). All other lists are replaced. The supported directives are "$patch"
+ * (delete or replace), "$retainKeys" and "$deleteFromPrimitiveList/...". "$setElementOrder/..." is
+ * ignored. */
 #ifndef TEMPLATES_PATCH_H
 #define TEMPLATES_PATCH_H
 
@@ -17,24 +17,25 @@ struct tmpl_error {
 
 enum tmpl_patch_type { TMPL_PATCH_STRATEGIC, TMPL_PATCH_MERGE, TMPL_PATCH_JSON };
 
-/* One file: any number of documents. Borrowed. */
+/* One patch file, with any number of documents. All pointers are borrowed. */
 struct tmpl_patch {
-        const char *target; /* "kube-apiserver"; patch.c has them */
+        const char *target; /* such as "kube-apiserver"; see the list in patch.c */
         enum tmpl_patch_type type;
         const char *file; /* for messages */
         const char *text;
         size_t size;
 };
 
-/* TARGET[SUFFIX][+TYPE].yaml or .json, the name without a directory. *ret_target is static. -ENOENT: no
- * patch, to be reported and ignored; -EINVAL: meant as one, but the type after '+' is none. *e says why. */
+/* Parses a file name without a directory: TARGET[SUFFIX][+TYPE].yaml or .json. *ret_target is static.
+ * Returns -ENOENT if the file is not a patch, which the caller should report and ignore, and -EINVAL if
+ * the type after '+' is unknown. *e has the reason as "NAME: REASON". */
 int tmpl_patch_name(const char *name, const char **ret_target, enum tmpl_patch_type *ret_type,
                     struct tmpl_error *e);
 
-/* Those of the patches that are for `target`, in their order, to the one document in *text (malloc'ed,
- * replaced on success, its keys sorted as kubeadm writes them). Without one nothing is changed. What comes of
- * them can be read again, or is refused.
- * -EINVAL: *e names file, line and path; -E2BIG: likewise; -ENOMEM. */
+/* Applies the patches for `target`, in order, to the single document in the malloc'ed *text. On success,
+ * *text is replaced with the result, whose keys are sorted as kubeadm writes them. Nothing changes if no
+ * patch is for `target`. A result that cannot be parsed again is rejected. Returns -ENOMEM, or -EINVAL or
+ * -E2BIG with the file, line and path in *e. */
 int tmpl_patch_apply(const struct tmpl_patch *patches, size_t n, const char *target, char **text,
                      size_t *size, struct tmpl_error *e);
 

@@ -2,12 +2,12 @@
 #include "templates/patch_priv.h"
 #include <errno.h>
 
-/* A place: an entry of a map, or an item of a list. */
+/* The location that a pointer refers to: an entry of a map, or an item of a list. */
 struct place {
         struct ynode *parent; /* NULL: the whole document */
-        char *key;            /* of a map; owned */
-        size_t index;         /* of a list; n: past the end */
-        struct ynode *item;   /* NULL: nothing is there */
+        char *key;            /* in a map; owned */
+        size_t index;         /* in a list; n: past the end */
+        struct ynode *item;   /* NULL: no value at this location */
 };
 
 static void place_done(struct place *place) {
@@ -16,11 +16,12 @@ static void place_done(struct place *place) {
 
 struct op {
         struct tmpl_patching *p;
-        const struct ynode *node; /* of the patch, to blame */
+        const struct ynode *node; /* the operation in the patch, for errors */
         struct ynode **target;
 };
 
-/* RFC 6901 section 4: "~1" is '/', "~0" is '~'; any other '~' is an error. NULL with errno. */
+/* Unescapes a token (RFC 6901 section 4): "~1" is '/', "~0" is '~', and any other '~' is an error. Returns
+ * NULL and sets errno on failure. */
 static char *unescape(const char *token, size_t size) {
         char *key = malloc(size + 1), *to = key;
 
@@ -43,7 +44,8 @@ static char *unescape(const char *token, size_t size) {
         return key;
 }
 
-/* RFC 6901 section 4: digits without a leading zero, or '-' for the place past the last item. */
+/* Parses a list index (RFC 6901 section 4): digits without a leading zero, or '-' for the position after
+ * the last item. */
 static bool parse_index(const char *token, const struct ynode *list, size_t *ret) {
         size_t digits = strspn(token, "0123456789");
 
@@ -57,7 +59,7 @@ static bool parse_index(const char *token, const struct ynode *list, size_t *ret
         return *ret <= list->n;
 }
 
-/* One step down from place->item. */
+/* Descends one level from place->item. */
 static int step(struct op *op, const char *token, size_t size, struct place *place) {
         CLEANUP(freep) char *key = unescape(token, size);
         struct ynode *at = place->item;
@@ -66,7 +68,9 @@ static int step(struct op *op, const char *token, size_t size, struct place *pla
                 return errno == ENOMEM ? -ENOMEM
                                        : tmpl_patch_fail(op->p, op->node, "a '~' must be followed by 0 or 1");
         if (!at || at->kind == YNODE_SCALAR)
-                return tmpl_patch_fail(op->p, op->node, "there is nothing above \"%.*s\"", (int)size, token);
+                return tmpl_patch_fail(op->p, op->node,
+                                       "the parent of \"%.*s\" does not exist, or is not a map or list",
+                                       (int)size, token);
         place->parent = at;
         free(place->key);
         place->key = NULL;
@@ -76,8 +80,8 @@ static int step(struct op *op, const char *token, size_t size, struct place *pla
                 return 0;
         }
         if (!parse_index(key, at, &place->index))
-                return tmpl_patch_fail(op->p, op->node, "\"%s\" is no place in a list of %zu items", key,
-                                       at->n);
+                return tmpl_patch_fail(op->p, op->node, "\"%s\" is not a valid index for a list of %zu items",
+                                       key, at->n);
         place->item = place->index < at->n ? at->items[place->index] : NULL;
         return 0;
 }
@@ -101,11 +105,11 @@ static int find_existing(struct op *op, const char *pointer, struct place *ret) 
         int r = find(op, pointer, ret);
 
         if (r == 0 && !ret->item)
-                return tmpl_patch_fail(op->p, op->node, "nothing is at %s", pointer);
+                return tmpl_patch_fail(op->p, op->node, "the path %s does not exist", pointer);
         return r;
 }
 
-/* Takes `value`. */
+/* Stores `value` at the location, and takes ownership of it. */
 static int put(struct op *op, const struct place *place, struct ynode *value, bool replace) {
         if (!value)
                 return -ENOMEM;
@@ -153,7 +157,7 @@ static int op_remove(struct op *op, const char *path, const char *from, const st
         if (r < 0)
                 return r;
         if (!place.parent)
-                return tmpl_patch_fail(op->p, op->node, "the whole cannot be removed");
+                return tmpl_patch_fail(op->p, op->node, "cannot remove the whole document");
         ynode_free(cut(&place));
         return 0;
 }
@@ -164,11 +168,12 @@ static int op_test(struct op *op, const char *path, const char *from, const stru
 
         (void)from;
         if (r == 0 && !ynode_equal(place.item, value))
-                return tmpl_patch_fail(op->p, op->node, "the test of %s failed: it is another value", path);
+                return tmpl_patch_fail(op->p, op->node, "the test operation failed: %s has a different value",
+                                       path);
         return r;
 }
 
-/* Copies of copies could grow without end. */
+/* Limits the size of the result, which repeated copy operations could grow without bound. */
 static int check_growth(struct op *op, const struct ynode *copy) {
         if (ynode_count(*op->target) + ynode_count(copy) <= TMPL_MAX_NODES)
                 return 0;
@@ -190,7 +195,7 @@ static int op_copy(struct op *op, const char *path, const char *from, const stru
         return op_add(op, path, NULL, copy);
 }
 
-/* RFC 6902 section 4.4: nothing can be moved into itself. */
+/* Moves a value. A value cannot be moved into itself (RFC 6902 section 4.4). */
 static int op_move(struct op *op, const char *path, const char *from, const struct ynode *value) {
         CLEANUP(place_done) struct place source;
         CLEANUP(ynode_freep) struct ynode *item = NULL;
@@ -201,8 +206,8 @@ static int op_move(struct op *op, const char *path, const char *from, const stru
         if (r < 0)
                 return r;
         if (!source.parent || (!strncmp(path, from, size) && path[size] == '/'))
-                return tmpl_patch_fail(op->p, op->node, "%s cannot be moved into itself",
-                                       *from ? from : "all");
+                return tmpl_patch_fail(op->p, op->node, "cannot move %s into itself",
+                                       *from ? from : "the whole document");
         item = cut(&source);
         return op_add(op, path, NULL, item);
 }
@@ -217,12 +222,12 @@ static const struct {
         { "copy", op_copy, false, true },       { "test", op_test, true, false },
 };
 
-/* A member that must be a string. */
+/* Reads a member of the operation that must be a string. */
 static int get_text(struct op *op, const char *name, const char **ret) {
         const struct ynode *member = ynode_get(op->node, name);
 
         if (!member || member->kind != YNODE_SCALAR || member->type != YTYPE_STRING)
-                return tmpl_patch_fail(op->p, op->node, "\"%s\" is missing, or no string", name);
+                return tmpl_patch_fail(op->p, op->node, "\"%s\" is missing or is not a string", name);
         *ret = member->value;
         return 0;
 }
@@ -245,7 +250,7 @@ static int run(struct op *op) {
                 return ops[i].run(op, path, from, value);
         }
         return tmpl_patch_fail(op->p, op->node,
-                               "\"%s\" is no operation; there are add, remove, replace, move, copy and test",
+                               "unknown operation \"%s\": expected add, remove, replace, move, copy or test",
                                name);
 }
 
@@ -253,7 +258,7 @@ int tmpl_patch_json(struct tmpl_patching *p, struct ynode **target, const struct
         int r = 0;
 
         if (patch->kind != YNODE_LIST)
-                return tmpl_patch_fail(p, patch, "a JSON patch is a list of operations, not %s",
+                return tmpl_patch_fail(p, patch, "a JSON patch must be a list of operations, not %s",
                                        tmpl_describe(patch));
         for (size_t i = 0; i < patch->n && r == 0; i++) {
                 struct op op = { p, patch->items[i], target };

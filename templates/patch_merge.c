@@ -1,7 +1,8 @@
-/* JSON merge patch, RFC 7386 section 2: null removes, a map is merged, all else replaces. */
+/* JSON merge patch (RFC 7386 section 2): null removes a key, a map is merged, and any other value replaces
+ * the old one. */
 #include "templates/patch_priv.h"
 
-/* Without the nulls, which say what to remove and are no values. Lists keep theirs. */
+/* Removes the nulls from maps, where they mean deletion and are not values. Lists keep their nulls. */
 static void drop_nulls(struct ynode *tree) {
         for (size_t i = tree->kind == YNODE_MAP ? tree->n : 0; i-- > 0;)
                 if (ynode_is_null(tree->items[i]))

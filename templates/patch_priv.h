@@ -1,4 +1,4 @@
-/* One patch document on one tree. Internal. */
+/* The application of one patch document to one tree. Internal. */
 #ifndef TEMPLATES_PATCH_PRIV_H
 #define TEMPLATES_PATCH_PRIV_H
 
@@ -7,15 +7,16 @@
 
 struct tmpl_patching {
         const char *file;
-        struct tmpl_path path; /* where in the target the patch is at work */
-        bool lists_by_key;     /* of a Pod or of what holds one: some lists are merged by a key */
+        struct tmpl_path path; /* the current position in the target */
+        bool lists_by_key;     /* the target is or contains a Pod, so some lists are merged by a key */
         struct tmpl_error *e;
 };
 
-/* "FILE:LINE: PATH: ..." into the error; -EINVAL. */
+/* Sets the error to "FILE:LINE: PATH: ..." and returns -EINVAL. */
 int tmpl_patch_fail(struct tmpl_patching *p, const struct ynode *at, const char *fmt, ...) PRINTF_LIKE(3, 4);
 
-/* The patch is consumed: what of it becomes part of the target is taken out of it and leaves NULL. */
+/* Apply a patch. The two merge functions consume it: nodes that move into the target become NULL in the
+ * patch. */
 int tmpl_patch_strategic(struct tmpl_patching *p, struct ynode *target, struct ynode *patch);
 int tmpl_patch_merge(struct tmpl_patching *p, struct ynode **target, struct ynode *patch);
 int tmpl_patch_json(struct tmpl_patching *p, struct ynode **target, const struct ynode *patch);

@@ -1,5 +1,5 @@
-/* Kubernetes' strategic merge patch, as far as patches of static pods, of Deployments and of the kubelet's
- * configuration can meet it. */
+/* Kubernetes' strategic merge patch, limited to what patches of static pods, Deployments and the kubelet's
+ * configuration need. */
 #include "templates/patch_priv.h"
 #include <errno.h>
 
@@ -8,9 +8,9 @@
 #define SET_ORDER   "$setElementOrder/"
 #define DELETE_FROM "$deleteFromPrimitiveList/"
 
-/* The lists that are merged, and the key that tells their items apart (NULL: scalars, a set). Source: the
- * patchStrategy and patchMergeKey tags of Pod and Deployment in k8s.io/api. Others, tolerations among them,
- * are replaced as a whole. A name means the same list wherever it stands in these objects. */
+/* The lists that are merged, and the key that identifies their items (NULL: a set of scalars). The source
+ * is the patchStrategy and patchMergeKey tags of Pod and Deployment in k8s.io/api. Other lists, including
+ * tolerations, are replaced as a whole. A name means the same list wherever it occurs in these objects. */
 static const struct merged_list {
         const char *name, *key;
 } merged_lists[] = {
@@ -49,8 +49,8 @@ static bool is_directive(const char *key) {
         return !strcmp(key, RETAIN_KEYS) || begins(key, SET_ORDER) || begins(key, DELETE_FROM);
 }
 
-/* What is taken as it is: without directives, and without nulls, which say what to remove. A map that is
- * itself one big directive is nothing at all: false. */
+/* Prepares a value that is copied into the target by removing directives, and nulls, which mean deletion.
+ * Returns false for a map with "$patch", which must be dropped entirely. */
 static bool clean(struct ynode *tree) {
         if (tree->kind == YNODE_MAP && ynode_get(tree, DIRECTIVE))
                 return false;
@@ -64,7 +64,7 @@ static bool clean(struct ynode *tree) {
         return true;
 }
 
-/* The index of the item whose key is `value`, or n. */
+/* Returns the index of the item whose key is `value`, or list->n if there is none. */
 static size_t find_item(const struct ynode *list, const char *key, const struct ynode *value) {
         size_t i = 0;
 
@@ -84,17 +84,18 @@ static int check_items(struct tmpl_patching *p, const struct ynode *list, const 
                 if (!key && item->kind == YNODE_SCALAR)
                         continue;
                 if (!key)
-                        return tmpl_patch_fail(p, item, "must be a scalar, not %s", tmpl_describe(item));
-                if (item->kind != YNODE_MAP)
-                        return tmpl_patch_fail(p, item, "must be a map with a \"%s\", not %s", key,
+                        return tmpl_patch_fail(p, item, "each item must be a scalar, not %s",
                                                tmpl_describe(item));
+                if (item->kind != YNODE_MAP)
+                        return tmpl_patch_fail(p, item, "each item must be a map with the key \"%s\", not %s",
+                                               key, tmpl_describe(item));
                 if (!ynode_get(item, key) && !ynode_get(item, DIRECTIVE))
-                        return tmpl_patch_fail(p, item, "\"%s\" is missing, by which these are merged", key);
+                        return tmpl_patch_fail(p, item, "the item is missing its merge key \"%s\"", key);
         }
         return 0;
 }
 
-/* "$patch" in an item of a list. */
+/* Applies "$patch" in an item of a list. */
 static int item_directive(struct tmpl_patching *p, struct ynode *list, const struct ynode *item,
                           const char *key, bool *replace) {
         const struct ynode *directive = ynode_get(item, DIRECTIVE), *value = ynode_get(item, key);
@@ -108,13 +109,13 @@ static int item_directive(struct tmpl_patching *p, struct ynode *list, const str
                 return tmpl_patch_fail(p, directive, DIRECTIVE " must be delete or replace here, not \"%s\"",
                                        word);
         if (!value)
-                return tmpl_patch_fail(p, item, "\"%s\" of what is to be deleted is missing", key);
+                return tmpl_patch_fail(p, item, "the item to delete is missing its merge key \"%s\"", key);
         for (size_t i; (i = find_item(list, key, value)) < list->n;)
                 ynode_free(ynode_cut(list, i));
         return 0;
 }
 
-/* The directives among the items are acted on and taken out. */
+/* Applies the items of the patch that are directives, and removes them from the patch. */
 static int list_directives(struct tmpl_patching *p, struct ynode *list, struct ynode *patch,
                            const char *key) {
         bool replace = false;
@@ -150,8 +151,9 @@ static size_t position(const struct ynode *list, const struct ynode *item) {
         return i;
 }
 
-/* The items that the patch names come in its order, new ones (from n_old on) as early as they can; the
- * others keep theirs among themselves and before those that followed them. */
+/* Reorders a merged list. The items that the patch names follow the order of the patch, with new items
+ * (from index n_old) as early as possible. The other items keep their relative order, and stay before the
+ * items that followed them. */
 static int reorder(struct ynode *list, size_t n_old, struct ynode *const *order, size_t n_order) {
         struct ynode **sorted = calloc(list->n + 1, sizeof *sorted);
         size_t left = 0, right = 0;
@@ -176,7 +178,7 @@ static int reorder(struct ynode *list, size_t n_old, struct ynode *const *order,
         return 0;
 }
 
-/* One item of the patch, taken, into the list; *ret: where it is now. */
+/* Merges one item of the patch into the list, and takes ownership of it. *ret is the resulting list item. */
 static int merge_item(struct tmpl_patching *p, struct ynode *list, struct ynode *item, const char *key,
                       struct ynode **ret) {
         CLEANUP(ynode_freep) struct ynode *owned = item;
@@ -237,7 +239,7 @@ static int merge_value(struct tmpl_patching *p, struct ynode *target, const char
         struct ynode *old = ynode_get(target, key);
 
         if (old && !ynode_is_null(old) && old->kind != value->kind)
-                return tmpl_patch_fail(p, value, "is %s and cannot become %s", tmpl_describe(old),
+                return tmpl_patch_fail(p, value, "cannot replace %s with %s", tmpl_describe(old),
                                        tmpl_describe(value));
         if (old && value->kind == YNODE_MAP && old->kind == YNODE_MAP)
                 return merge_map(p, old, value);
@@ -246,14 +248,14 @@ static int merge_value(struct tmpl_patching *p, struct ynode *target, const char
         return clean(value) ? ynode_put(target, key, TAKE_PTR(owned)) : 0;
 }
 
-/* One entry of the patch, whose value is taken. */
+/* Merges one entry of the patch, and takes ownership of its value. */
 static int merge_entry(struct tmpl_patching *p, struct ynode *target, const char *key, struct ynode *value) {
         size_t before;
         int r;
 
         if (ynode_is_null(value) || is_directive(key)) {
                 r = begins(key, DELETE_FROM) ? delete_from(p, target, key + strlen(DELETE_FROM), value) : 0;
-                ynode_free(ynode_take(target, key)); /* a directive is none of its keys */
+                ynode_free(ynode_take(target, key)); /* a directive is never a key of the target */
                 ynode_free(value);
                 return r;
         }
@@ -263,7 +265,7 @@ static int merge_entry(struct tmpl_patching *p, struct ynode *target, const char
         return r;
 }
 
-/* "$retainKeys": of the target only these stay; the patch may give no others. */
+/* Applies "$retainKeys": the target keeps only the listed keys, and the patch must not set any others. */
 static int retain_keys(struct tmpl_patching *p, struct ynode *target, const struct ynode *patch) {
         const struct ynode *keys = ynode_get(patch, RETAIN_KEYS);
 
@@ -288,7 +290,7 @@ static int retain_keys(struct tmpl_patching *p, struct ynode *target, const stru
         return 0;
 }
 
-/* "$patch" in a map: the target's entries go, and with `replace` the patch's come instead. */
+/* Applies "$patch" in a map: removes the target's entries and, for `replace`, adds those of the patch. */
 static int map_directive(struct tmpl_patching *p, struct ynode *target, struct ynode *patch) {
         const struct ynode *directive = ynode_get(patch, DIRECTIVE);
         const char *word = directive->value ? directive->value : "";

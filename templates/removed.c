@@ -101,7 +101,7 @@ static const char etcd_renamed[] =
         "enable-distributed-tracing memory-mlock peer-skip-client-san-verification snapshot-catchup-entries "
         "warning-apply-duration watch-progress-notify-interval";
 
-/* etcd's gates and what they were called as flags, without "experimental-". */
+/* etcd's feature gates and their former flags, without "experimental-". */
 static const struct {
         const char *flag, *gate;
 } etcd_gates[] = {

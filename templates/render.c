@@ -51,7 +51,7 @@ static int expand(const struct tmpl_data *data, enum tmpl_component component, c
         return r;
 }
 
-/* The configuration of kubelet or kube-proxy, merged. */
+/* Merges the operator's configuration of the kubelet or kube-proxy with the defaults. */
 static int merge(const struct output *o, const struct tmpl_values *v, struct ynode **ret, tmpl_warn_fn warn,
                  void *userdata, struct tmpl_error *e) {
         bool proxy = o->component == TMPL_PROXY;
@@ -71,7 +71,8 @@ static int merge(const struct output *o, const struct tmpl_values *v, struct yno
                                ret, e);
 }
 
-/* What nodes take from the cluster's ConfigMap: kubeadm before 1.31 looked for no resolver on them. */
+/* Adds resolvConf to the cluster's ConfigMap. Before 1.31, nodes take it from there, because kubeadm does
+ * not detect the resolver on each node. */
 static int add_shared_resolver(const struct tmpl_values *v, struct ynode *config) {
         if (!v->resolv_conf || ynode_get(config, "resolvConf") ||
             tmpl_version_has(v->kubernetes_version, NULL, 0, TMPL_NODE_RESOLVER))
@@ -115,7 +116,7 @@ static int render_flags(const struct output *o, const struct tmpl_values *v, cha
         return tmpl_kubelet_flags(v, ret, ret_size, e);
 }
 
-/* path NULL: belongs in a ConfigMap. */
+/* An output whose path is NULL belongs in a ConfigMap. */
 static const struct output outputs[] = {
         { "etcd", "etcd.yaml", "/etc/kubernetes/manifests/etcd.yaml", TMPL_ETCD, 0600, render_pod },
         { "kube-apiserver", "kube-apiserver.yaml", "/etc/kubernetes/manifests/kube-apiserver.yaml",
@@ -151,7 +152,7 @@ const char *tmpl_path(const char *name, unsigned *ret_mode) {
         return o ? o->path : NULL;
 }
 
-/* Of the kubelet, or the others. */
+/* Returns the name of the i-th kubelet file or the i-th static pod. */
 static const char *nth_file(bool kubelet, size_t i) {
         for (size_t k = 0; k < ARRAY_SIZE(outputs); k++)
                 if (outputs[k].path && (outputs[k].component == TMPL_KUBELET) == kubelet && i-- == 0)
@@ -199,6 +200,6 @@ int tmpl_render(const char *name, const struct tmpl_values *v, char **ret, size_
         if ((r = tmpl_values_check(v, e)) < 0)
                 return r;
         if (!tmpl_wanted(name, v))
-                return tmpl_error_set(e, -ENOENT, "%s: this configuration has no such file", name);
+                return tmpl_error_set(e, -ENOENT, "%s: this configuration does not use the file", name);
         return o->render(o, v, ret, ret_size, e);
 }

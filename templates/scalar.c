@@ -8,7 +8,7 @@ static bool is_one_of(const char *value, const char *const *words) {
         return false;
 }
 
-/* Digits of `set` and underscores, at least one digit. */
+/* Returns true if s consists of underscores and at least one digit from `set`. */
 static bool all_digits(const char *s, const char *set) {
         bool digit = false;
 

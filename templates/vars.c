@@ -9,7 +9,7 @@
 
 enum { CONTROL_PLANE_TIMEOUT_S = 240, PROBE_PERIOD_S = 10 };
 
-/* Where a name's value is: a pointer inside struct tmpl_values or inside struct tmpl_vars. */
+/* The location of a variable's value: a pointer field in struct tmpl_values or in struct tmpl_vars. */
 #define VALUE(n)                                                                                             \
         { #n, 0, offsetof(struct tmpl_values, n) }
 #define VAR(n)                                                                                               \
@@ -110,7 +110,7 @@ bool tmpl_vars_sort_args(const struct tmpl_vars *vars) {
         return !tmpl_vars_has(vars, TMPL_EXTRA_ARGS_LAST);
 }
 
-/* An address that means "all of them" names no host to probe: the kubelet then takes the pod's. */
+/* Sets the host to probe. For a wildcard address it stays unset, and the kubelet then probes the pod IP. */
 static int set_probe_host(struct tmpl_vars *vars, const char *address) {
         if (!strcmp(address, "0.0.0.0") || !strcmp(address, "::"))
                 return 0;
@@ -126,7 +126,8 @@ static int init_apiserver(struct tmpl_vars *vars) {
         return tmpl_vars_etcd_client(vars);
 }
 
-/* Controller manager and scheduler listen on loopback, unless told otherwise. */
+/* Initializes the controller manager or the scheduler, which listen on loopback unless configured
+ * otherwise. */
 static int init_loopback(struct tmpl_vars *vars, const struct tmpl_extra *extra) {
         const char *address = tmpl_extra_arg(extra, "bind-address");
 
@@ -134,7 +135,8 @@ static int init_loopback(struct tmpl_vars *vars, const struct tmpl_extra *extra)
         return set_probe_host(vars, address ? address : "127.0.0.1");
 }
 
-/* With the CA's key elsewhere, the signer of kube-controller-manager is told of no pair, and stays off. */
+/* Initializes kube-controller-manager. With an external CA, it gets no signing certificate or key, which
+ * disables its signer. */
 static int init_controller_manager(struct tmpl_vars *vars) {
         const struct tmpl_values *v = vars->v;
 
@@ -150,7 +152,7 @@ static int init_controller_manager(struct tmpl_vars *vars) {
         return init_loopback(vars, &v->controller_manager);
 }
 
-/* What every component has. */
+/* Computes the variables that all components share. */
 static int init_common(struct tmpl_vars *vars) {
         const struct tmpl_values *v = vars->v;
         unsigned timeout = v->control_plane_timeout_s ? v->control_plane_timeout_s : CONTROL_PLANE_TIMEOUT_S;

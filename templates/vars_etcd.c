@@ -1,4 +1,4 @@
-/* What depends on etcd: where it runs, which version it is, where it is probed. */
+/* The template variables that depend on etcd: its location, its version and its probe address. */
 #include "templates/images.h"
 #include "templates/vars.h"
 #include <errno.h>
@@ -13,7 +13,7 @@ static int is_port(const char *s) {
         return *s >= '0' && *s <= '9' && !*end && port > 0 && port <= 65535;
 }
 
-/* The host and the port of `size` bytes of "host[:port]" or "[host][:port]", as far as there are any. */
+/* Sets the probe's host and port, if present, from `size` bytes of "host[:port]" or "[host][:port]". */
 static void set_authority(struct tmpl_vars *vars, const char *s, size_t size) {
         int bracket = size && *s == '[';
         const char *end = s + size, *host = s + bracket, *port;
@@ -30,7 +30,7 @@ static void set_authority(struct tmpl_vars *vars, const char *s, size_t size) {
                 vars->probe_port = strndup(port + 1, (size_t)(end - port - 1));
 }
 
-/* etcd is probed where its metrics are: the first of --listen-metrics-urls. */
+/* Sets the probe to etcd's metrics address, which is the first of --listen-metrics-urls. */
 static int set_probe(struct tmpl_vars *vars, const char *urls) {
         static const char *const schemes[][2] = { { "http://", "HTTP" }, { "https://", "HTTPS" } };
 
@@ -53,7 +53,7 @@ static int set_probe(struct tmpl_vars *vars, const char *urls) {
         return vars->probe_host && vars->probe_port ? 0 : -ENOMEM;
 }
 
-/* Is the image's tag a semantic version from 3.6.0 on? As such, 3.6.0-0 comes before 3.6.0. */
+/* Returns true if the image tag is the semantic version 3.6.0 or later. 3.6.0-0 sorts before 3.6.0. */
 static bool is_36(const char *tag) {
         unsigned major, minor, patch;
         int n = 0;
@@ -87,7 +87,7 @@ int tmpl_vars_etcd(struct tmpl_vars *vars) {
         return set_probe(vars, tmpl_extra_arg(&v->etcd, "listen-metrics-urls"));
 }
 
-/* The administrator's etcd: certificate and key are only given together. */
+/* Sets the client variables for an external etcd. The certificate and key are set only together. */
 static int external_client(struct tmpl_vars *vars) {
         const struct tmpl_values *v = vars->v;
 

@@ -11,12 +11,15 @@
 #define V36 (V35 | TMPL_NO_FLEXVOLUME | TMPL_ETCD_36_ALWAYS | TMPL_EXTRA_ARGS_LAST)
 #define V37 (V36 | TMPL_PROXY_MODE)
 
-/* Sources: 1.31 to 1.36: kubeadm's source of those releases (cmd/kubeadm/app/constants, phases, features,
- * util) and their changelogs; 1.36.2 was also run. 1.37: the changelog up to 1.37.3, kubeadm's constants, and
- * public manifests of 1.37.2. 1.29 and 1.30: `kubeadm config images list` as published
- * for 1.29.0 to 1.29.6, 1.29.9, 1.29.13, 1.30.0 to 1.30.2, 1.30.4, 1.30.5 and 1.30.14, and public manifests
- * of both; the patch levels between take the earlier row. The order of extra arguments was changed
- * in 1.32.12, 1.33.8, 1.34.4, 1.35.1 and 1.36.0 alike. Ascending. */
+/* The rows are in ascending order. Sources:
+ * - 1.31 to 1.36: the kubeadm source code of those releases (cmd/kubeadm/app/constants, phases, features,
+ *   util) and their changelogs. kubeadm 1.36.2 was also run.
+ * - 1.37: the changelog up to 1.37.3, kubeadm's constants, and public manifests of 1.37.2.
+ * - 1.29 and 1.30: public manifests, and the published output of `kubeadm config images list` for 1.29.0
+ *   to 1.29.6, 1.29.9, 1.29.13, 1.30.0 to 1.30.2, 1.30.4, 1.30.5 and 1.30.14. The patch levels in between
+ *   use the earlier row.
+ *
+ * The order of extra arguments changed in 1.32.12, 1.33.8, 1.34.4, 1.35.1 and 1.36.0. */
 static const struct tmpl_version versions[] = {
         /* minor and patch, etcd, CoreDNS, pause, the oldest external etcd, traits */
         { 29, 0, "3.5.10-0", "v1.11.1", "3.9", "3.4.13", 0 },
@@ -45,7 +48,7 @@ static const struct tmpl_version versions[] = {
 
 enum { N_VERSIONS = sizeof versions / sizeof *versions };
 
-/* From Kubernetes' schedule of releases, and the changelog of 1.37. */
+/* The newest known patch levels, from Kubernetes' release schedule and the changelog of 1.37. */
 static const struct {
         unsigned minor, patch;
 } newest[] = {
@@ -53,11 +56,11 @@ static const struct {
         { 34, 12 }, { 35, 9 },  { 36, 5 },  { 37, 3 },
 };
 
-/* From etcd's pages on upgrades. kubeadm makes neither stop. */
+/* The intermediate versions from etcd's upgrade guides. kubeadm uses neither of them. */
 static const struct {
         unsigned minor;
         const char *tag;
-} bridges[] = {
+} intermediates[] = {
         { 5, "3.5.32-0" },
         { 6, "3.6.11-0" },
 };
@@ -167,9 +170,9 @@ unsigned tmpl_patch_newest(unsigned minor) {
 }
 
 const char *tmpl_etcd_intermediate(unsigned minor) {
-        for (size_t i = 0; i < sizeof bridges / sizeof *bridges; i++)
-                if (bridges[i].minor == minor)
-                        return bridges[i].tag;
+        for (size_t i = 0; i < sizeof intermediates / sizeof *intermediates; i++)
+                if (intermediates[i].minor == minor)
+                        return intermediates[i].tag;
         return NULL;
 }
 

@@ -1,6 +1,6 @@
-/* What differs between the versions of Kubernetes that can be rendered, each as the kubeadm of that very
- * version does it. One table: the range of versions, their images, kubeadm's feature gates. Where a row comes
- * from is said there; removed.h has what a version no longer takes. */
+/* The differences between the supported Kubernetes versions, each matching the kubeadm of the same
+ * version: the version range, the images and kubeadm's feature gates. versions.c cites the source of each
+ * row, and removed.h lists what a version no longer accepts. */
 #ifndef TEMPLATES_VERSIONS_H
 #define TEMPLATES_VERSIONS_H
 
@@ -8,33 +8,32 @@
 #include <stddef.h>
 
 enum tmpl_trait {
-        TMPL_ETCD_LIVEZ = 1 << 0, /* etcd is probed at /livez and /readyz, before at /health */
-        TMPL_V1BETA4 = 1 << 1,    /* kubeadm-config holds a ClusterConfiguration of v1beta4, before v1beta3 */
-        TMPL_SCHEDULER_LIVEZ = 1 << 2, /* kube-scheduler at /livez and /readyz, before at /healthz */
-        TMPL_LOCAL_KUBELET =
-                1 << 3,           /* a master's kubelet talks to its own API server, before to the endpoint */
-        TMPL_PROBE_PORT = 1 << 4, /* probes name their port */
-        TMPL_ETCD_36 = 1 << 5,    /* etcd's newer flags, where the image is of 3.6 */
-        TMPL_INSTANCE_CONFIG = 1 << 6,  /* the CRI socket is in instance-config.yaml, before a flag */
-        TMPL_NO_PAUSE_FLAG = 1 << 7,    /* the kubelet has no --pod-infra-container-image any more */
+        TMPL_ETCD_LIVEZ = 1 << 0,       /* etcd is probed at /livez and /readyz instead of /health */
+        TMPL_V1BETA4 = 1 << 1,          /* kubeadm-config uses v1beta4 instead of v1beta3 */
+        TMPL_SCHEDULER_LIVEZ = 1 << 2,  /* kube-scheduler is probed at /livez and /readyz, not /healthz */
+        TMPL_LOCAL_KUBELET = 1 << 3,    /* a master's kubelet uses the local API server, not the endpoint */
+        TMPL_PROBE_PORT = 1 << 4,       /* probes refer to their port by name */
+        TMPL_ETCD_36 = 1 << 5,          /* etcd's newer flags, if the image is 3.6 or later */
+        TMPL_INSTANCE_CONFIG = 1 << 6,  /* the CRI socket is in instance-config.yaml, not in a flag */
+        TMPL_NO_PAUSE_FLAG = 1 << 7,    /* the kubelet has no --pod-infra-container-image */
         TMPL_NO_FLEXVOLUME = 1 << 8,    /* kube-controller-manager mounts no flexvolume directory */
-        TMPL_ETCD_36_ALWAYS = 1 << 9,   /* etcd's newer flags, whatever the image */
-        TMPL_EXTRA_ARGS_LAST = 1 << 10, /* extra arguments follow in their order, before all were sorted */
-        TMPL_PKI_PARTS = 1 << 11,       /* two directories of /etc/pki are mounted, before the whole of it */
-        TMPL_DNS_UNCACHED = 1 << 12,    /* CoreDNS' cache leaves the cluster's own names out */
+        TMPL_ETCD_36_ALWAYS = 1 << 9,   /* etcd's newer flags, regardless of the image */
+        TMPL_EXTRA_ARGS_LAST = 1 << 10, /* extra arguments are appended in order, not sorted */
+        TMPL_PKI_PARTS = 1 << 11,       /* mount two subdirectories of /etc/pki, not all of it */
+        TMPL_DNS_UNCACHED = 1 << 12,    /* CoreDNS does not cache the cluster's own names */
         TMPL_ECDSA_P384 = 1 << 13,      /* encryptionAlgorithm may be ECDSA-P384 */
         TMPL_HTTP_ENDPOINTS = 1 << 14,  /* etcd.external has httpEndpoints */
-        TMPL_CGROUP_V2 = 1 << 15,       /* the kubelet starts on cgroup v2 alone */
-        TMPL_NODE_RESOLVER = 1 << 17, /* each kubelet has its node's resolv.conf, before the first master's */
-        TMPL_PROXY_MODE = 1 << 16,    /* kube-proxy is told its mode, before it had iptables by default */
+        TMPL_CGROUP_V2 = 1 << 15,       /* the kubelet requires cgroup v2 */
+        TMPL_NODE_RESOLVER = 1 << 17,   /* each kubelet uses its node's resolv.conf, not the first master's */
+        TMPL_PROXY_MODE = 1 << 16,      /* kube-proxy's mode is explicit instead of defaulting to iptables */
 };
 
-/* From this patch level of the minor version on. */
+/* One row of the table. It applies from this patch level of the minor version onward. */
 struct tmpl_version {
         unsigned minor, patch;
         const char *etcd, *coredns, *pause; /* image tags */
-        const char *least_etcd;             /* the oldest external etcd that kubeadm takes */
-        unsigned traits;                    /* of enum tmpl_trait */
+        const char *least_etcd;             /* the oldest external etcd that kubeadm accepts */
+        unsigned traits;                    /* a mask of enum tmpl_trait */
 };
 
 /* Returns the row for a release such as "v1.34.2", which may have a vendor's suffix ("+acme.1", "-eks-1-34").
@@ -50,32 +49,31 @@ const char *tmpl_version_to_tag(const char *version, char out[TMPL_VERSION_SIZE]
 const char *tmpl_version_from_tag(const char *tag, char out[TMPL_VERSION_SIZE]);
 /* Describes the risk of a minor version that is newer than the table. Returns false for any other version. */
 bool tmpl_version_untested(const char *version, char *out, size_t size);
-/* 29 for v1.29: the first and the last minor version. */
+/* Return the oldest and the newest minor version in the table, such as 29 for v1.29. */
 unsigned tmpl_minor_first(void), tmpl_minor_last(void);
-/* The highest patch level of that minor version that this program has heard of. */
+/* Returns the highest known patch level of a minor version. */
 unsigned tmpl_patch_newest(unsigned minor);
 
-/* The tag of the etcd that each member runs before any goes from 3.`minor` to the next one. NULL: any will
- * do.
- */
+/* Returns the tag of the intermediate etcd version that every member must run before any member is
+ * upgraded from 3.`minor` to the next minor version. Returns NULL if none is required. */
 const char *tmpl_etcd_intermediate(unsigned minor);
 
 /* One of kubeadm's feature gates. */
 struct tmpl_gate_rule {
         const char *name;
-        unsigned first, last;  /* minor versions whose kubeadm knows it */
-        unsigned locked;       /* from this one on it cannot be off; 0: never */
-        enum tmpl_trait trait; /* what it decides; 0: nothing that is rendered */
+        unsigned first, last;  /* the minor versions whose kubeadm accepts it */
+        unsigned locked;       /* the first version in which it cannot be disabled; 0: never */
+        enum tmpl_trait trait; /* the trait that it controls; 0: none */
 };
-/* NULL: no version that can be rendered knows it. */
+/* Finds a gate by name. Returns NULL if no supported version has it. */
 const struct tmpl_gate_rule *tmpl_gate_find(const char *name);
 
-/* A gate as it was given: it wins over the trait, where that version lets it. */
+/* A gate as the operator configured it. It overrides the trait in the versions that allow this. */
 struct tmpl_gate {
         const char *name;
         bool on;
 };
-/* Does this version do it, with these gates? */
+/* Returns true if the version has the trait with these gates. */
 bool tmpl_version_has(const char *version, const struct tmpl_gate *gates, size_t n, enum tmpl_trait trait);
 
 #endif

@@ -54,8 +54,8 @@ void ydocs_done(struct ydocs *d) {
 
 /* ---- changes ---- */
 
-/* Room for one more than n: a new one at every power of two, so that long lists are not copied each time.
- * What was taken out leaves its room. */
+/* Makes room for n + 1 items. The array doubles at every power of two, so that long lists are not copied
+ * for each item. Removing an item does not shrink it. */
 static int grow(struct ynode ***items, size_t n) {
         struct ynode **grown = *items;
 
@@ -101,7 +101,7 @@ int ynode_insert(struct ynode *list, size_t i, struct ynode *item) {
         return 0;
 }
 
-/* n: not there. */
+/* Returns the index of the key, or map->n if it is absent. */
 static size_t find(const struct ynode *map, const char *key) {
         size_t i = 0;
 
@@ -220,7 +220,7 @@ bool ynode_equal(const struct ynode *a, const struct ynode *b) {
 
 const char *ynode_describe(const struct ynode *n) {
         static const char *const types[] = {
-                [YTYPE_STRING] = "a string", [YTYPE_NULL] = "empty (null)", [YTYPE_BOOL] = "a truth value",
+                [YTYPE_STRING] = "a string", [YTYPE_NULL] = "empty (null)", [YTYPE_BOOL] = "a boolean",
                 [YTYPE_INT] = "a number",    [YTYPE_FLOAT] = "a number",    [YTYPE_ANY] = "a string",
         };
 

@@ -1,9 +1,10 @@
-/* YAML or JSON as a small tree of values that can be changed. Every node that was read knows its place.
+/* A small mutable tree for YAML and JSON values. Every parsed node records its line and column.
  *
- * Two readers build it (templates/yaml_read.h): of configurations, which refuses what hides the meaning
- * (agent/base/yaml.h), and of manifests, which takes what Kubernetes' decoder takes (templates/manifest.h).
- * A tree of our own: libyaml's document cannot lose a node, no C library has strategic merge, and those for
- * JSON patch want JSON and do not tell file, line and path. */
+ * Two readers build it (templates/yaml_read.h). The configuration reader rejects constructs that obscure
+ * the meaning (agent/base/yaml.h), and the manifest reader accepts what Kubernetes' decoder accepts
+ * (templates/manifest.h). We have our own tree because libyaml cannot remove a node from a document, no C
+ * library implements strategic merge, and the JSON patch libraries require JSON and do not report the
+ * file, line and path. */
 #ifndef TEMPLATES_YAML_H
 #define TEMPLATES_YAML_H
 
@@ -12,18 +13,18 @@
 
 enum ynode_kind { YNODE_SCALAR, YNODE_LIST, YNODE_MAP };
 enum ynode_type {
-        YTYPE_STRING, /* quoted, block, !!str, or plain and nothing else */
+        YTYPE_STRING, /* quoted, block, !!str, or plain text of no other type */
         YTYPE_NULL,
         YTYPE_BOOL,
         YTYPE_INT,
         YTYPE_FLOAT,
-        YTYPE_ANY, /* not from YAML (a flag's value): whatever is wanted */
+        YTYPE_ANY, /* not from YAML (a flag's value); matches any type */
 };
 
 struct ynode {
         enum ynode_kind kind;
         enum ynode_type type; /* of a scalar */
-        char *value;          /* of a scalar, escapes undone; NULL in others */
+        char *value;          /* of a scalar, unescaped; otherwise NULL */
         struct ynode **keys;  /* of a map: n scalars */
         struct ynode **items; /* of a map or list: n nodes */
         size_t n;
@@ -35,22 +36,22 @@ struct ydocs {
         size_t n;
 };
 void ydocs_done(struct ydocs *d);
-/* Takes `root`, also on error. -ENOMEM. */
+/* Appends a document. Takes ownership of `root`, even on error. Returns 0 or -ENOMEM. */
 int ydocs_add(struct ydocs *d, struct ynode *root);
 
-/* What a plain scalar with this text is, as Kubernetes' YAML reader types it (YAML 1.1: yes and 007 are no
- * strings). */
+/* Returns the type that Kubernetes' YAML parser gives to a plain scalar with this text. It follows YAML
+ * 1.1, where yes and 007 are not strings. */
 enum ynode_type ynode_plain_type(const char *value);
-/* "a list", "a number", ...: for "must be a map, not %s". */
+/* Returns "a list", "a number" and so on, for messages such as "must be a map, not %s". */
 const char *ynode_describe(const struct ynode *n);
 bool ynode_is_null(const struct ynode *n);
-/* Lists in order, maps in any; numbers by their value. */
+/* Compares two trees. Order matters in lists but not in maps, and numbers are compared by value. */
 bool ynode_equal(const struct ynode *a, const struct ynode *b);
-size_t ynode_count(const struct ynode *n); /* of its nodes, without keys */
-/* The indexes of a map's keys, sorted by these; malloc'ed. NULL: out of memory. */
+size_t ynode_count(const struct ynode *n); /* counts the nodes, excluding keys */
+/* Returns the indexes of a map's entries in key order as a malloc'ed array, or NULL if out of memory. */
 size_t *ynode_order(const struct ynode *map);
 
-/* New nodes without a place; NULL: out of memory. */
+/* Create nodes that have no source position. Return NULL if out of memory. */
 struct ynode *ynode_new(enum ynode_kind kind);
 struct ynode *ynode_new_text(const char *value);
 struct ynode *ynode_new_bool(bool value);
@@ -58,26 +59,29 @@ struct ynode *ynode_copy(const struct ynode *n);
 void ynode_free(struct ynode *n);
 DEFINE_CLEANUP(struct ynode *, ynode_free)
 
-/* A tree as a document, with its keys in their order and each scalar of the type it had; comments are gone,
- * lists and maps are in block style. *ret: malloc'ed, NUL-terminated beyond *ret_size. -ENOMEM. */
+/* Renders a tree as a document in block style, without comments. Keys keep their order and scalars keep
+ * their type. *ret is malloc'ed and has a NUL after *ret_size bytes. Returns 0 or -ENOMEM. */
 int ynode_render(const struct ynode *root, char **ret, size_t *ret_size);
-/* The same with the keys of every map sorted, and quotes where kubeadm's encoder has them. */
+/* Renders like ynode_render(), but sorts the keys of every map and quotes as kubeadm's encoder does. */
 int ynode_render_as_kubeadm(const struct ynode *root, char **ret, size_t *ret_size);
 struct yaml_out; /* templates/yaml_out.h */
 void ynode_write(struct yaml_out *o, const struct ynode *root);
 
-/* The value of a map's key, borrowed; NULL: there is none, or it is no map, or NULL. */
+/* Returns the borrowed value of a key. Returns NULL if the key is absent, or if `map` is NULL or not a
+ * map. */
 struct ynode *ynode_get(const struct ynode *map, const char *key);
-/* The map below the key, made when nothing is there. NULL: out of memory, or it is no map. */
+/* Returns the map at the key, and creates it if the key is absent or null. Returns NULL if out of memory
+ * or if the value is not a map. */
 struct ynode *ynode_map_below(struct ynode *map, const char *key);
-/* Each takes what it puts in, also on error (-ENOMEM; NULL is that, too). Put replaces the key's value,
- * insert moves what is at `i` (0..n) up, append has a key for a map and NULL for a list. */
+/* Add an item and take ownership of it, even on error. They return -ENOMEM on failure, and also for a NULL
+ * item. ynode_put() replaces the key's value. ynode_insert() inserts before index `i` (0..n).
+ * ynode_append() takes a key for a map and NULL for a list. */
 int ynode_put(struct ynode *map, const char *key, struct ynode *item);
 int ynode_insert(struct ynode *list, size_t i, struct ynode *item);
 int ynode_append(struct ynode *n, struct ynode *key, struct ynode *item);
-/* Out of the map, with its key; NULL: not there. The caller frees it. */
+/* Removes a key from the map and returns its value, which the caller frees. Returns NULL if it is absent. */
 struct ynode *ynode_take(struct ynode *map, const char *key);
-/* The i-th out of a map or list, likewise. */
+/* Removes the i-th item from a map or list and returns it. The caller frees it. */
 struct ynode *ynode_cut(struct ynode *n, size_t i);
 
 #endif

@@ -22,7 +22,7 @@ static int take_output(void *userdata, unsigned char *data, size_t size) {
         return 1;
 }
 
-/* The emitter owns the event from here on, also when it fails. */
+/* Emits an event. The emitter takes ownership of it, even when it fails. */
 static void emit(struct yaml_out *o, int initialized, yaml_event_t *ev) {
         if (!initialized || !yaml_emitter_emit(&o->em, ev))
                 o->failed = true;
@@ -91,15 +91,15 @@ static void scalar(struct yaml_out *o, const char *value, yaml_scalar_style_t st
                                              1, 1, style));
 }
 
-/* Quoted whenever a reader could take it for something else than this text; what does not print, or not
- * everywhere, is written as escapes. */
+/* Chooses quotes whenever a parser could read the text as another type. Control and non-ASCII characters
+ * also need double quotes, where they can be escaped. */
 static yaml_scalar_style_t style_of(const char *value) {
         if (ynode_plain_type(value) != YTYPE_STRING)
                 return YAML_DOUBLE_QUOTED_SCALAR_STYLE;
         for (const unsigned char *p = (const unsigned char *)value; *p; p++)
                 if (*p < ' ' || *p >= 0x7f)
                         return YAML_DOUBLE_QUOTED_SCALAR_STYLE;
-        return YAML_PLAIN_SCALAR_STYLE; /* the emitter quotes it where the syntax needs that */
+        return YAML_PLAIN_SCALAR_STYLE; /* the emitter adds quotes if the syntax requires them */
 }
 
 void yaml_out_text(struct yaml_out *o, const char *value) {

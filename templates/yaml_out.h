@@ -1,5 +1,5 @@
-/* YAML as text in memory, by libyaml's emitter. Errors (out of memory) stick: what follows one does nothing,
- * and yaml_out_end() reports it. */
+/* A writer for YAML text in memory, based on libyaml's emitter. Errors (out of memory) are sticky: later
+ * calls do nothing, and yaml_out_end() reports the error. */
 #ifndef TEMPLATES_YAML_OUT_H
 #define TEMPLATES_YAML_OUT_H
 
@@ -11,12 +11,13 @@ struct yaml_out {
         yaml_emitter_t em;
         char *text;
         size_t size, room;
-        bool as_kubeadm; /* of a tree: ynode_render_as_kubeadm() */
+        bool as_kubeadm; /* write trees like ynode_render_as_kubeadm() */
         bool failed;
 };
 
 void yaml_out_begin(struct yaml_out *o);
-/* *ret: malloc'ed, NUL-terminated beyond *ret_size. -ENOMEM; `o` is done with in any case. */
+/* Finishes the text and releases `o`, even on error. *ret is malloc'ed and has a NUL after *ret_size
+ * bytes. Returns 0 or -ENOMEM. */
 int yaml_out_end(struct yaml_out *o, char **ret, size_t *ret_size);
 
 void yaml_out_document(struct yaml_out *o);
@@ -25,9 +26,9 @@ void yaml_out_map(struct yaml_out *o);
 void yaml_out_map_end(struct yaml_out *o);
 void yaml_out_list(struct yaml_out *o);
 void yaml_out_list_end(struct yaml_out *o);
-/* Text that is read back as this text, quoted where YAML could take it for something else. */
+/* Writes a string, and quotes it if YAML could parse it as another type. */
 void yaml_out_text(struct yaml_out *o, const char *value);
-/* A number, a truth value, a key of our own: as it is. */
+/* Writes a number, a boolean or one of our own keys without quotes. */
 void yaml_out_plain(struct yaml_out *o, const char *value);
 
 #endif

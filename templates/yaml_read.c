@@ -65,7 +65,7 @@ static int read_node(struct yaml_source *s, const yaml_event_t *ev, unsigned dep
         return r;
 }
 
-/* One event and the node that begins with it; *ret stays NULL at the end of a map or list. */
+/* Reads one event and the node that starts with it. *ret stays NULL at the end of a map or list. */
 static int read_next(struct yaml_source *s, unsigned depth, struct ynode **ret) {
         CLEANUP(yaml_event_delete) yaml_event_t ev = { 0 };
         int r = s->next(s, depth, &ev);

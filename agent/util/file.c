@@ -25,9 +25,9 @@ static int open_parent(const char *path, const char **ret_name) {
         return fd < 0 ? -errno : fd;
 }
 
-/* Where a file lives: its directory as a descriptor, its name, and the name it has while it is written.
- * The leading dot keeps the kubelet from taking a half-written manifest for a pod. */
-static int place_open(struct file_part *p, const char *path) {
+/* Opens the directory of `path`, and sets the file's final and temporary names. The leading dot of the
+ * temporary name keeps the kubelet from reading a half-written manifest as a pod. */
+static int part_locate(struct file_part *p, const char *path) {
         int r = open_parent(path, &p->name);
 
         if (r < 0)
@@ -44,10 +44,11 @@ static bool is_own_file(const struct stat *st) {
         return S_ISREG(st->st_mode) && st->st_uid == geteuid();
 }
 
-/* The temporary file is ours once we hold its lock, it still has its name, and nobody else has made it or
- * written to it: what a power cut or another user left is removed, never reused. Whose it is comes before the
- * lock, which another user could hold for ever. `made`: by us, just now; a share may say that it is
- * somebody's. 1: try again. */
+/* Claims the temporary file. The file is ours once we hold its lock, it still has its name, and no other
+ * user has created it or written to it. A file left by a power failure or by another user is removed,
+ * never reused. Ownership is checked before locking, because another user could hold the lock forever.
+ * `made` means that this process has just created the file; a network share may still report another
+ * owner. Returns 1 if the caller must try again. */
 static int claim_temp(const struct file_part *p, int fd, bool made) {
         struct stat ours, named;
 
@@ -63,9 +64,10 @@ static int claim_temp(const struct file_part *p, int fd, bool made) {
         return unlinkat(p->dir, p->temp, 0) < 0 ? -errno : 1;
 }
 
-/* O_EXCL first: where everybody may write, the kernel refuses to open another user's file with O_CREAT. What
- * cannot be opened as a file (a link, a pipe, an empty folder) is no writer's of ours, and goes. The
- * descriptor; -EAGAIN: try again. */
+/* Opens the temporary file, and returns the descriptor or -EAGAIN to try again. O_EXCL is tried first,
+ * because in a world-writable directory the kernel refuses to open another user's file with O_CREAT. An
+ * entry that cannot be opened as a file (a symlink, a pipe, an empty directory) does not belong to one of
+ * our writers and is removed. */
 static int open_temp_once(const struct file_part *p, mode_t mode, bool *ret_made) {
         int flags = O_WRONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK, error;
         int fd = openat(p->dir, p->temp, flags | O_CREAT | O_EXCL, mode & 0600);
@@ -79,11 +81,11 @@ static int open_temp_once(const struct file_part *p, mode_t mode, bool *ret_made
         if (error != ELOOP && error != ENXIO && error != EACCES && error != EISDIR)
                 return -error;
         if (faccessat(p->dir, p->temp, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
-                return -EACCES; /* the directory is not for us */
+                return -EACCES; /* the directory itself denies access */
         return unlinkat(p->dir, p->temp, error == EISDIR ? AT_REMOVEDIR : 0) < 0 ? -errno : -EAGAIN;
 }
 
-/* Two writers of one file take turns at the lock of its temporary file. */
+/* Opens and locks the temporary file. The lock serializes concurrent writers of the same file. */
 static int open_temp(const struct file_part *p, mode_t mode) {
         bool made;
         int r;
@@ -121,7 +123,8 @@ static int write_all(int fd, const char *data, size_t size) {
         return 0;
 }
 
-/* Group before mode: the final mode may give the group a right that the old group must not have. */
+/* Writes the data, then sets the group and the mode in that order: the final mode may grant a permission
+ * that the old group must not have. */
 static int fill_temp(int fd, mode_t mode, gid_t gid, const void *data, size_t size) {
         int r = write_all(fd, data, size);
 
@@ -132,8 +135,9 @@ static int fill_temp(int fd, mode_t mode, gid_t gid, const void *data, size_t si
         return fchmod(fd, mode) < 0 ? -errno : 0;
 }
 
-/* Atomic, and -EEXIST when the name exists. link(2) is for file systems without RENAME_NOREPLACE: killed
- * between its two steps, it leaves the temporary name behind as a second one of the finished file. */
+/* Renames the temporary file atomically, or returns -EEXIST if the name exists. link(2) is the fallback
+ * for file systems without RENAME_NOREPLACE. If the process is killed between link and unlink, the
+ * temporary name remains as a second hard link to the finished file. */
 static int publish_new(const struct file_part *p) {
         if (renameat2(p->dir, p->temp, p->dir, p->name, RENAME_NOREPLACE) == 0)
                 return 0;
@@ -156,7 +160,7 @@ static int publish_temp(const struct file_part *p) {
 }
 
 int file_begin(struct file_part *p, const char *path, mode_t mode, unsigned flags) {
-        int r = place_open(p, path);
+        int r = part_locate(p, path);
 
         if (r < 0)
                 return r;
@@ -197,15 +201,15 @@ int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_
 const char *file_why(int r, const char *path, char out[FILE_WHY_SIZE]) {
         CLEANUP(file_part_done) struct file_part p = FILE_PART;
 
-        if ((r != -ENOTEMPTY && r != -EPERM) || place_open(&p, path) < 0 ||
+        if ((r != -ENOTEMPTY && r != -EPERM) || part_locate(&p, path) < 0 ||
             faccessat(p.dir, p.temp, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
                 return strerror(-r);
-        snprintf(out, FILE_WHY_SIZE, "%.*s%s is in the way, and cannot be removed: %s", (int)(p.name - path),
-                 path, p.temp, strerror(-r));
+        snprintf(out, FILE_WHY_SIZE, "failed to remove %.*s%s, which blocks the temporary file: %s",
+                 (int)(p.name - path), path, p.temp, strerror(-r));
         return out;
 }
 
-/* The size is read again from the file itself: it may grow under us. */
+/* Reads to the end of the file and checks the size again, because the file may grow after fstat(2). */
 static int read_all(int fd, size_t max, char *buf, size_t *ret_size) {
         size_t n = 0;
 
@@ -245,7 +249,7 @@ int file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, s
                 return -EINVAL;
         if ((uintmax_t)ret_stat->st_size > max)
                 return -EFBIG;
-        /* Some files (in /proc) say 0 and have content: those get the whole limit. */
+        /* Some files (in /proc) report a size of 0 but have content, so they get the full limit. */
         limit = ret_stat->st_size > 0 ? (size_t)ret_stat->st_size : max;
         buf = malloc(limit + 2);
         if (!buf)
@@ -260,8 +264,8 @@ int file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, s
         return 0;
 }
 
-/* The same file again, for reading. */
-static int open_again(int fd) {
+/* Reopens an O_PATH descriptor for reading. */
+static int reopen(int fd) {
         char path[64];
         int again;
 
@@ -270,7 +274,7 @@ static int open_again(int fd) {
         return again < 0 ? -errno : again;
 }
 
-/* In the place of `path`, the one that the link leads to. */
+/* Replaces `path` with the target of the symlink. */
 static int follow(int link, char path[PATH_MAX]) {
         char target[PATH_MAX], *slash = strrchr(path, '/');
         ssize_t n = readlinkat(link, "", target, sizeof target - 1);
@@ -295,7 +299,7 @@ int file_open(const char *path) {
                 if (fd < 0 || fstat(fd, &st) < 0)
                         return -errno;
                 if (S_ISREG(st.st_mode))
-                        return open_again(fd);
+                        return reopen(fd);
                 if (!S_ISLNK(st.st_mode))
                         return -EINVAL;
                 if (st.st_uid != 0 && st.st_uid != geteuid())
@@ -328,7 +332,7 @@ int file_symlink_replace(const char *target, const char *path) {
         return sync_parent(path);
 }
 
-/* chmod: mkdir(2) applies the umask. */
+/* Creates one directory. chmod(2) is needed because mkdir(2) applies the umask. */
 static int mkdir_one(const char *path, mode_t mode) {
         if (mkdir(path, mode) < 0)
                 return errno == EEXIST ? 0 : -errno;

@@ -1,7 +1,9 @@
-/* Files that survive a power cut: written to a temporary name in the same directory, fsync'ed,
- * renamed, directory fsync'ed. A reader sees the old file, the new one, or none; never a part.
+/* Crash-safe file operations. A file is written under a temporary name in the same directory, synced and
+ * renamed, and then the directory is synced. A reader sees the old file, the new file or no file, but
+ * never a partial one.
  *
- * All calls: 0 or negative errno. `path` is the real path (the --root prefix already applied). */
+ * All functions return 0 or a negative errno. `path` is the real path, with the --root prefix already
+ * applied. */
 #ifndef AGENT_UTIL_FILE_H
 #define AGENT_UTIL_FILE_H
 
@@ -10,18 +12,19 @@
 #include <sys/types.h>
 
 enum {
-        FILE_EXCL = 1, /* -EEXIST when the file is there (checked atomically by the rename) */
+        FILE_EXCL = 1, /* fail with -EEXIST if the file exists (checked atomically by the rename) */
 };
 
-/* The mode is in force from the first byte, whatever the umask. gid (gid_t)-1: leave the group. */
+/* Writes a file atomically. The mode applies from the first byte, regardless of the umask. A gid of
+ * (gid_t)-1 leaves the group unchanged. */
 int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_t size, unsigned flags);
 
-/* The same for what is too large for memory: begin, write to `fd`, end. What has not been ended leaves
- * nothing, also where it is only given up; of a killed run the temporary file stays, which the next one of
- * the same name removes. */
-struct file_part { /* starts as FILE_PART */
+/* A streaming form of file_write() for content that is too large for memory: call file_begin(), write to
+ * `fd`, then call file_end(). file_part_done() discards a file that was not completed. A killed process
+ * leaves the temporary file behind, and the next writer of the same path removes it. */
+struct file_part { /* initialize with FILE_PART */
         int fd, dir;
-        const char *name; /* within the path, which is borrowed */
+        const char *name; /* points into the path, which is borrowed */
         char temp[256];
         unsigned flags;
 };
@@ -31,34 +34,38 @@ int file_begin(struct file_part *p, const char *path, mode_t mode, unsigned flag
 int file_end(struct file_part *p);
 void file_part_done(struct file_part *p);
 
-/* Why it returned r, in words; where the name that the file has while it is written is taken, that name. */
+/* Describes the error r of a write. If the temporary name is occupied, the text includes that name. */
 enum { FILE_WHY_SIZE = 4096 + 128 };
 const char *file_why(int r, const char *path, char out[FILE_WHY_SIZE]);
 
-/* *ret is malloc'ed, NUL-terminated beyond *ret_size; the caller wipes (secret_wipe) and frees it.
- * -EFBIG above max bytes; -EINVAL when it is no regular file. */
+/* Reads a whole file. *ret is malloc'ed and has a NUL after *ret_size bytes; the caller wipes it
+ * (secret_wipe) and frees it. Returns -EFBIG above `max` bytes, and -EINVAL if the path is not a regular
+ * file. */
 int file_read(const char *path, size_t max, char **ret, size_t *ret_size);
-/* The same with what fstat(2) says of the very file that was read, whatever the path names by now. */
+/* Reads like file_read(), and also returns the fstat(2) result of the file that was read, even if the path
+ * now refers to another file. */
 struct stat;
 int file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, struct stat *ret_stat);
-/* For reading where another user may have written: a regular file, or -EINVAL without waiting for anybody; a
- * link is followed only where root or this user has made it, else -ELOOP. The descriptor. */
+/* Opens a file for reading in a directory where another user may write, and returns the descriptor.
+ * Returns -EINVAL, without blocking, if the path is not a regular file. A symlink is followed only if root
+ * or the current user owns it; otherwise the result is -ELOOP. */
 int file_open(const char *path);
 
-/* symlink(2), synced; -EEXIST. */
+/* Creates a symlink and syncs the directory. Returns -EEXIST if the path exists. */
 int file_symlink(const char *target, const char *path);
-/* The same in the place of one that is there, at once. */
+/* Creates a symlink, atomically replacing an existing one. */
 int file_symlink_replace(const char *target, const char *path);
 
-/* mkdir -p; only the directories made here get `mode` (parents 0755). Syncs what it made. */
+/* Creates a directory like mkdir -p, and syncs what it creates. A new directory gets `mode` and new
+ * parents get 0755; existing directories are not changed. */
 int file_mkdir_p(const char *path, mode_t mode);
 
-/* Remove and sync the directory; a missing file is no error. */
+/* Removes a file and syncs the directory. A missing file is not an error. */
 int file_remove(const char *path);
 
-/* Overwrite memory so that the compiler cannot leave it out (OPENSSL_cleanse). NULL is fine. */
+/* Overwrites memory in a way that the compiler cannot optimize away (OPENSSL_cleanse). Accepts NULL. */
 void secret_wipe(void *p, size_t size);
-/* Wipe and free a NUL-terminated secret. */
+/* Wipes and frees a NUL-terminated secret. */
 void secret_free(char *s);
 static inline void secret_freep(char **s) {
         secret_free(*s);

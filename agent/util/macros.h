@@ -1,5 +1,5 @@
-/* Small helpers of the whole program: cleanup attributes, ownership transfer, lengths.
- * Header only, so that no module depends on another for them. */
+/* Small helpers for the whole program: cleanup attributes, ownership transfer and array sizes. They are
+ * header-only, so that no module depends on another module for them. */
 #ifndef AGENT_UTIL_MACROS_H
 #define AGENT_UTIL_MACROS_H
 
@@ -13,7 +13,7 @@
 #define ARRAY_SIZE(a)     (sizeof(a) / sizeof((a)[0]))
 #define PRINTF_LIKE(a, b) __attribute__((format(printf, a, b)))
 
-/* Hand an owned pointer on: the variable keeps NULL, so that its cleanup does nothing. */
+/* Transfers ownership of a pointer. The variable is set to NULL, so its cleanup does nothing. */
 #define TAKE_PTR(p)                                                                                          \
         ({                                                                                                   \
                 __typeof__(p) taken_ = (p);                                                                  \
@@ -21,7 +21,7 @@
                 taken_;                                                                                      \
         })
 
-/* DEFINE_CLEANUP(EVP_PKEY *, EVP_PKEY_free) makes EVP_PKEY_freep() for CLEANUP(). */
+/* DEFINE_CLEANUP(EVP_PKEY *, EVP_PKEY_free) defines EVP_PKEY_freep() for CLEANUP(). */
 #define DEFINE_CLEANUP(type, func)                                                                           \
         static inline __attribute__((unused)) void func##p(__typeof__(type) *p) {                            \
                 if (*p)                                                                                      \

@@ -27,14 +27,16 @@ static size_t on_data(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-static int no_answer(const char *socket_path, CURLcode code, long os_errno, const char *why,
-                     struct error *e) {
+static int unreachable(const char *socket_path, CURLcode code, long os_errno, const char *why,
+                       struct error *e) {
         if (os_errno == EACCES)
                 return error_set(e, EXIT_FAILED,
-                                 "%s: permission denied; run as root or as a member of group triarch-status",
+                                 "cannot connect to %s: permission denied. Run as root or as a member of the "
+                                 "group triarch-status",
                                  socket_path);
         error_set(e, EXIT_FAILED,
-                  "no agent answers on %s (%s); is triarch-agent.service running? --socket names another",
+                  "cannot reach the agent at %s: %s. Check that triarch-agent.service is running, or specify "
+                  "another socket with --socket",
                   socket_path,
                   os_errno ? strerror((int)os_errno)
                   : *why   ? why
@@ -42,9 +44,9 @@ static int no_answer(const char *socket_path, CURLcode code, long os_errno, cons
         return os_errno == ENOENT || os_errno == ECONNREFUSED ? -ENOENT : -EIO;
 }
 
-/* body NULL: GET. The HTTP status, or negative errno. */
-static int ask(const char *socket_path, const char *path, const char *body, struct buffer *b,
-               struct error *e) {
+/* Sends a POST request, or a GET request if body is NULL. Returns the HTTP status or a negative errno. */
+static int send_request(const char *socket_path, const char *path, const char *body, struct buffer *b,
+                        struct error *e) {
         CLEANUP(curl_easy_cleanupp) CURL *c = curl_easy_init();
         char why[CURL_ERROR_SIZE] = "", url[256];
         long status = 0, os_errno = 0;
@@ -64,7 +66,7 @@ static int ask(const char *socket_path, const char *path, const char *body, stru
         code = curl_easy_perform(c);
         curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
         curl_easy_getinfo(c, CURLINFO_OS_ERRNO, &os_errno);
-        return code == CURLE_OK ? (int)status : no_answer(socket_path, code, os_errno, why, e);
+        return code == CURLE_OK ? (int)status : unreachable(socket_path, code, os_errno, why, e);
 }
 
 static int parse(const char *socket_path, const struct buffer *b, json_t **ret, struct error *e) {
@@ -73,8 +75,8 @@ static int parse(const char *socket_path, const struct buffer *b, json_t **ret, 
 
         if (!json_is_object(root)) {
                 json_decref(root);
-                return error_set(e, EXIT_FAILED, "%s does not answer with a report: %s", socket_path,
-                                 bad.text);
+                return error_set(e, EXIT_FAILED, "the response from %s is not a valid agent report: %s",
+                                 socket_path, bad.text);
         }
         *ret = root;
         return 0;
@@ -82,13 +84,15 @@ static int parse(const char *socket_path, const struct buffer *b, json_t **ret, 
 
 int agent_status(const char *socket_path, json_t **ret, struct error *e) {
         CLEANUP(buffer_done) struct buffer b = { 0 };
-        int r = ask(socket_path, "/v1/status", NULL, &b, e);
+        int r = send_request(socket_path, "/v1/status", NULL, &b, e);
 
         if (r < 0)
                 return r;
         if (r != 200)
-                return error_set(e, EXIT_FAILED, "%s answers status %d; it is no agent of this version",
-                                 socket_path, r);
+                return error_set(
+                        e, EXIT_FAILED,
+                        "%s returned HTTP status %d: the server is not a triarch agent of this version",
+                        socket_path, r);
         return parse(socket_path, &b, ret, e);
 }
 
@@ -96,7 +100,7 @@ int agent_post(const char *socket_path, const char *path, const char *body, json
         CLEANUP(buffer_done) struct buffer b = { 0 };
         json_t *answer = NULL;
         const char *why;
-        int status = ask(socket_path, path, body, &b, e), r;
+        int status = send_request(socket_path, path, body, &b, e), r;
 
         if (status < 0 || (r = parse(socket_path, &b, &answer, e)) < 0)
                 return status < 0 ? status : r;
@@ -106,7 +110,8 @@ int agent_post(const char *socket_path, const char *path, const char *body, json
                         *ret = json_incref(answer);
                 r = 0;
         } else {
-                error_set(e, EXIT_FAILED, "%s", why ? why : "the agent refuses, and does not say why");
+                error_set(e, EXIT_FAILED, "%s",
+                          why ? why : "the agent rejected the request without giving a reason");
                 r = status == 403 ? -EPERM : status == 409 ? -EBUSY : -EINVAL;
         }
         json_decref(answer);

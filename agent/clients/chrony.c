@@ -22,8 +22,9 @@ enum {
 };
 #define HIGH_SECONDS_ABSENT 0x7fffffffU
 
-/* Signed 7-bit exponent, signed 25-bit coefficient without a hidden bit. */
-static double take_float(struct vrrp_reader *r) {
+/* Reads chrony's float format: a signed 7-bit exponent and a signed 25-bit coefficient without a hidden
+ * bit. */
+static double read_float(struct vrrp_reader *r) {
         uint32_t x = vrrp_read_u32(r);
         int32_t exponent = (int32_t)(x >> 25), coefficient = (int32_t)(x & 0x1ffffff);
 
@@ -34,7 +35,7 @@ static double take_float(struct vrrp_reader *r) {
         return ldexp(coefficient, exponent - 25);
 }
 
-static struct timespec take_timespec(struct vrrp_reader *r) {
+static struct timespec read_timespec(struct vrrp_reader *r) {
         uint32_t high = vrrp_read_u32(r), low = vrrp_read_u32(r), ns = vrrp_read_u32(r);
 
         if (high == HIGH_SECONDS_ABSENT)
@@ -44,7 +45,7 @@ static struct timespec take_timespec(struct vrrp_reader *r) {
         return (struct timespec){ .tv_sec = (time_t)((uint64_t)high << 32 | low), .tv_nsec = (long)ns };
 }
 
-static void take_address(struct vrrp_reader *r, char out[46]) {
+static void read_address(struct vrrp_reader *r, char out[46]) {
         const uint8_t *p = vrrp_read(r, 16);
         uint16_t family = vrrp_read_u16(r);
 
@@ -56,7 +57,8 @@ static void take_address(struct vrrp_reader *r, char out[46]) {
                 inet_ntop(AF_INET6, p, out, 46);
 }
 
-/* Padded to the length of the reply: chronyd answers no request that is shorter than its answer. */
+/* Pads the request to the length of the reply, because chronyd ignores a request that is shorter than its
+ * reply. */
 void chrony_request_tracking(uint8_t out[CHRONY_REQUEST_SIZE], uint32_t sequence, uint16_t attempt) {
         memset(out, 0, CHRONY_REQUEST_SIZE);
         out[0] = VERSION;
@@ -87,15 +89,15 @@ static int parse_header(struct vrrp_reader *r, uint32_t sequence, uint16_t *ret_
 
 static void parse_data(struct vrrp_reader *r, struct chrony_tracking *t) {
         t->ref_id = vrrp_read_u32(r);
-        take_address(r, t->source);
+        read_address(r, t->source);
         vrrp_read_u16(r); /* stratum */
         t->leap = vrrp_read_u16(r);
-        t->ref_time = take_timespec(r);
-        t->correction = take_float(r);
-        vrrp_read(r, 20); /* last and mean offset, frequency, its residual, its skew */
-        t->root_delay = take_float(r);
-        t->root_dispersion = take_float(r);
-        t->update_interval = take_float(r);
+        t->ref_time = read_timespec(r);
+        t->correction = read_float(r);
+        vrrp_read(r, 20); /* last and RMS offset, frequency, residual frequency, skew */
+        t->root_delay = read_float(r);
+        t->root_dispersion = read_float(r);
+        t->update_interval = read_float(r);
 }
 
 int chrony_parse_tracking(const uint8_t *data, size_t size, uint32_t sequence, struct chrony_tracking *ret,
@@ -137,7 +139,7 @@ int chrony_send(int fd, uint16_t attempt, uint32_t *ret_sequence) {
         uint32_t sequence = 0;
 
         if (getrandom(&sequence, sizeof sequence, GRND_NONBLOCK) != sizeof sequence)
-                return -EAGAIN; /* early in the boot */
+                return -EAGAIN; /* no entropy yet, early during boot */
         chrony_request_tracking(request, sequence, attempt);
         if (send(fd, request, sizeof request, MSG_NOSIGNAL) < 0)
                 return -errno;

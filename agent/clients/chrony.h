@@ -1,5 +1,5 @@
-/* chronyd's command protocol, version 6: the TRACKING request and reply (chrony's candm.h, checked
- * against chronyd 4.3), and what they are worth. Codec and verdict are pure. */
+/* Client for chronyd's command protocol, version 6: the TRACKING request and reply (chrony's candm.h,
+ * checked against chronyd 4.3), and the evaluation of the clock. The codec and the evaluation are pure. */
 #ifndef AGENT_CLIENTS_CHRONY_H
 #define AGENT_CLIENTS_CHRONY_H
 
@@ -12,47 +12,49 @@ enum { CHRONY_REQUEST_SIZE = 104, CHRONY_REPLY_MAX = 512 };
 
 struct chrony_tracking {
         uint32_t ref_id;
-        char source[46];          /* address of the source, "" when none */
-        uint16_t leap;            /* leap 3: not synchronised */
+        char source[46];          /* IP address of the source, or "" */
+        uint16_t leap;            /* 3: not synchronized */
         struct timespec ref_time; /* last processed update, wall clock */
-        double correction;        /* s; positive: the system clock is slow of NTP time */
-        double root_delay, root_dispersion, update_interval; /* s */
+        double correction;        /* seconds; positive: the system clock is behind NTP time */
+        double root_delay, root_dispersion, update_interval; /* seconds */
 };
 
 void chrony_request_tracking(uint8_t out[CHRONY_REQUEST_SIZE], uint32_t sequence, uint16_t attempt);
-/* 0; -EBADMSG: not a reply to `sequence` or malformed (keep reading); -EPROTO: chronyd refused, *ret_status.
- */
+/* Parses a reply. Returns 0, -EBADMSG if it is malformed or does not answer `sequence` (the caller should
+ * keep reading), or -EPROTO if chronyd rejected the request with *ret_status. */
 int chrony_parse_tracking(const uint8_t *data, size_t size, uint32_t sequence, struct chrony_tracking *ret,
                           uint16_t *ret_status);
-/* The exchange in steps that do not block, for the daemon: a socket connected to 127.0.0.1:port (owned by
- * the caller), one request, one reply. chrony_receive: -EAGAIN: none yet; -ECONNREFUSED: no chronyd;
- * -EPROTO: chronyd refused; replies to other requests are dropped. */
+/* Perform the exchange in non-blocking steps, for the daemon: open a socket connected to 127.0.0.1:port
+ * (owned by the caller), send one request, and receive one reply. chrony_receive() drops replies to other
+ * requests. It returns -EAGAIN if there is no reply yet, -ECONNREFUSED if chronyd is not running, or
+ * -EPROTO if chronyd rejected the request. */
 int chrony_open(uint16_t port);
 int chrony_send(int fd, uint16_t attempt, uint32_t *ret_sequence);
 int chrony_receive(int fd, uint32_t sequence, struct chrony_tracking *ret);
-/* One blocking exchange with 127.0.0.1:port, for commands. -ETIMEDOUT, -ECONNREFUSED: no chronyd. */
+/* Performs one blocking exchange with 127.0.0.1:port, for commands. Returns -ETIMEDOUT or -ECONNREFUSED if
+ * chronyd is unreachable. */
 int chrony_query(uint16_t port, unsigned timeout_ms, struct chrony_tracking *ret);
 
-/* The verdict, pure (docs/health.md, "Clocks"). */
+/* The result of evaluating the clock (docs/health.md, "Clocks"). clock_judge() is pure. */
 enum clock_verdict { CLOCK_GOOD, CLOCK_OFFSET, CLOCK_UNSYNCHRONISED, CLOCK_STALE, CLOCK_UNKNOWN };
 struct clock_state {
         enum clock_verdict verdict;
-        double correction;  /* s, positive: system clock slow */
-        double error_bound; /* |correction| + dispersion + delay / 2, s */
-        double age;         /* of the last update, s */
-        char reason[160];   /* for people: offset, limit, source */
+        double correction;  /* seconds; positive: the system clock is behind */
+        double error_bound; /* seconds: |correction| + dispersion + delay / 2 */
+        double age;         /* seconds since the last update */
+        char reason[160];   /* human-readable: offset, limit, source */
 };
 void clock_judge(const struct chrony_tracking *t, struct timespec now, double max_offset,
                  struct clock_state *ret);
-/* The kernel's word, where chronyd does not answer: the judgement, pure, and one
- * system call with it. Does not block. */
+/* Evaluate the kernel's clock state, as a fallback when chronyd is unreachable. clock_judge_kernel() is
+ * pure, and clock_read_kernel() adds one system call. Neither blocks. */
 struct timex;
 void clock_judge_kernel(const struct timex *tx, double max_offset, struct clock_state *ret);
 void clock_read_kernel(double max_offset, struct clock_state *ret);
-/* Ask chronyd, or where none answers the kernel (adjtimex), and judge. Blocking, at most timeout_ms.
- * Never fails: no evidence is CLOCK_UNKNOWN. */
+/* Queries chronyd, or the kernel (adjtimex) if chronyd is unreachable, and evaluates the result. Blocks
+ * for at most timeout_ms. Never fails: without any data the result is CLOCK_UNKNOWN. */
 void clock_read(uint16_t port, unsigned timeout_ms, double max_offset, struct clock_state *ret);
-/* "system clock 2026-11-23T10:00:00.000Z, time source says 2026-11-23T10:00:01.204Z" */
+/* Formats "system clock 2026-11-23T10:00:00.000Z, time source says 2026-11-23T10:00:01.204Z". */
 void clock_both_times(const struct clock_state *s, struct timespec now, char *out, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* What chronyd's (or the kernel's) word about the clock is worth. */
+/* Evaluation of the clock state that chronyd or the kernel reports. */
 #include "agent/base/time_text.h"
 #include "agent/clients/chrony.h"
 #include "agent/util/macros.h"
@@ -7,14 +7,14 @@
 #include <math.h>
 #include <sys/timex.h>
 
-#define REF_LOCAL          0x7f7f0101U /* chronyd's "local": it follows only itself */
+#define REF_LOCAL          0x7f7f0101U /* chronyd's "local" mode: no external source */
 #define SILENT_MIN_S       512.0       /* eight polls of 64 s */
 #define FUTURE_SLACK_S     10.0
 #define KERNEL_MAXERROR_US 16000000 /* NTP_PHASE_LIMIT: nothing disciplines the clock */
 enum { LEAP_UNSYNCHRONISED = 3 };
 
-/* Seconds as people read them: ms below one second. */
-static const char *human(double s, char out[32]) {
+/* Formats a duration for display, in milliseconds if it is below one second. */
+static const char *format_seconds(double s, char out[32]) {
         if (fabs(s) < 1.0)
                 snprintf(out, 32, "%.3f ms", s * 1e3);
         else
@@ -22,7 +22,7 @@ static const char *human(double s, char out[32]) {
         return out;
 }
 
-/* The address of the source, or the four letters by which a reference clock is known. */
+/* Formats the IP address of the source, or the four-letter ID of a reference clock. */
 static const char *source_name(const struct chrony_tracking *t, char out[64]) {
         if (*t->source)
                 snprintf(out, 64, "%s", t->source);
@@ -49,8 +49,9 @@ static bool judge_unsynchronised(const struct chrony_tracking *t, struct clock_s
                 return false;
         s->verdict = CLOCK_UNSYNCHRONISED;
         snprintf(s->reason, sizeof s->reason, "%s",
-                 t->ref_id == REF_LOCAL ? "chronyd follows only its own clock (local mode), no time source"
-                                        : "chronyd is not synchronised to any time source");
+                 t->ref_id == REF_LOCAL
+                         ? "chronyd has no time source and uses only the local clock (local mode)"
+                         : "chronyd is not synchronized to any time source");
         return true;
 }
 
@@ -58,29 +59,30 @@ static bool judge_offset(const struct chrony_tracking *t, double limit, struct c
         char a[32], b[32], source[64];
 
         if (fabs(t->correction) > limit)
-                snprintf(s->reason, sizeof s->reason, "clock is %s %s of %s, limit %s",
-                         human(fabs(t->correction), a), t->correction > 0 ? "slow" : "fast",
-                         source_name(t, source), human(limit, b));
+                snprintf(s->reason, sizeof s->reason, "clock is %s %s %s, limit %s",
+                         format_seconds(fabs(t->correction), a), t->correction > 0 ? "behind" : "ahead of",
+                         source_name(t, source), format_seconds(limit, b));
         else if (s->error_bound > limit)
                 snprintf(s->reason, sizeof s->reason,
                          "clock may be off by %s (offset + root distance to %s), limit %s",
-                         human(s->error_bound, a), source_name(t, source), human(limit, b));
+                         format_seconds(s->error_bound, a), source_name(t, source), format_seconds(limit, b));
         else
                 return false;
         s->verdict = CLOCK_OFFSET;
         return true;
 }
 
-/* An update from the future: somebody set the clock back. An old one is no fault. chronyd goes on by what it
- * has learned of this clock, and the error that it reports grows meanwhile. */
+/* Detects an update in the future, which means that the clock was set back. An old update is not a fault:
+ * chronyd continues with the frequency error that it has measured, and the error bound that it reports
+ * grows in the meantime. */
 static bool judge_ahead(const struct chrony_tracking *t, struct clock_state *s) {
         char a[32], source[64];
 
         if (s->age >= -FUTURE_SLACK_S - fabs(t->correction))
                 return false;
         snprintf(s->reason, sizeof s->reason,
-                 "last time update from %s lies %s ahead: the clock was set back", source_name(t, source),
-                 human(-s->age, a));
+                 "last update from %s is %s in the future: the clock was set back", source_name(t, source),
+                 format_seconds(-s->age, a));
         s->verdict = CLOCK_STALE;
         return true;
 }
@@ -91,15 +93,16 @@ static void judge_good(const struct chrony_tracking *t, struct clock_state *s) {
         int n;
 
         s->verdict = CLOCK_GOOD;
-        n = snprintf(s->reason, sizeof s->reason, "clock is %s %s of %s, error at most %s",
-                     human(fabs(t->correction), a), t->correction > 0 ? "slow" : "fast",
-                     source_name(t, source), human(s->error_bound, b));
+        n = snprintf(s->reason, sizeof s->reason, "clock is %s %s %s, error at most %s",
+                     format_seconds(fabs(t->correction), a), t->correction > 0 ? "behind" : "ahead of",
+                     source_name(t, source), format_seconds(s->error_bound, b));
         if (s->age > silent && n > 0 && (size_t)n < sizeof s->reason)
-                snprintf(s->reason + n, sizeof s->reason - (size_t)n, "; last heard of it %.0f min ago",
+                snprintf(s->reason + n, sizeof s->reason - (size_t)n, "; last update %.0f min ago",
                          s->age / 60);
 }
 
-/* The correction alone is small also when nothing is known: what it may be off by counts, too. */
+/* Checks the error bound as well as the correction, because the correction is also small when chronyd has
+ * no data. */
 void clock_judge(const struct chrony_tracking *t, struct timespec now, double max_offset,
                  struct clock_state *ret) {
         struct clock_state s = { .correction = t->correction };
@@ -111,8 +114,9 @@ void clock_judge(const struct chrony_tracking *t, struct timespec now, double ma
         *ret = s;
 }
 
-/* maxerror alone tells whether somebody disciplines the clock: STA_UNSYNC stays set under a chronyd
- * without rtcsync. It is no error bound to hold against a limit (it grows by 500 ppm between updates). */
+/* Uses only maxerror to detect whether a time daemon disciplines the clock, because STA_UNSYNC stays set
+ * under a chronyd without rtcsync. maxerror is not compared with the limit, since it grows by 500 ppm
+ * between updates. */
 void clock_judge_kernel(const struct timex *tx, double max_offset, struct clock_state *ret) {
         struct clock_state s = { .error_bound = (double)tx->maxerror / 1e6 };
         char a[32], b[32];
@@ -121,13 +125,13 @@ void clock_judge_kernel(const struct timex *tx, double max_offset, struct clock_
         if (tx->maxerror >= KERNEL_MAXERROR_US) {
                 s.verdict = CLOCK_UNSYNCHRONISED;
                 snprintf(s.reason, sizeof s.reason,
-                         "chronyd does not answer and the kernel's clock is not synchronised");
+                         "chronyd is unreachable and the kernel clock is not synchronized");
         } else {
                 s.verdict = fabs(s.correction) > max_offset ? CLOCK_OFFSET : CLOCK_GOOD;
                 snprintf(s.reason, sizeof s.reason,
-                         "chronyd does not answer; the kernel says the clock is %s %s, limit %s",
-                         human(fabs(s.correction), a), s.correction > 0 ? "slow" : "fast",
-                         human(max_offset, b));
+                         "chronyd is unreachable; the kernel reports the clock as %s %s, limit %s",
+                         format_seconds(fabs(s.correction), a), s.correction > 0 ? "slow" : "fast",
+                         format_seconds(max_offset, b));
         }
         *ret = s;
 }
@@ -140,7 +144,7 @@ void clock_read_kernel(double max_offset, struct clock_state *ret) {
                 return;
         }
         *ret = (struct clock_state){ .verdict = CLOCK_UNKNOWN };
-        snprintf(ret->reason, sizeof ret->reason, "chronyd does not answer and adjtimex fails: %s",
+        snprintf(ret->reason, sizeof ret->reason, "chronyd is unreachable and adjtimex failed: %s",
                  strerror(errno));
 }
 

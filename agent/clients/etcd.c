@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
-/* One request and its reply; `request` is NULL when making it failed. */
+/* Sends one request and parses the response. `request` is NULL if building it failed. */
 static int call(const struct etcd_client *client, const char *name, json_t *request, struct etcd_members *ret,
                 uint64_t *ret_member, struct error *e) {
         CLEANUP(freep) char *reply = NULL;
@@ -25,13 +25,16 @@ int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret
         return call(c, "member/list", request, ret, NULL, e);
 }
 
-/* By default every version answers from what the asked member has applied, and one that is cut off or slow
- * has old members. From 3.5 on `linearizable` makes it wait; 3.4 passes over the field and tells nobody. So a
- * linearizable read comes first, which a member answers when it has applied all that was committed when the
- * read began, changes of members among them: they are applied in the same order as writes, and before the
- * index that the read waits for is counted. That says nothing of another member's list. Behind an address
- * that leads to several of them (a load balancer, a name with many addresses) the next question may go to one
- * that lags; therefore both answers must be the same member's. */
+/* By default, every etcd version answers from the state that the queried member has applied, so a
+ * partitioned or slow member returns a stale list. Since 3.5, `linearizable` makes the member wait, but
+ * 3.4 silently ignores the field. This function therefore does a linearizable read first. A member answers
+ * that read once it has applied everything that was committed when the read began. This includes
+ * membership changes: they are applied in the same order as writes, and before the index that the read
+ * waits for is advanced.
+ *
+ * The read proves nothing about another member's list. If the endpoint leads to several members (a load
+ * balancer, or a name with several addresses), the second request may reach one that lags. Both responses
+ * must therefore come from the same member. */
 int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *request = json_pack("{s:b}", "linearizable", 1);
         CLEANUP(etcd_value_done) struct etcd_value read = { 0 };
@@ -43,7 +46,8 @@ int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, stru
                 return r;
         if (members.from != read.from) {
                 error_set(e, EXIT_FAILED,
-                          "etcd member/list: %s leads to several members, whose lists may differ; name one",
+                          "etcd member/list: the endpoint %s leads to several members, whose member lists "
+                          "may differ. Specify the endpoint of a single member",
                           c->endpoint);
                 return -EAGAIN;
         }
@@ -61,14 +65,14 @@ int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, u
         if (r < 0)
                 return r;
         if (!id) {
-                error_set(e, EXIT_FAILED, "etcd member/add: the reply names no new member");
+                error_set(e, EXIT_FAILED, "etcd member/add: the response does not contain the new member");
                 return -EBADMSG;
         }
         *ret_id = id;
         return 0;
 }
 
-/* As a string: a JSON number need not carry 64 bits. */
+/* Sends the ID as a string, because a JSON number may not hold 64 bits. */
 static int call_with_id(const struct etcd_client *c, const char *name, uint64_t id, struct error *e) {
         CLEANUP(jread_decref) json_t *request = NULL;
         char text[24];
@@ -99,7 +103,8 @@ int etcd_version(const struct etcd_client *c, struct etcd_version *ret, struct e
         server = json_string_value(json_object_get(o, "etcdserver"));
         cluster = json_string_value(json_object_get(o, "etcdcluster"));
         if (!server || !cluster)
-                return error_set(e, EXIT_FAILED, "etcd at %s tells no version", c->endpoint), -EBADMSG;
+                return error_set(e, EXIT_FAILED, "etcd at %s did not report its version", c->endpoint),
+                       -EBADMSG;
         snprintf(ret->server, sizeof ret->server, "%s", server);
         snprintf(ret->cluster, sizeof ret->cluster, "%s", cluster);
         return 0;

@@ -1,5 +1,6 @@
-/* etcd's v3 API over its JSON gateway, or gRPC where that refuses (libcurl, mutual TLS), blocking: for
- * commands, never for the agent's loop. Decides on the numeric code in the body, never on the HTTP status. */
+/* Client for etcd's v3 API (libcurl, mutual TLS). It uses the JSON gateway, or gRPC if the gateway rejects
+ * the request. Calls block, so they must never run on the agent's event loop. The numeric code in the
+ * response body determines the result, never the HTTP status. */
 #ifndef AGENT_CLIENTS_ETCD_H
 #define AGENT_CLIENTS_ETCD_H
 
@@ -9,54 +10,62 @@
 
 /* The cluster and master on whose behalf a client uses an external etcd (etcd_tenant.h). Zero elsewhere. */
 struct etcd_tenant {
-        char id[17];                /* "": keys are used as they are given */
+        char id[17];                /* "": keys are not translated */
         const char *node, *address; /* borrowed; address may be NULL */
         enum etcd_place { ETCD_PLACE_UNKNOWN, ETCD_PLACE_TOP, ETCD_PLACE_OWN } place;
 };
 struct etcd_client {
         const char *endpoint; /* "https://172.18.0.154:2379", borrowed */
-        /* Real paths, borrowed. ca_file "": the system's anchors, or http; the others "": no certificate. */
+        /* Real paths, borrowed. If ca_file is "", the system trust store or plain HTTP is used. If the
+         * others are "", no client certificate is sent. */
         const char *ca_file, *cert_file, *key_file;
-        unsigned timeout_ms; /* of one call; writes need more than 7 s to hear etcd's own verdict */
+        unsigned timeout_ms; /* per call; a write needs more than 7 s to receive etcd's own timeout error */
         struct etcd_tenant tenant;
 };
 struct etcd_member {
         uint64_t id;
-        char name[254];                      /* "" until it has started */
-        char peer_url[256], client_url[256]; /* the first of each; "" when none */
+        char name[254];                      /* "" until the member has started */
+        char peer_url[256], client_url[256]; /* the first URL of each list, or "" */
         bool learner;
 };
 enum { ETCD_MAX_MEMBERS = 16 };
 struct etcd_members {
         struct etcd_member v[ETCD_MAX_MEMBERS];
         size_t n;
-        uint64_t from; /* id of the member that told it; 0: it did not say */
+        uint64_t from; /* ID of the member that responded; 0: not reported */
 };
-/* The client certificate that kubeadm makes for questions to etcd, as real paths. */
+/* The real paths of the etcd client certificate that kubeadm creates, its key and its CA. */
 struct etcd_files {
         char ca[PATH_MAX], crt[PATH_MAX], key[PATH_MAX];
 };
-/* Below the certificates' directory of the tree at `root`; opens nothing. -ENAMETOOLONG. */
+/* Builds the paths below the certificate directory of the tree at `root`. Opens no file. Returns 0 or
+ * -ENAMETOOLONG. */
 int etcd_files_init(struct etcd_files *f, const char *root, const char *cert_dir);
-/* Borrows both. */
+/* Returns a client that borrows `f` and `endpoint`. */
 struct etcd_client etcd_client_with(const struct etcd_files *f, const char *endpoint, unsigned timeout_ms);
 
-/* 0; -EAGAIN: try again (unavailable, connection reset, learner not in sync, too many learners,
- * unhealthy), and look at the members first, for the call may have been done; -ENOENT: no such member;
- * -EEXIST: peer URL or id exists; -EALREADY: to promote a voter; -EACCES, -ENOKEY: one side's certificate;
- * -EBADMSG: no reply of etcd; other negative errno. *e says what etcd said. */
+/* All calls return 0, or a negative errno with etcd's message in *e:
+ *  - -EAGAIN: a temporary failure (unavailable, connection reset, learner not in sync, too many learners,
+ *    unhealthy). Read the member list before retrying, because the call may have taken effect.
+ *  - -ENOENT: the member does not exist.
+ *  - -EEXIST: the peer URL or ID already exists.
+ *  - -EALREADY: the member to be promoted is already a voter.
+ *  - -EACCES, -ENOKEY: the client or server certificate is rejected or unusable.
+ *  - -EBADMSG: the response is not a valid etcd response.
+ * Other negative errno values are possible. */
 
-/* The members as the cluster has them: who is added, promoted, removed or taken for gone is judged by this
- * list alone. It holds every change that was committed before the call. -EAGAIN without a quorum, and from a
- * member that is cut off from the others. */
+/* Reads the linearizable member list, which includes every change committed before the call. Decisions to
+ * add, promote or remove a member, or to treat it as removed, must use only this list. Returns -EAGAIN if
+ * there is no quorum or the member is partitioned from the others. */
 int etcd_member_list(const struct etcd_client *c, struct etcd_members *ret, struct error *e);
-/* The members as the one that is asked knows them, also without a quorum: for people to read. */
+/* Reads the queried member's local view of the member list, which also works without a quorum. For display
+ * only. */
 int etcd_member_list_local(const struct etcd_client *c, struct etcd_members *ret, struct error *e);
-/* What is told to everybody, whatever his rights. */
+/* The versions that etcd reports to any client, regardless of its permissions. */
 enum { ETCD_VERSION_SIZE = 32 };
 struct etcd_version {
-        char server[ETCD_VERSION_SIZE];  /* "3.6.8": of the member that is asked */
-        char cluster[ETCD_VERSION_SIZE]; /* "3.5.0": of the oldest member; "not_decided" at first */
+        char server[ETCD_VERSION_SIZE];  /* "3.6.8": the queried member */
+        char cluster[ETCD_VERSION_SIZE]; /* "3.5.0": the oldest member; initially "not_decided" */
 };
 int etcd_version(const struct etcd_client *c, struct etcd_version *ret, struct error *e);
 int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, uint64_t *ret_id,

@@ -1,8 +1,10 @@
-/* The gateway is asked first. It refuses a client certificate that has a name while etcd's authentication is
- * on, because it could not pass the name on, and it can be switched off: then the same question goes to
- * etcd's gRPC interface, on the same port. What was refused was not done, so nothing is done twice. gRPC goes
- * by libcurl, too, with a connection for each call: there is one question and one answer, and TLS, time-outs
- * and errors are the gateway's. */
+/* Transport for etcd calls. The JSON gateway is tried first. It may be disabled, and while etcd's
+ * authentication is enabled it rejects a client certificate with a common name, because it cannot forward
+ * the name. In both cases the same request is sent to etcd's gRPC interface on the same port. A rejected
+ * request was not executed, so nothing is executed twice.
+ *
+ * gRPC also uses libcurl, with one connection per call. A call has one request and one response, and TLS,
+ * timeouts and errors are handled in the same way as for the gateway. */
 #include "agent/clients/etcd_call.h"
 #include "agent/base/jread.h"
 #include "agent/clients/curl.h"
@@ -26,11 +28,11 @@ struct call {
         char *reply;
         size_t size;
         bool get;  /* `name` is a path */
-        bool grpc; /* else by the gateway; then also: */
-        bool more; /* the request stays open, as a watch's must */
+        bool grpc; /* false: use the gateway. The fields below are for gRPC */
+        bool more; /* keep the request stream open, as a watch requires */
         char *frame;
         size_t frame_size, sent;
-        int status; /* grpc-status, NO_STATUS until it is there */
+        int status; /* grpc-status; NO_STATUS until it is received */
         char message[512];
 };
 
@@ -47,7 +49,7 @@ static size_t on_reply(char *data, size_t size, size_t n, void *userdata) {
         char *reply;
 
         if (n > MAX_REPLY - c->size)
-                return 0; /* libcurl makes CURLE_WRITE_ERROR of it */
+                return 0; /* libcurl then returns CURLE_WRITE_ERROR */
         reply = realloc(c->reply, c->size + n + 1);
         if (!reply)
                 return 0;
@@ -58,16 +60,16 @@ static size_t on_reply(char *data, size_t size, size_t n, void *userdata) {
         return n * size;
 }
 
-/* With TLS 1.3 a refused client certificate shows only after the handshake. When the server's alert is
- * read, its trace says so for sure; when the server has reset the connection before that, the cause is
- * lost, and only another try can tell. */
+/* Detects a TLS alert in libcurl's trace. With TLS 1.3, the rejection of a client certificate becomes
+ * visible only after the handshake. If the server's alert is read, the trace shows it reliably. If the
+ * server resets the connection first, the cause is lost and only a retry can reveal it. */
 static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, void *userdata) {
-        static const char alert[] = "(IN), TLS alert", farewell[] = "close notify";
+        static const char alert[] = "(IN), TLS alert", close_notify[] = "close notify";
         struct call *c = userdata;
 
         (void)easy;
         if (type == CURLINFO_TEXT && memmem(data, size, alert, strlen(alert)) &&
-            !memmem(data, size, farewell, strlen(farewell)))
+            !memmem(data, size, close_notify, strlen(close_notify)))
                 c->refused = true;
         return 0;
 }
@@ -75,16 +77,16 @@ static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, voi
 static void set_tls(const struct call *c) {
         const struct etcd_client *e = c->client;
 
-        if (*e->ca_file) /* else the system's anchors serve, or it is plain http */
+        if (*e->ca_file) /* otherwise the system trust store or plain HTTP is used */
                 curl_mutual_tls(c->easy, e->ca_file, *e->cert_file ? e->cert_file : NULL,
                                 *e->key_file ? e->key_file : NULL);
         curl_easy_setopt(c->easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
         curl_easy_setopt(c->easy, CURLOPT_DEBUGFUNCTION, on_trace);
         curl_easy_setopt(c->easy, CURLOPT_DEBUGDATA, c);
-        curl_easy_setopt(c->easy, CURLOPT_VERBOSE, 1L); /* to on_trace alone */
+        curl_easy_setopt(c->easy, CURLOPT_VERBOSE, 1L); /* the output goes only to on_trace() */
 }
 
-/* Trailers come as headers do; a server that refuses at once has but one block. */
+/* Handles both headers and trailers. A server that rejects a call immediately sends only one block. */
 static size_t on_header(char *data, size_t size, size_t n, void *userdata) {
         static const char status[] = "grpc-status: ", message[] = "grpc-message: ";
         struct call *c = userdata;
@@ -118,8 +120,8 @@ static void set_grpc(struct call *c) {
         curl_easy_setopt(c->easy, CURLOPT_HTTP_VERSION,
                          (long)(tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE));
         curl_easy_setopt(c->easy, CURLOPT_POST, 1L);
-        /* The request then ends with its last byte. Else etcd may answer before the end and reset the stream,
-         * and libcurl 7.88 drops that answer. */
+        /* With a known size, the request stream ends with its last byte. Otherwise etcd may respond before
+         * the end and reset the stream, and libcurl 7.88 drops that response. */
         if (!c->more)
                 curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE, (long)c->frame_size);
         curl_easy_setopt(c->easy, CURLOPT_READFUNCTION, on_send);
@@ -158,7 +160,7 @@ static int set_request(struct call *c, const char *body, struct curl_slist *head
         return 0;
 }
 
-/* Whether another try can have another outcome. */
+/* Maps a libcurl code to a negative errno. -EAGAIN means that a retry may succeed. */
 static int error_of(const struct call *c, CURLcode code) {
         if (c->refused)
                 return -EACCES;
@@ -184,9 +186,9 @@ static int error_of(const struct call *c, CURLcode code) {
 }
 
 static int failed(const struct call *c, CURLcode code, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s at %s: %s%s", c->name, c->client->endpoint,
+        error_set(e, EXIT_FAILED, "etcd %s at %s failed: %s%s", c->name, c->client->endpoint,
                   *c->error ? c->error : curl_easy_strerror(code),
-                  c->refused ? "; does it accept this client certificate?" : "");
+                  c->refused ? ". Check that etcd accepts this client certificate" : "");
         return error_of(c, code);
 }
 
@@ -196,7 +198,7 @@ static int perform(struct call *c, struct error *e) {
         return code == CURLE_OK ? 0 : failed(c, code, e);
 }
 
-/* The request as the one message of a gRPC stream. */
+/* Encodes the request as the only message of a gRPC stream. */
 static int make_frame(struct call *c, const json_t *request) {
         CLEANUP(pb_out_donep) struct pb_out out = { 0 };
         uint32_t size;
@@ -229,7 +231,7 @@ static int prepare(struct call *c, const json_t *request, struct curl_slist **he
         *body = json_dumps(request, JSON_COMPACT);
         *headers = make_headers(c->grpc);
         if (r < 0 || !c->easy || !*body || !*headers) {
-                error_set(e, EXIT_FAILED, "etcd %s: the request cannot be made", c->name);
+                error_set(e, EXIT_FAILED, "etcd %s: failed to build the request", c->name);
                 return -ENOMEM;
         }
         if ((r = set_request(c, *body, *headers)) < 0)
@@ -237,7 +239,8 @@ static int prepare(struct call *c, const json_t *request, struct curl_slist **he
         return r;
 }
 
-/* The gateway's own refusals are plain text, not the JSON of etcd's. */
+/* Tests whether the gateway itself rejected the call. Its rejections are plain text, whereas etcd's errors
+ * are JSON. */
 static bool wants_grpc(const struct call *c) {
         static const char named[] = "CommonName of client";
         long status = 0;
@@ -262,7 +265,7 @@ static int on_message(void *userdata, const uint8_t *data, size_t size) {
         return c->frame ? 0 : -ENOMEM;
 }
 
-/* What the gateway would have answered, in place of the message. */
+/* Replaces the gRPC response with the JSON that the gateway would have returned. */
 static int to_json(struct call *c, struct error *e) {
         CLEANUP(jread_decref) json_t *refusal = NULL;
         struct grpc_frames frames = { 0 };
@@ -284,8 +287,10 @@ static int to_json(struct call *c, struct error *e) {
         }
         if (r < 0) {
                 free(text);
-                error_set(e, EXIT_FAILED, "etcd %s at %s: neither its gateway nor its gRPC interface answers",
-                          c->name, c->client->endpoint);
+                error_set(
+                        e, EXIT_FAILED,
+                        "etcd %s at %s failed: no valid response from the JSON gateway or the gRPC interface",
+                        c->name, c->client->endpoint);
                 return r;
         }
         secret_wipe(c->reply, c->size);
@@ -295,7 +300,7 @@ static int to_json(struct call *c, struct error *e) {
         return 0;
 }
 
-/* 1: ask by gRPC. */
+/* Performs the call. Returns 1 if it must be repeated over gRPC. */
 static int run(struct call *c, const json_t *request, char **ret, size_t *ret_size, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
         CLEANUP(secret_freep) char *body = NULL;
@@ -338,7 +343,7 @@ static int count(void *userdata, const uint8_t *data, size_t size) {
         return 0;
 }
 
-/* Answers so far: lines, or messages. */
+/* Counts the responses received so far: lines from the gateway, or gRPC messages. */
 static unsigned answers(const struct call *c) {
         struct grpc_frames frames = { 0 };
         unsigned n = 0;
@@ -358,10 +363,10 @@ static size_t on_answer(char *data, size_t size, size_t n, void *userdata) {
 
         if (on_reply(data, size, n, c) != n)
                 return 0;
-        return answers(c) > 1 ? 0 : n; /* libcurl ends the transfer */
+        return answers(c) > 1 ? 0 : n; /* 0 makes libcurl abort the transfer */
 }
 
-/* 1, 0 as etcd_call_events(); 2: ask by gRPC. */
+/* Returns 1 or 0 like etcd_call_events(), or 2 if the call must be repeated over gRPC. */
 static int events_by(bool grpc, const struct etcd_client *client, const char *name, const json_t *request,
                      unsigned timeout_ms, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
@@ -383,7 +388,7 @@ static int events_by(bool grpc, const struct etcd_client *client, const char *na
         if (code == CURLE_OPERATION_TIMEDOUT && answers(&c) == 1)
                 return 0;
         r = failed(&c, code, e);
-        return code == CURLE_OK ? -EAGAIN : r; /* it closed: what it had to say is not known */
+        return code == CURLE_OK ? -EAGAIN : r; /* etcd closed the stream, so the result is unknown */
 }
 
 int etcd_call_events(const struct etcd_client *client, const char *name, const json_t *request,
@@ -407,8 +412,8 @@ static size_t on_stream(char *data, size_t size, size_t n, void *userdata) {
         return s->r < 0 ? 0 : n * size;
 }
 
-/* The server's own verdict, which is in the trailers. */
-static int stream_verdict(struct call *c, struct error *e) {
+/* Returns the server's status, which is in the trailers. */
+static int stream_status(struct call *c, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         int r;
 
@@ -440,5 +445,5 @@ int etcd_call_stream(const struct etcd_client *client, const char *name, const j
         grpc_frames_done(&s.frames);
         if (s.r < 0)
                 return s.r;
-        return r < 0 ? r : stream_verdict(&c, e);
+        return r < 0 ? r : stream_status(&c, e);
 }

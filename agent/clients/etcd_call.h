@@ -1,4 +1,4 @@
-/* One blocking call of etcd: its JSON gateway's, by gRPC where that refuses (etcd_call.c). */
+/* Transport for blocking etcd calls: the JSON gateway, with gRPC as a fallback (etcd_call.c). */
 #ifndef AGENT_CLIENTS_ETCD_CALL_H
 #define AGENT_CLIENTS_ETCD_CALL_H
 
@@ -6,23 +6,25 @@
 #include "agent/clients/grpc.h"
 #include <jansson.h>
 
-/* POST /v3/NAME ("kv/range"; of "member/..." in cluster/) with `request` (NULL: making it failed). *ret is
- * malloc'ed and NUL-terminated, whatever the HTTP status: etcd's errors are in it. Negative errno as
- * agent/clients/etcd.h says, when there is no reply. */
+/* Sends `request` with POST to /v3/NAME, for example "kv/range". Names that begin with "member/" are below
+ * /v3/cluster/. `request` is NULL if building it failed. *ret receives the malloc'ed, NUL-terminated body
+ * for any HTTP status, because etcd's errors are in the body. If there is no response, returns a negative
+ * errno as in agent/clients/etcd.h. */
 int etcd_call(const struct etcd_client *client, const char *name, const json_t *request, char **ret,
               size_t *ret_size, struct error *e);
 
-/* GET of a path that is no call, such as "/version"; the rest as above. */
+/* Sends GET for a path outside the v3 API, such as "/version". Otherwise like etcd_call(). */
 int etcd_call_get(const struct etcd_client *client, const char *path, char **ret, size_t *ret_size,
                   struct error *e);
 
-/* A call that is answered by a line at once, and by another when something happens: 1 as soon as there is a
- * second line, 0 when there was none within timeout_ms. */
+/* Makes a call that returns one line immediately and another line for each event. Returns 1 as soon as a
+ * second line arrives, or 0 if none arrives within timeout_ms. */
 int etcd_call_events(const struct etcd_client *client, const char *name, const json_t *request,
                      unsigned timeout_ms, struct error *e);
 
-/* A call with many answers, each given to `take` as it comes, which ends the call by a negative errno; only
- * by gRPC, whose bytes need no decoding. timeout_ms is that of connecting, and of silence. */
+/* Makes a streaming call and passes each message to `take` as it arrives. `take` aborts the call by
+ * returning a negative errno. Always uses gRPC, whose bytes need no base64 decoding. The client's
+ * timeout_ms limits connecting and idle time. */
 int etcd_call_stream(const struct etcd_client *client, const char *name, const json_t *request,
                      grpc_reply_fn take, void *userdata, struct error *e);
 

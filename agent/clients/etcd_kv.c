@@ -17,7 +17,7 @@ void etcd_value_done(struct etcd_value *v) {
         *v = (struct etcd_value){ 0 };
 }
 
-/* The gateway carries bytes as base64. NULL: no memory. */
+/* Encodes bytes as base64, as the gateway requires. Returns NULL if out of memory. */
 static char *base64(const void *data, size_t size) {
         char *text = malloc(4 * ((size + 2) / 3) + 1);
 
@@ -36,7 +36,7 @@ static int from_base64(const char *text, struct etcd_value *ret) {
                 padding++;
         if (!(data = malloc(n / 4 * 3 + 1)))
                 return -ENOMEM;
-        if (EVP_DecodeBlock(data, (const unsigned char *)text, (int)n) != (int)(n / 4 * 3)) { /* blanks */
+        if (EVP_DecodeBlock(data, (const unsigned char *)text, (int)n) != (int)(n / 4 * 3)) { /* whitespace */
                 free(data);
                 return -EBADMSG;
         }
@@ -47,12 +47,12 @@ static int from_base64(const char *text, struct etcd_value *ret) {
 }
 
 static int malformed(const char *call, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s: not a reply of etcd", call);
+        error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
         return -EBADMSG;
 }
 
 static int read_value(const json_t *kv, struct etcd_value *v, struct error *e) {
-        const json_t *value = json_object_get(kv, "value"); /* an empty value does not come at all */
+        const json_t *value = json_object_get(kv, "value"); /* omitted if the value is empty */
         int r;
 
         if (etcd_reply_u64(json_object_get(kv, "mod_revision"), &v->revision) < 0 || v->revision == 0 ||
@@ -91,17 +91,16 @@ int etcd_kv_parse_txn(const char *body, size_t size, bool *ret_done, struct erro
 
         if ((r = etcd_reply_open(txn_call, body, size, &o, e)) < 0)
                 return r;
-        succeeded = json_object_get(o, "succeeded"); /* false does not come at all */
+        succeeded = json_object_get(o, "succeeded"); /* omitted if false */
         if (!json_is_object(json_object_get(o, "header")) || (succeeded && !json_is_boolean(succeeded)))
                 return malformed(txn_call, e);
         *ret_done = json_is_true(succeeded);
         return 0;
 }
 
-/* A key or prefix as the gateway takes it, in the place of the client's cluster. */
+/* A key or prefix, translated to the cluster's prefix and encoded for the gateway. */
 struct range {
-        char *key64,
-                *end64; /* end64: the key with its last byte plus one, which ends the range of a prefix */
+        char *key64, *end64; /* end of a prefix range: the key with its last byte incremented */
 };
 
 static void range_done(struct range *x) {
@@ -173,8 +172,8 @@ int etcd_put_over(const struct etcd_client *c, const char *key, const struct etc
         return done;
 }
 
-static int ask(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,
-               struct error *e) {
+static int call_json(const struct etcd_client *c, const char *call, const json_t *request, json_t **ret,
+                     struct error *e) {
         CLEANUP(freep) char *reply = NULL;
         size_t size;
         int r = etcd_call(c, call, request, &reply, &size, e);
@@ -185,14 +184,15 @@ static int ask(const struct etcd_client *c, const char *call, const json_t *requ
 int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e) {
         CLEANUP(jread_decref)
         json_t *request = json_pack("{s:o}", "TTL", json_sprintf("%u", ttl_s)), *o = NULL;
-        int r = ask(c, "lease/grant", request, &o, e);
+        int r = call_json(c, "lease/grant", request, &o, e);
 
         if (r < 0)
                 return r;
         return etcd_reply_u64(json_object_get(o, "ID"), ret) < 0 || !*ret ? malformed("lease/grant", e) : 0;
 }
 
-/* At most `limit` keys with the prefix that come after the key `after` (its data NULL: from the first). */
+/* Reads at most `limit` keys with the prefix that follow the key `after`, or from the first key if
+ * after->data is NULL. */
 static int read_page(const struct etcd_client *c, const char *prefix, const struct etcd_value *after,
                      unsigned limit, json_t **ret, struct error *e) {
         CLEANUP(freep) char *after64 = after->data ? base64(after->data, after->size + 1) : NULL;
@@ -204,7 +204,7 @@ static int read_page(const struct etcd_client *c, const char *prefix, const stru
                 return r;
         request = json_pack("{s:s, s:s, s:o}", "key", after->data ? after64 : x.key64, "range_end", x.end64,
                             "limit", json_sprintf("%u", limit));
-        return ask(c, range_call, request, ret, e);
+        return call_json(c, range_call, request, ret, e);
 }
 
 int etcd_any(const struct etcd_client *c, const char *prefix, struct error *e) {
@@ -270,7 +270,7 @@ static int delete_range(const struct etcd_client *c, const char *key, bool is_pr
         if (r < 0)
                 return r;
         request = json_pack("{s:s, s:s*}", "key", x.key64, "range_end", is_prefix ? x.end64 : NULL);
-        return ask(c, delete_call, request, &o, e);
+        return call_json(c, delete_call, request, &o, e);
 }
 
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e) {

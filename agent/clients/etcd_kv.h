@@ -1,5 +1,6 @@
-/* Keys and values in etcd: what the masters agree on (/triarch/...). Blocking, as agent/clients/etcd.h.
- * In an external etcd, keys below /triarch/ are translated to the place of the cluster (etcd_tenant.h). */
+/* Key-value access to etcd, for the state that the masters share (/triarch/...). Calls block, as in
+ * agent/clients/etcd.h. In an external etcd, keys below /triarch/ are translated to the cluster's own
+ * prefix (etcd_tenant.h). */
 #ifndef AGENT_CLIENTS_ETCD_KV_H
 #define AGENT_CLIENTS_ETCD_KV_H
 
@@ -7,43 +8,47 @@
 
 enum { ETCD_VALUE_MAX = 512 * 1024 };
 struct etcd_value {
-        char *data; /* malloc'ed, NUL-terminated beyond size; NULL: there is no such key. Wiped when freed */
+        char *data; /* malloc'ed, with a NUL at data[size], and wiped when freed. NULL: the key does not exist
+                     */
         size_t size;
-        uint64_t revision; /* of its last change; 0: there is no such key */
-        uint64_t at;       /* the whole store's when it was read */
-        uint64_t from;     /* id of the member that answered */
-        uint64_t lease;    /* with which the key ends; 0: none */
+        uint64_t revision; /* revision of the last change; 0: the key does not exist */
+        uint64_t at;       /* revision of the store at the time of the read */
+        uint64_t from;     /* ID of the member that responded */
+        uint64_t lease;    /* the key expires with this lease; 0: none */
 };
 void etcd_value_done(struct etcd_value *v);
 
-/* Linearizable. 0 also when there is no such key; errors as in agent/clients/etcd.h. */
+/* Does a linearizable read. Returns 0 even if the key does not exist. Errors are as in
+ * agent/clients/etcd.h. */
 int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e);
-/* Write if the key's last change is still `revision` (0: it does not exist). 1 written, 0 somebody was
- * faster; errors as in agent/clients/etcd.h: after -EAGAIN it may have been written. */
+/* Writes the key if its last change is still `revision` (0: the key does not exist). Returns 1 if it was
+ * written, or 0 if another writer changed it first. Errors are as in agent/clients/etcd.h. After -EAGAIN,
+ * the write may have taken effect. */
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e);
-/* The same by before->revision, and the key ends with before->lease. */
+/* Works like etcd_put_if() with before->revision, and attaches the key to before->lease. */
 int etcd_put_over(const struct etcd_client *c, const char *key, const struct etcd_value *before,
                   const void *data, size_t size, struct error *e);
-/* A lease that nobody renews. A new leader lets its time begin again. */
+/* Grants a lease that is never renewed. A leader election restarts its TTL. */
 int etcd_lease_grant(const struct etcd_client *c, unsigned ttl_s, uint64_t *ret, struct error *e);
-/* Does a key begin with prefix? 1, 0. */
+/* Returns 1 if any key begins with `prefix`, or 0 if none does. */
 int etcd_any(const struct etcd_client *c, const char *prefix, struct error *e);
-/* The values of all such keys, of some kilobytes each, in the order of the keys. A result of fn that is not 0
- * ends it and is returned. */
+/* Calls fn with the value of each key that begins with `prefix`, in key order. Values must not exceed a
+ * few kilobytes each. A nonzero result of fn stops the iteration and is returned. */
 typedef int (*etcd_value_fn)(void *userdata, const struct etcd_value *v);
 int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn, void *userdata,
               struct error *e);
-/* Of a key that has one writer: this text, unless it is there. Errors as in agent/clients/etcd.h. */
+/* Sets a key that has only one writer to `text`, unless it already has that value. Errors are as in
+ * agent/clients/etcd.h. */
 int etcd_put_own(const struct etcd_client *c, const char *key, const char *text, struct error *e);
-/* Wait until a key that begins with prefix was changed after the store's revision `after`. 1 it was, 0 not
- * within timeout_ms; errors as in agent/clients/etcd.h. */
+/* Waits until a key that begins with `prefix` has changed after the store revision `after`. Returns 1 on a
+ * change, or 0 if there is none within timeout_ms. Errors are as in agent/clients/etcd.h. */
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
                struct error *e);
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e);
 int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e);
 
-/* Pure: replies of kv/range and kv/txn. */
+/* Parse the responses to kv/range and kv/txn. Pure. */
 int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, struct error *e);
 int etcd_kv_parse_txn(const char *body, size_t size, bool *ret_done, struct error *e);
 

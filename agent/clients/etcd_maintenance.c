@@ -5,9 +5,9 @@
 #include <errno.h>
 #include <inttypes.h>
 
-/* Takes the request. ret may be NULL. */
-static int ask(const struct etcd_client *c, const char *name, json_t *request, json_t **ret,
-               struct error *e) {
+/* Makes one call and takes ownership of `request`. ret may be NULL. */
+static int call_json(const struct etcd_client *c, const char *name, json_t *request, json_t **ret,
+                     struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *reply = NULL;
         size_t size;
@@ -40,36 +40,37 @@ int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct e
         *ret = etcd_space_parse(reply, size);
         if (ret->size)
                 return 0;
-        error_set(e, EXIT_FAILED, "%s/metrics does not tell etcd's size", c->endpoint);
+        error_set(e, EXIT_FAILED, "%s/metrics does not report the size of the etcd database", c->endpoint);
         return -EBADMSG;
 }
 
 int etcd_move_leader(const struct etcd_client *c, uint64_t to, struct error *e) {
-        return ask(c, "maintenance/transfer-leadership", json_pack("{s:o}", "targetID", u64(to)), NULL, e);
+        return call_json(c, "maintenance/transfer-leadership", json_pack("{s:o}", "targetID", u64(to)), NULL,
+                         e);
 }
 
 int etcd_compact(const struct etcd_client *c, uint64_t revision, struct error *e) {
-        int r = ask(c, "kv/compaction", json_pack("{s:o, s:b}", "revision", u64(revision), "physical", 1),
-                    NULL, e);
+        int r = call_json(c, "kv/compaction",
+                          json_pack("{s:o, s:b}", "revision", u64(revision), "physical", 1), NULL, e);
 
         return r == -EALREADY ? 0 : r;
 }
 
 int etcd_defragment(const struct etcd_client *c, struct error *e) {
-        return ask(c, "maintenance/defragment", json_object(), NULL, e);
+        return call_json(c, "maintenance/defragment", json_object(), NULL, e);
 }
 
-/* By the list of alarms, not of members: that of a removed member stays in force. */
+/* Iterates over the alarms instead of the members, because the alarm of a removed member stays in effect. */
 int etcd_end_nospace(const struct etcd_client *c, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
-        int r = ask(c, "maintenance/alarm", json_pack("{s:s, s:s}", "action", "GET", "alarm", "NOSPACE"), &o,
-                    e);
+        int r = call_json(c, "maintenance/alarm",
+                          json_pack("{s:s, s:s}", "action", "GET", "alarm", "NOSPACE"), &o, e);
         const json_t *alarms = json_object_get(o, "alarms");
 
         for (size_t i = 0; i < json_array_size(alarms) && r == 0; i++)
-                r = ask(c, "maintenance/alarm",
-                        json_pack("{s:s, s:s, s:O*}", "action", "DEACTIVATE", "alarm", "NOSPACE", "memberID",
-                                  json_object_get(json_array_get(alarms, i), "memberID")),
-                        NULL, e);
+                r = call_json(c, "maintenance/alarm",
+                              json_pack("{s:s, s:s, s:O*}", "action", "DEACTIVATE", "alarm", "NOSPACE",
+                                        "memberID", json_object_get(json_array_get(alarms, i), "memberID")),
+                              NULL, e);
         return r;
 }

@@ -1,5 +1,5 @@
-/* Care of the member of etcd at the client's endpoint. All of it works under the alarm NOSPACE, too.
- * Blocking; errors as in agent/clients/etcd.h. */
+/* Maintenance calls for the etcd member at the client's endpoint. All of them also work while the NOSPACE
+ * alarm is raised. Calls block, and errors are as in agent/clients/etcd.h. */
 #ifndef AGENT_CLIENTS_ETCD_MAINTENANCE_H
 #define AGENT_CLIENTS_ETCD_MAINTENANCE_H
 
@@ -7,15 +7,18 @@
 #include "agent/clients/etcd_space.h"
 
 int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct error *e);
-/* Tells whether the member is sending a snapshot. False if its metrics cannot be read. */
+/* Tests whether the member is sending a snapshot. Returns false if its metrics cannot be read. */
 bool etcd_sends_snapshot(const struct etcd_client *c);
-/* Only the leader takes this call. Returns when that voter leads. */
+/* Transfers leadership to the voter `to`, and returns once that voter is the leader. Only the leader
+ * accepts this call. */
 int etcd_move_leader(const struct etcd_client *c, uint64_t to, struct error *e);
-/* Drops the history before that revision on all members; returns when this one has. 0 also if it was so. */
+/* Compacts the history before `revision` on all members, and returns once this member has finished. Also
+ * returns 0 if the history was already compacted. */
 int etcd_compact(const struct etcd_client *c, uint64_t revision, struct error *e);
-/* Writes its file anew. It answers no read and applies no write meanwhile, and goes on if the caller ends. */
+/* Rewrites the member's database file. The member serves no reads and applies no writes in the meantime,
+ * and it continues even if the caller exits. */
 int etcd_defragment(const struct etcd_client *c, struct error *e);
-/* Ends the alarm NOSPACE of all members, and no other alarm. */
+/* Clears the NOSPACE alarm of all members. Other alarms stay raised. */
 int etcd_end_nospace(const struct etcd_client *c, struct error *e);
 
 #endif

@@ -30,8 +30,9 @@ int etcd_own(const struct config *c, const char *root, struct etcd_files *ret, c
         return external_file(ret->key, root, x->key_file);
 }
 
-/* The place is remembered only for a listed master. For any other it may still change. */
-static bool answers(struct etcd_client *client, const char *endpoint) {
+/* Probes one endpoint. The key prefix is cached only for a listed master, because for any other it may
+ * still change. */
+static bool probe_endpoint(struct etcd_client *client, const char *endpoint) {
         struct etcd_client one = *client;
         enum etcd_place place;
         struct error why;
@@ -54,7 +55,7 @@ void etcd_own_pick(const struct config *c, struct etcd_client *client) {
                 if (!strcmp(l->items[i], client->endpoint))
                         first = i;
         for (size_t i = 0; i < l->n; i++)
-                if (answers(client, l->items[(first + i) % l->n])) {
+                if (probe_endpoint(client, l->items[(first + i) % l->n])) {
                         client->endpoint = l->items[(first + i) % l->n];
                         return;
                 }
@@ -65,7 +66,7 @@ int etcd_own_client(const struct config *c, const char *root, unsigned timeout_m
         const char *endpoint;
 
         if (etcd_own(c, root, ret_files, &endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of etcd's certificates is too long"),
+                return error_set(e, EXIT_FAILED, "the path of the etcd certificates is too long"),
                        -ENAMETOOLONG;
         *ret = etcd_client_with(ret_files, endpoint, timeout_ms);
         etcd_own_pick(c, ret);
@@ -78,10 +79,10 @@ int etcd_own_members(const struct config *c, unsigned timeout_ms, struct etcd_me
         const char *endpoint;
 
         if (etcd_own(c, "", &files, &endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of etcd's certificates is too long"),
+                return error_set(e, EXIT_FAILED, "the path of the etcd certificates is too long"),
                        -ENAMETOOLONG;
         if (*files.key && access(files.key, R_OK) < 0) {
-                error_at(e, files.key, 0, 0, "etcd at %s cannot be asked without it: %s", endpoint,
+                error_at(e, files.key, 0, 0, "failed to read the client key for etcd at %s: %s", endpoint,
                          strerror(errno));
                 return -ENOENT;
         }

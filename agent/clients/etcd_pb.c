@@ -15,7 +15,7 @@ struct field {
         enum kind kind;
         bool many;
         const struct field *sub;  /* MESSAGE */
-        const char *const *words; /* WORD: by their numbers */
+        const char *const *words; /* WORD: enum names, indexed by value */
 };
 
 static const char *const results[] = { "EQUAL", "GREATER", "LESS", "NOT_EQUAL", NULL };
@@ -47,7 +47,7 @@ static const struct field range_reply[] = { { "header", 1, MESSAGE, .sub = heade
 static const struct field compare[] = { { "result", 1, WORD, .words = results },
                                         { "target", 2, WORD, .words = targets },
                                         { "key", 3, BYTES, .many = false },
-                                        { "mod_revision", 6, NUMBER, .many = false }, /* not there is 0 */
+                                        { "mod_revision", 6, NUMBER, .many = false }, /* absent means 0 */
                                         END };
 static const struct field put[] = { { "key", 1, BYTES, .many = false },
                                     { "value", 2, BYTES, .many = false },
@@ -114,7 +114,7 @@ static const struct call {
         { "lease/grant", "/etcdserverpb.Lease/LeaseGrant", grant, grant_reply },
         { "watch", "/etcdserverpb.Watch/Watch", watch, header_alone },
         { "member/list", "/etcdserverpb.Cluster/MemberList", list, list_reply },
-        { "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", none, none }, /* read as they come */
+        { "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", none, none }, /* streamed */
         { "maintenance/status", "/etcdserverpb.Maintenance/Status", none, status_reply },
         { "maintenance/alarm", "/etcdserverpb.Maintenance/Alarm", alarm_request, alarm_reply },
         { "maintenance/defragment", "/etcdserverpb.Maintenance/Defragment", none, header_alone },
@@ -226,7 +226,7 @@ int etcd_pb_request(const char *call, const json_t *request, struct pb_out *out)
         return c ? write_message(c->request, request, out) : -EINVAL;
 }
 
-/* ---- replies ---- */
+/* ---- responses ---- */
 
 static json_t *read_message(const struct field *fields, struct pb_in in);
 
@@ -244,7 +244,7 @@ static json_t *read_bytes(const struct pb_value *v) {
         return o;
 }
 
-/* NULL: another type than the interface's, or no text. */
+/* Returns NULL if the wire type does not match the field, or a string is not valid UTF-8. */
 static json_t *read_value(const struct field *f, const struct pb_value *v) {
         char number[24];
 
@@ -275,7 +275,7 @@ static const struct field *find_field(const struct field *fields, unsigned numbe
         return NULL;
 }
 
-/* Takes `value`. */
+/* Takes ownership of `value`. */
 static int put_value(json_t *o, const struct field *f, json_t *value) {
         json_t *array;
 

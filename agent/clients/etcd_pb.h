@@ -1,18 +1,19 @@
-/* etcd's gRPC interface, said in the JSON of its gateway: requests and replies are the same objects in both,
- * so that who asks need not know which way they take. The calls that an administrator's etcd is asked: keys,
- * the watch, members. Pure. */
+/* Translation between the JSON of etcd's gateway and its gRPC messages. Requests and responses are the
+ * same JSON objects on both transports, so callers need not know which one is used. It covers the calls
+ * that may go to an external etcd: keys, leases, watches, the member list and maintenance. Pure. */
 #ifndef AGENT_CLIENTS_ETCD_PB_H
 #define AGENT_CLIENTS_ETCD_PB_H
 
 #include "agent/clients/pb.h"
 #include <jansson.h>
 
-/* "kv/range": "/etcdserverpb.KV/Range". NULL: no such call here. */
+/* Returns the gRPC method of a call, such as "/etcdserverpb.KV/Range" for "kv/range", or NULL if the call
+ * is not supported. */
 const char *etcd_pb_method(const char *call);
-/* -EINVAL: the request has what the interface has not. */
+/* Encodes a request. Returns -EINVAL if it contains a field or value that is not supported. */
 int etcd_pb_request(const char *call, const json_t *request, struct pb_out *out);
-/* *ret is the caller's; numbers are strings, and what is zero does not come, as from the gateway. -EBADMSG.
- */
+/* Decodes a response into *ret, which the caller owns. As from the gateway, numbers are strings and zero
+ * values are omitted. Returns 0 or -EBADMSG. */
 int etcd_pb_reply(const char *call, const void *data, size_t size, json_t **ret);
 
 #endif

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
-/* gRPC's codes that etcd uses. */
+/* The gRPC status codes that etcd uses. */
 enum {
         CANCELLED = 1,
         UNKNOWN = 2,
@@ -21,7 +21,7 @@ enum {
         UNAUTHENTICATED = 16,
 };
 
-/* First row that fits. One code stands for several outcomes, which only the text tells apart. */
+/* The first matching row applies. One code can stand for several errors that differ only in their text. */
 static const struct {
         const char *text; /* NULL: any */
         int code, error;
@@ -58,11 +58,11 @@ static int verdict_of(json_int_t code, const char *text) {
 }
 
 static int malformed(const char *call, const char *what, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s: not a reply of etcd: %s", call, what);
+        error_set(e, EXIT_FAILED, "etcd %s: malformed response: %s", call, what);
         return -EBADMSG;
 }
 
-/* 0: it is no error. */
+/* Returns 0 if the response is not an error. */
 static int read_error(const char *call, const json_t *o, struct error *e) {
         const json_t *code = json_object_get(o, "code");
         const char *text = json_string_value(json_object_get(o, "message"));
@@ -72,7 +72,7 @@ static int read_error(const char *call, const json_t *o, struct error *e) {
         if (!code && !json_object_get(o, "error"))
                 return 0;
         if (!json_is_integer(code))
-                return malformed(call, "an error without a numeric code", e);
+                return malformed(call, "the error has no numeric code", e);
         if (!json_integer_value(code))
                 return 0;
         error_set(e, EXIT_FAILED, "etcd %s: %s (code %" JSON_INTEGER_FORMAT ")", call,
@@ -148,7 +148,7 @@ int etcd_reply_open(const char *call, const char *body, size_t size, json_t **re
 
         *ret = NULL;
         if (!json_is_object(o))
-                return malformed(call, o ? "no JSON object" : "no JSON", e);
+                return malformed(call, o ? "not a JSON object" : "not valid JSON", e);
         if ((r = read_error(call, o, e)) < 0)
                 return r;
         *ret = TAKE_PTR(o);
@@ -167,11 +167,11 @@ int etcd_reply_parse(const char *call, const char *body, size_t size, struct etc
                 return r;
         member = json_object_get(o, "member");
         if (member && !json_is_object(member))
-                return malformed(call, "\"member\" is no object", e);
+                return malformed(call, "\"member\" is not an object", e);
         if (etcd_reply_u64(json_object_get(member, "ID"), &id) < 0)
                 return malformed(call, "\"member\" has no valid ID", e);
         if (read_members(json_object_get(o, "members"), &members) < 0)
-                return malformed(call, "\"members\" is no list of members that fits", e);
+                return malformed(call, "\"members\" is not a valid member list, or is too large", e);
         if (etcd_reply_u64(json_object_get(json_object_get(o, "header"), "member_id"), &members.from) < 0)
                 return malformed(call, "the header has no valid member_id", e);
         if (ret)

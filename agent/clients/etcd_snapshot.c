@@ -27,7 +27,7 @@ int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct e
             etcd_reply_u64(json_object_get(header, "member_id"), &ret->member) < 0 ||
             etcd_reply_u64(json_object_get(header, "revision"), &ret->revision) < 0 ||
             etcd_reply_u64(json_object_get(o, "count"), &ret->keys) < 0 || !ret->revision) {
-                error_set(e, EXIT_FAILED, "etcd %s: not a reply of etcd", call);
+                error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
                 return -EBADMSG;
         }
         return 0;
@@ -36,7 +36,7 @@ int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct e
 struct etcd_transfer {
         struct etcd_snapshot_to to;
         EVP_MD_CTX *sha256;
-        uint64_t size, come; /* of the database; size 0: not known yet */
+        uint64_t size, received; /* database bytes expected (0: not known yet) and received */
         uint8_t hash[ETCD_SNAPSHOT_HASH];
         size_t n_hash;
 };
@@ -57,9 +57,9 @@ void etcd_transfer_free(struct etcd_transfer *t) {
         free(t);
 }
 
-/* What is beyond the database is its hash. */
+/* Passes data on to the callback. The bytes after the database are its hash. */
 static int take_bytes(struct etcd_transfer *t, const uint8_t *data, size_t size) {
-        uint64_t left = t->size - t->come;
+        uint64_t left = t->size - t->received;
         size_t n = size < left ? size : (size_t)left;
 
         if (!size)
@@ -67,7 +67,7 @@ static int take_bytes(struct etcd_transfer *t, const uint8_t *data, size_t size)
         if (size - n > sizeof t->hash - t->n_hash)
                 return -EBADMSG;
         EVP_DigestUpdate(t->sha256, data, n);
-        t->come += n;
+        t->received += n;
         memcpy(t->hash + t->n_hash, data + n, size - n);
         t->n_hash += size - n;
         return t->to.data(t->to.userdata, data, size);
@@ -95,7 +95,7 @@ int etcd_transfer_take(void *transfer, const uint8_t *data, size_t size) {
 bool etcd_transfer_whole(struct etcd_transfer *t) {
         uint8_t sum[EVP_MAX_MD_SIZE];
 
-        return t->size && t->come == t->size && t->n_hash == sizeof t->hash &&
+        return t->size && t->received == t->size && t->n_hash == sizeof t->hash &&
                EVP_DigestFinal_ex(t->sha256, sum, NULL) == 1 &&
                CRYPTO_memcmp(sum, t->hash, sizeof t->hash) == 0;
 }
@@ -111,8 +111,8 @@ int etcd_snapshot(const struct etcd_client *c, const struct etcd_snapshot_to *to
         if (r != -EBADMSG && (r < 0 || etcd_transfer_whole(t)))
                 return r;
         error_set(e, EXIT_FAILED,
-                  "etcd at %s sent a database that is cut short or altered: its SHA-256 is another; run this "
-                  "again",
+                  "the snapshot from etcd at %s is truncated or corrupt: its SHA-256 hash does not match. "
+                  "Run the command again",
                   c->endpoint);
         return -EBADMSG;
 }

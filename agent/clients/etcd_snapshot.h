@@ -1,37 +1,39 @@
-/* The database of one member of etcd, by its maintenance API, as it comes: never whole in memory. A member
- * gives it without a quorum, too. The same from etcd 3.4 to 3.7, with or without the JSON gateway. */
+/* Snapshot download from one etcd member through its maintenance API. The database is streamed and never
+ * held in memory as a whole. It needs no quorum, and works with etcd 3.4 to 3.7, with or without the JSON
+ * gateway. */
 #ifndef AGENT_CLIENTS_ETCD_SNAPSHOT_H
 #define AGENT_CLIENTS_ETCD_SNAPSHOT_H
 
 #include "agent/clients/etcd.h"
 
-/* What a member says of itself; also without a quorum. */
+/* The state of a member's local store, which is also available without a quorum. */
 struct etcd_store {
         uint64_t cluster, member, revision, keys;
 };
 int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct error *e);
 
-/* The file as `etcdctl snapshot save` has it: the database, and behind it the SHA-256 of that. */
+/* The stream has the format of `etcdctl snapshot save`: the database, followed by its SHA-256 hash. */
 enum { ETCD_SNAPSHOT_HASH = 32 };
 struct etcd_snapshot_to {
-        /* Once, before the first bytes: how many will come, with the hash. Both end it by a negative errno.
-         */
+        /* size() is called once before the first data, with the total size including the hash. Either
+         * callback aborts the transfer by returning a negative errno. */
         int (*size)(void *userdata, uint64_t size);
         int (*data)(void *userdata, const void *data, size_t size);
         void *userdata;
 };
-/* The answers of etcd, one after the other: pure. */
+/* A decoder for the sequence of etcd's SnapshotResponse messages. Pure. */
 struct etcd_transfer;
 int etcd_transfer_new(const struct etcd_snapshot_to *to, struct etcd_transfer **ret);
-/* 0, -EBADMSG, or what a function of `to` has returned. */
+/* Processes one message. Returns 0, -EBADMSG, or the error of a callback in `to`. */
 int etcd_transfer_take(void *transfer, const uint8_t *data, size_t size);
-/* Has all come, and is the hash that of the bytes? To be asked once. */
+/* Tests whether all data has arrived and matches the hash. May be called only once. */
 bool etcd_transfer_whole(struct etcd_transfer *t);
 void etcd_transfer_free(struct etcd_transfer *t);
 DEFINE_CLEANUP(struct etcd_transfer *, etcd_transfer_free)
 
-/* 0: it came whole, and the hash is that of the bytes. -EBADMSG: it is not, or the stream was cut short;
- * otherwise as agent/clients/etcd.h, or what a function of `to` has returned, without *e. */
+/* Downloads a snapshot. Returns 0 if it is complete and matches its hash, or -EBADMSG if it is truncated
+ * or corrupt. Other errors are as in agent/clients/etcd.h. The error of a callback in `to` is returned
+ * without setting *e. */
 int etcd_snapshot(const struct etcd_client *c, const struct etcd_snapshot_to *to, struct error *e);
 
 #endif

@@ -3,9 +3,9 @@
 #include <string.h>
 
 enum { NEAR_PERCENT = 80, FULL_PERCENT = 95 };
-#define WORTH (UINT64_C(100) << 20)
+#define MIN_RECLAIM_BYTES (UINT64_C(100) << 20)
 
-/* Go writes "2.147483648e+09". A quota that is switched off is negative. */
+/* Parses a number as Go writes it, such as "2.147483648e+09". A disabled quota is negative. */
 static bool number(const char *text, size_t size, uint64_t *ret) {
         char word[32] = "", *end;
         double v;
@@ -80,7 +80,7 @@ bool etcd_space_has_room(const struct etcd_space *s) {
 bool etcd_space_is_wasted(const struct etcd_space *s) {
         uint64_t unused = s->size > s->in_use ? s->size - s->in_use : 0;
 
-        return (unused >= WORTH && unused >= s->in_use) ||
+        return (unused >= MIN_RECLAIM_BYTES && unused >= s->in_use) ||
                (reaches(s, s->size, NEAR_PERCENT) && reaches(s, unused, 10));
 }
 

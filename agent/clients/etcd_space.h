@@ -1,7 +1,8 @@
-/* How full the database of one member of etcd is. Pure.
+/* Database space usage of one etcd member. Pure.
  *
- * The file never shrinks by itself: what is deleted and compacted becomes free pages in it. The quota counts
- * the file. A member that reaches it raises the alarm NOSPACE, and all members then refuse every put. */
+ * The database file never shrinks by itself: deleted and compacted data becomes free pages in it. The
+ * quota applies to the file size. A member that reaches the quota raises the NOSPACE alarm, and all
+ * members then reject every put. */
 #ifndef AGENT_CLIENTS_ETCD_SPACE_H
 #define AGENT_CLIENTS_ETCD_SPACE_H
 
@@ -9,28 +10,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define ETCD_SPACE_MAX (UINT64_C(1) << 50) /* of each number */
+#define ETCD_SPACE_MAX (UINT64_C(1) << 50) /* upper limit for each value */
 
 struct etcd_space {      /* bytes */
-        uint64_t size;   /* of the file; 0: nothing is known */
-        uint64_t in_use; /* as of its last writes: it may stay too high while nothing is written */
-        uint64_t quota;  /* 0: it has none */
+        uint64_t size;   /* file size; 0: unknown */
+        uint64_t in_use; /* as of the last write, so it may stay too high while etcd is idle */
+        uint64_t quota;  /* 0: no quota */
 };
 
-/* From etcd's /metrics: before 3.6 nothing else tells the quota. Zeros unless all three are there. */
+/* Parses etcd's /metrics, the only source of the quota before 3.6. Returns zeros unless all three values
+ * are present. */
 struct etcd_space etcd_space_parse(const char *text, size_t size);
-/* Tells from the same metrics whether the member is sending a snapshot, to a client or to another member. */
+/* Tests, from the same metrics, whether the member is sending a snapshot to a client or to another member. */
 bool etcd_space_is_sending(const char *text, size_t size);
 
-/* So far below the quota that the alarm may end. */
+/* Tests whether the file is far enough below the quota for the alarm to be cleared. */
 bool etcd_space_has_room(const struct etcd_space *s);
-/* A defragmentation would free so much that it is worth blocking the member. */
+/* Tests whether a defragmentation would free enough space to justify blocking the member. */
 bool etcd_space_is_wasted(const struct etcd_space *s);
 
-/* {"name", "sizeBytes", "inUseBytes", "quotaBytes" (null: none), "warning"}. The warning is "", "file": near
- * the quota, and a defragmentation helps, or "data": near it, and none helps. A new reference. */
+/* Returns a new reference to {"name", "sizeBytes", "inUseBytes", "quotaBytes" (null: no quota),
+ * "warning"}. The warning is "file" if the database is near the quota and a defragmentation would help,
+ * "data" if it is near the quota and a defragmentation would not help, and "" otherwise. */
 json_t *etcd_space_json(const char *name, const struct etcd_space *s);
-/* Any one value out of etcd's metrics. `name` ends with a space. False: it is not there. */
+/* Reads one value from etcd's metrics. `name` ends with a space. Returns false if the metric is absent. */
 bool etcd_gauge(const char *text, size_t size, const char *name, uint64_t *ret);
 
 #endif

@@ -7,9 +7,10 @@
 
 static const char call_name[] = "maintenance/status";
 
-/* Entries that a member may be behind because two are never asked at the same moment: a busy cluster writes
- * some thousand a second. Who was away for longer, or is fed with a snapshot, lacks more. */
-enum { NEAR = 5000 };
+/* The number of entries that a member may lag behind. Two members are never queried at the same moment,
+ * and a busy cluster writes a few thousand entries per second. A member that was down for longer, or is
+ * receiving a snapshot, lags further. */
+enum { MAX_LAG = 5000 };
 
 static void read_errors(const json_t *errors, struct etcd_status *s) {
         for (size_t i = 0; i < json_array_size(errors); i++) {
@@ -18,7 +19,8 @@ static void read_errors(const json_t *errors, struct etcd_status *s) {
                 if (text && strstr(text, "NOSPACE"))
                         s->full = true;
                 else if (!*s->problem)
-                        snprintf(s->problem, sizeof s->problem, "%s", text && *text ? text : "an alarm");
+                        snprintf(s->problem, sizeof s->problem, "%s",
+                                 text && *text ? text : "an alarm is raised");
         }
 }
 
@@ -33,7 +35,7 @@ int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, st
             etcd_reply_u64(json_object_get(o, "leader"), &s.leader) < 0 ||
             etcd_reply_u64(json_object_get(o, "raftIndex"), &s.committed) < 0 ||
             etcd_reply_u64(json_object_get(o, "raftAppliedIndex"), &s.applied) < 0 || !s.committed) {
-                error_set(e, EXIT_FAILED, "etcd %s: not a reply of etcd", call_name);
+                error_set(e, EXIT_FAILED, "etcd %s: malformed response", call_name);
                 return -EBADMSG;
         }
         s.learner = json_is_true(json_object_get(o, "isLearner"));
@@ -55,14 +57,15 @@ bool etcd_status_in_sync(const struct etcd_status *s, uint64_t leader, uint64_t 
                          char why[ETCD_STATUS_WHY]) {
         *why = '\0';
         if (s->learner)
-                snprintf(why, ETCD_STATUS_WHY, "it does not vote yet");
+                snprintf(why, ETCD_STATUS_WHY, "the member is still a learner");
         else if (!s->leader)
-                snprintf(why, ETCD_STATUS_WHY, "it has no leader");
+                snprintf(why, ETCD_STATUS_WHY, "the member has no leader");
         else if (*s->problem)
                 snprintf(why, ETCD_STATUS_WHY, "%s", s->problem);
         else if (s->leader != leader)
-                snprintf(why, ETCD_STATUS_WHY, "it follows another leader");
-        else if (s->applied + NEAR < committed)
-                snprintf(why, ETCD_STATUS_WHY, "it is %" PRIu64 " entries behind", committed - s->applied);
+                snprintf(why, ETCD_STATUS_WHY, "the member follows a different leader");
+        else if (s->applied + MAX_LAG < committed)
+                snprintf(why, ETCD_STATUS_WHY, "the member is %" PRIu64 " entries behind",
+                         committed - s->applied);
         return !*why;
 }

@@ -36,7 +36,8 @@ struct etcd_tenant etcd_tenant_of(const struct config *c) {
         return t;
 }
 
-/* Name and address must both match: two clusters often have a "master1". */
+/* Tests whether the list contains this master. Both name and IP must match, because two clusters often
+ * each have a "master1". */
 static bool lists(const struct etcd_value *masters, const struct etcd_tenant *t) {
         CLEANUP(jread_decref) json_t *list = masters->data ? jread_parse(masters->data, masters->size) : NULL;
         char host[CONFIG_HOST_PORT_SIZE], url[sizeof host + 8] = "";

@@ -5,21 +5,21 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-enum { UNDER_WAY = 256 };
+enum { MAX_PENDING = 256 };
 
 struct gap_meter {
         struct gap_meter_question question;
         CURLM *multi;
-        CURL *free_handle[UNDER_WAY]; /* those that ask nothing now */
+        CURL *free_handle[MAX_PENDING]; /* idle handles */
         size_t n_free;
-        CURL *handle[UNDER_WAY];
+        CURL *handle[MAX_PENDING];
         size_t n_handles;
         pthread_t thread;
         bool running;
-        atomic_bool ending;
-        pthread_mutex_t lock; /* of what follows */
+        atomic_bool stopping;
+        pthread_mutex_t lock; /* protects the fields below */
         struct gap_meter_measure measure;
-        int64_t answered_us; /* the last time */
+        int64_t answered_us; /* time of the last response */
 };
 
 static size_t ignore(char *data, size_t size, size_t n, void *userdata) {
@@ -45,7 +45,7 @@ static CURL *new_handle(const struct gap_meter_question *q) {
 }
 
 static CURL *take_handle(struct gap_meter *p) {
-        if (p->n_free == 0 && p->n_handles < UNDER_WAY &&
+        if (p->n_free == 0 && p->n_handles < MAX_PENDING &&
             (p->free_handle[0] = new_handle(&p->question)) != NULL) {
                 p->handle[p->n_handles++] = p->free_handle[0];
                 p->n_free = 1;
@@ -53,8 +53,9 @@ static CURL *take_handle(struct gap_meter *p) {
         return p->n_free > 0 ? p->free_handle[--p->n_free] : NULL;
 }
 
-/* With UNDER_WAY questions open none is added: those say enough. */
-static void ask(struct gap_meter *p) {
+/* Sends one request, unless MAX_PENDING requests are already pending, which is enough to detect a
+ * response. */
+static void send_request(struct gap_meter *p) {
         CURL *c = take_handle(p);
 
         if (!c || curl_multi_add_handle(p->multi, c) != CURLM_OK)
@@ -64,17 +65,17 @@ static void ask(struct gap_meter *p) {
         pthread_mutex_unlock(&p->lock);
 }
 
-static void note_gap(struct gap_meter *p, int64_t now_us) {
+static void record_gap(struct gap_meter *p, int64_t now_us) {
         if (now_us - p->answered_us > p->measure.gap_us)
                 p->measure.gap_us = now_us - p->answered_us;
 }
 
-static void note(struct gap_meter *p, CURLcode code, long status) {
+static void record_result(struct gap_meter *p, CURLcode code, long status) {
         pthread_mutex_lock(&p->lock);
         if (code == CURLE_OK && status < 500) {
                 int64_t now_us = monotonic_us();
 
-                note_gap(p, now_us);
+                record_gap(p, now_us);
                 p->answered_us = now_us;
                 p->measure.answered++;
         } else if (code == CURLE_OK) {
@@ -91,11 +92,11 @@ static void collect(struct gap_meter *p) {
 
         while ((m = curl_multi_info_read(p->multi, &left))) {
                 CURL *c = m->easy_handle;
-                CURLcode code = m->data.result; /* *m is gone with the handle */
+                CURLcode code = m->data.result; /* removing the handle frees *m */
                 long status = 0;
 
                 curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
-                note(p, code, status);
+                record_result(p, code, status);
                 curl_multi_remove_handle(p->multi, c);
                 p->free_handle[p->n_free++] = c;
         }
@@ -106,13 +107,13 @@ static void *run(void *arg) {
         int64_t next_us = monotonic_us();
         int running;
 
-        while (!p->ending) {
+        while (!p->stopping) {
                 int64_t now_us = monotonic_us();
 
                 if (now_us >= next_us) {
-                        ask(p);
+                        send_request(p);
                         next_us += (int64_t)p->question.rhythm_ms * 1000;
-                        if (next_us < now_us) /* what could not be asked in time is not caught up on */
+                        if (next_us < now_us) /* skip missed intervals */
                                 next_us = now_us;
                 }
                 curl_multi_perform(p->multi, &running);
@@ -136,7 +137,7 @@ int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, st
         if (!(p->multi = curl_multi_init()))
                 return error_memory(e);
         if ((r = pthread_create(&p->thread, NULL, run, p)) != 0)
-                return error_set(e, EXIT_FAILED, "no thread can be made: %s", strerror(r));
+                return error_set(e, EXIT_FAILED, "failed to create a thread: %s", strerror(r));
         p->running = true;
         *ret = TAKE_PTR(p);
         return 0;
@@ -144,7 +145,7 @@ int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, st
 
 void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret) {
         pthread_mutex_lock(&p->lock);
-        note_gap(p, monotonic_us());
+        record_gap(p, monotonic_us());
         *ret = p->measure;
         p->measure = (struct gap_meter_measure){ 0 };
         pthread_mutex_unlock(&p->lock);
@@ -153,7 +154,7 @@ void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret) {
 void gap_meter_free(struct gap_meter *p) {
         if (!p)
                 return;
-        p->ending = true;
+        p->stopping = true;
         if (p->running)
                 pthread_join(p->thread, NULL);
         for (size_t i = 0; i < p->n_handles; i++) {

@@ -1,5 +1,5 @@
-/* How long an address goes without an answer: questions through it at a fixed rhythm, from a thread of their
- * own. */
+/* The gap meter, which measures how long an endpoint is unavailable. A separate thread sends requests to
+ * it at a fixed interval. */
 #ifndef AGENT_CLIENTS_GAP_METER_H
 #define AGENT_CLIENTS_GAP_METER_H
 
@@ -12,15 +12,15 @@ struct gap_meter_question {
         unsigned rhythm_ms, timeout_ms;
 };
 struct gap_meter_measure {
-        unsigned asked, answered; /* those answered may have been asked before the measure began */
-        int64_t gap_us;           /* longest time without an answer, the one still open included */
-        char problem[256];        /* of the last that failed; "" */
+        unsigned asked, answered; /* `answered` may include requests sent before this period began */
+        int64_t gap_us;           /* longest time without a response, including the current gap */
+        char problem[256];        /* error of the last failed request, or "" */
 };
-/* A connection each `rhythm_ms`, new and verified every time, however many are under way. An answer is any
- * HTTP status below 500: whether anonymous questions are allowed is another matter. curl_global_init() was
- * called. */
+/* Starts the meter. It opens a new, verified TLS connection every `rhythm_ms`, even while earlier requests
+ * are pending. Any HTTP status below 500 counts as a response, because anonymous requests may be
+ * forbidden. curl_global_init() must have been called. */
 int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, struct error *e);
-/* What was measured since the last call or the beginning; begins anew. */
+/* Returns the measurements since the last call or the start, and resets them. */
 void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret);
 void gap_meter_free(struct gap_meter *p);
 DEFINE_CLEANUP(struct gap_meter *, gap_meter_free)

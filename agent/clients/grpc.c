@@ -19,31 +19,31 @@ struct grpc {
         struct sockaddr_un address;
         int fd; /* -1: not connected */
         nghttp2_session *session;
-        struct run *run; /* the call under way */
+        struct run *run; /* the call in progress */
         const uint8_t *unsent;
-        size_t n_unsent; /* of what the session wants sent */
-        bool heard;      /* the server has said something ... */
-        bool greeted;    /* ... that HTTP/2 begins with */
+        size_t n_unsent;   /* bytes from the session that are not sent yet */
+        bool got_data;     /* the server has sent data */
+        bool got_settings; /* the server has sent its SETTINGS frame */
         struct {
                 char *name, *value;
         } headers[MAX_HEADERS];
         size_t n_headers;
 };
 
-/* One call under way. */
+/* The state of one call in progress. */
 struct run {
         const struct grpc_call *call;
         struct grpc_status *status;
         int32_t stream;
         struct pb_out out; /* the message being sent */
         uint8_t prefix[PREFIX];
-        size_t sent; /* of prefix and message */
+        size_t sent; /* bytes sent of the prefix and the message */
         bool ended;  /* nothing more to send */
         struct grpc_frames frames;
-        unsigned code;       /* grpc-status, NO_STATUS until it is there */
-        char http_status[8]; /* of the answer's head */
-        bool done;           /* the server has said all, or closed the stream */
-        int r;               /* why we gave up */
+        unsigned code;       /* grpc-status; NO_STATUS until it is received */
+        char http_status[8]; /* from the response headers */
+        bool done;           /* the server has finished or closed the stream */
+        int r;               /* the error that aborted the call */
 };
 
 static void disconnect(struct grpc *g) {
@@ -54,7 +54,7 @@ static void disconnect(struct grpc *g) {
                 close(g->fd);
         g->fd = -1;
         g->n_unsent = 0;
-        g->heard = g->greeted = false;
+        g->got_data = g->got_settings = false;
 }
 
 int grpc_new(const char *socket_path, struct grpc **ret) {
@@ -107,7 +107,7 @@ static void start_message(struct run *run) {
         run->sent = 0;
 }
 
-/* The stream's next message; run->ended when there is none. */
+/* Fetches the next message of the stream, or sets run->ended if there is none. */
 static int next_message(struct run *run) {
         int r;
 
@@ -158,7 +158,7 @@ static ssize_t on_send_data(nghttp2_session *s, int32_t stream, uint8_t *to, siz
         return (ssize_t)put;
 }
 
-/* The call under way when this is its stream. */
+/* Returns the call in progress if it uses this stream, or NULL. */
 static struct run *run_of(struct grpc *g, int32_t stream) {
         return g->run && g->run->stream == stream ? g->run : NULL;
 }
@@ -167,7 +167,7 @@ static bool is_header(const uint8_t *name, size_t size, const char *wanted) {
         return size == strlen(wanted) && !memcmp(name, wanted, size);
 }
 
-static void take_code(struct run *run, const uint8_t *value, size_t size) {
+static void parse_code(struct run *run, const uint8_t *value, size_t size) {
         char digits[8];
 
         if (!size || size >= sizeof digits)
@@ -178,7 +178,7 @@ static void take_code(struct run *run, const uint8_t *value, size_t size) {
                 run->code = (unsigned)strtoul(digits, NULL, 10);
 }
 
-/* Headers and trailers alike: a server that refuses at once has but one block. */
+/* Handles both headers and trailers. A server that rejects a call immediately sends only one block. */
 static int on_header(nghttp2_session *s, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
                      const uint8_t *value, size_t size, uint8_t flags, void *userdata) {
         struct run *run = run_of(userdata, frame->hd.stream_id);
@@ -188,7 +188,7 @@ static int on_header(nghttp2_session *s, const nghttp2_frame *frame, const uint8
         if (!run)
                 return 0;
         if (is_header(name, name_size, "grpc-status"))
-                take_code(run, value, size);
+                parse_code(run, value, size);
         else if (is_header(name, name_size, "grpc-message"))
                 grpc_unescape((const char *)value, size, run->status->message, sizeof run->status->message);
         else if (is_header(name, name_size, ":status"))
@@ -208,14 +208,15 @@ static int on_data(nghttp2_session *s, uint8_t flags, int32_t stream, const uint
         return 0;
 }
 
-/* The server may be through before it has read the whole request: what is left of it is not sent. */
+/* Detects the end of the response. If the server finishes before it has read the whole request, the rest
+ * is not sent. */
 static int on_frame(nghttp2_session *s, const nghttp2_frame *frame, void *userdata) {
         struct run *run = run_of(userdata, frame->hd.stream_id);
         bool ends = (frame->hd.type == NGHTTP2_DATA || frame->hd.type == NGHTTP2_HEADERS) &&
                     frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
 
         if (frame->hd.type == NGHTTP2_SETTINGS)
-                ((struct grpc *)userdata)->greeted = true;
+                ((struct grpc *)userdata)->got_settings = true;
         if (!run || !ends)
                 return 0;
         run->done = true;
@@ -252,7 +253,8 @@ static int new_session(struct grpc *g) {
         return 0;
 }
 
-/* A runtime that was restarted since the last call has closed the connection. */
+/* Tests whether the connection is still usable. A runtime that has restarted since the last call has
+ * closed it. */
 static bool still_connected(struct grpc *g) {
         char c;
 
@@ -270,7 +272,7 @@ static int connect_to(struct grpc *g) {
         g->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
         if (g->fd < 0)
                 return -errno;
-        /* How long connecting may wait, too; later every read and write is non-blocking. */
+        /* SO_SNDTIMEO also limits connect(). All later reads and writes are non-blocking. */
         if (setsockopt(g->fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait) < 0 ||
             connect(g->fd, (struct sockaddr *)&g->address, sizeof g->address) < 0)
                 return errno == EAGAIN ? -ETIMEDOUT : -errno;
@@ -293,7 +295,7 @@ static int send_some(struct grpc *g) {
                 }
                 n = send(g->fd, g->unsent, g->n_unsent, MSG_NOSIGNAL | MSG_DONTWAIT);
                 if (n < 0)
-                        /* Closed for writing: what the server still said is worth reading. */
+                        /* After EPIPE, the data that the server has already sent is still read. */
                         return errno == EAGAIN || errno == EPIPE || errno == EINTR ? 0 : -errno;
                 g->unsent += n;
                 g->n_unsent -= (size_t)n;
@@ -307,13 +309,13 @@ static int receive_some(struct grpc *g) {
         if (n < 0)
                 return errno == EAGAIN || errno == EINTR ? 0 : -errno;
         if (n == 0)
-                return g->heard && !g->greeted ? -EPROTO : -ECONNRESET;
-        g->heard = true;
+                return g->got_data && !g->got_settings ? -EPROTO : -ECONNRESET;
+        g->got_data = true;
         used = nghttp2_session_mem_recv(g->session, buffer, (size_t)n);
         return used < 0 ? -EPROTO : 0;
 }
 
-/* Milliseconds for poll(2); 0: it is over. */
+/* Returns the timeout for poll(2) in milliseconds, or 0 if the deadline has passed. */
 static int time_left(uint64_t deadline_us) {
         uint64_t now = monotonic_us(), ms;
 
@@ -325,8 +327,8 @@ static int time_left(uint64_t deadline_us) {
         return ms < INT32_MAX ? (int)ms : INT32_MAX;
 }
 
-/* Talk until the server has said all. */
-static int converse(struct grpc *g, struct run *run) {
+/* Sends and receives until the server has finished the call. */
+static int exchange(struct grpc *g, struct run *run) {
         uint64_t deadline_us = UINT64_MAX;
         int r, wait;
 
@@ -383,22 +385,23 @@ static const char *reason(const struct run *run, int r) {
         switch (r) {
         case -EPROTO:
                 return *run->http_status && strcmp(run->http_status, "200") != 0
-                               ? "that is no gRPC server: it answers with an HTTP status"
-                               : "that is no gRPC server, or it talks nonsense";
+                               ? "not a gRPC server: it responded with an HTTP error status"
+                               : "not a gRPC server, or it violated the protocol";
         case -EBADMSG:
-                return "the answer cannot be read";
+                return "malformed response";
         case -EMSGSIZE:
-                return "the answer is too long";
+                return "the response is too large";
         case -ETIMEDOUT:
-                return "no answer in time";
+                return "timed out waiting for a response";
         case -ECONNRESET:
-                return "the connection was closed before the answer";
+                return "the connection was closed before a response arrived";
         default:
                 return strerror(-r);
         }
 }
 
-/* What the call came to. A status of the server's counts, however the stream then ended. */
+/* Determines the result of the call. A status from the server takes precedence over any later stream
+ * error. */
 static int outcome(struct run *run, int r) {
         if (run->r < 0)
                 return run->r;
@@ -418,14 +421,14 @@ int grpc_run(struct grpc *g, const struct grpc_call *c, struct grpc_status *ret)
         if (!c->next && c->request->failed)
                 return -ENOMEM;
         if (c->next) {
-                run.sent = PREFIX; /* nothing is under way: the first is asked for */
+                run.sent = PREFIX; /* no message is in progress, so the first one is fetched */
         } else {
                 run.out = *c->request;
                 start_message(&run);
         }
         g->run = &run;
         if ((r = connect_to(g)) == 0 && (r = submit(g, &run)) == 0)
-                r = converse(g, &run);
+                r = exchange(g, &run);
         g->run = NULL;
         if (r < 0)
                 disconnect(g);

@@ -23,7 +23,7 @@ static int make_room(struct grpc_frames *f, size_t want) {
         return 0;
 }
 
-/* Bytes of the message that is under way which are still to come. */
+/* Computes how many bytes of the current message are still missing. */
 static int missing(const struct grpc_frames *f, size_t *ret) {
         size_t body;
 
@@ -88,7 +88,7 @@ void grpc_unescape(const char *in, size_t size, char *out, size_t out_size) {
                         c = (char)(16 * hex(in[i + 1]) + hex(in[i + 2]));
                         i += 2;
                 }
-                /* Goes to a terminal, on one line. */
+                /* Replace control characters, because the text is printed on one terminal line. */
                 out[n++] = (unsigned char)c < 0x20 || c == 0x7f ? ' ' : c;
         }
         out[n] = '\0';

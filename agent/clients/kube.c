@@ -38,7 +38,7 @@ static int copy_identity(struct kube *k, const struct kube_identity *who) {
         return 0;
 }
 
-/* A header is a line: what is not printable would end it. */
+/* Tests whether the token is safe in an HTTP header, where a non-printable character could end the line. */
 static bool is_token(const char *s) {
         for (; *s; s++)
                 if (*s <= ' ' || *s > '~')
@@ -51,21 +51,21 @@ static int check_identity(const struct kube_identity *who, struct error *e) {
 
         if (strncmp(who->server, "https://", 8) != 0)
                 return error_set(e, EXIT_INPUT,
-                                 "the API server's address \"%.200s\" does not begin with https://",
+                                 "invalid API server URL \"%.200s\": it must begin with https://",
                                  who->server);
         if (!who->ca_pem && (certificate || who->token))
                 return error_set(e, EXIT_INPUT,
-                                 "%.200s: without the CA's certificate no certificate or token is shown to "
-                                 "whoever answers there",
+                                 "refusing to send a client certificate or token to %.200s: there is no CA "
+                                 "certificate to verify the server",
                                  who->server);
         if ((who->crt_pem && !who->key_pem) || (who->crt_file && !who->key_file))
-                return error_set(e, EXIT_INPUT, "%.200s: there is a client certificate, but no key for it",
+                return error_set(e, EXIT_INPUT, "the client certificate for %.200s has no private key",
                                  who->server);
         if (who->token && (!*who->token || !is_token(who->token)))
-                return error_set(e, EXIT_INPUT,
-                                 "%.200s: the bearer token cannot be sent: it holds a "
-                                 "character that is not printable, or nothing",
-                                 who->server);
+                return error_set(
+                        e, EXIT_INPUT,
+                        "invalid bearer token for %.200s: it is empty or contains a non-printable character",
+                        who->server);
         return 0;
 }
 
@@ -84,7 +84,7 @@ int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e
 
 static int file_error(const char *path, int r, struct error *e) {
         return error_file(e, r, path, "%s",
-                          r == -ENOENT ? "is not there; `triarch init phase kubeconfig` makes it"
+                          r == -ENOENT ? "file not found. Run `triarch init phase kubeconfig` to create it"
                                        : strerror(-r));
 }
 

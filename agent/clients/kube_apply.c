@@ -4,9 +4,10 @@
 #include "agent/clients/kube_priv.h"
 #include <errno.h>
 
-/* Building JSON from YAML: what YAML's readers do not agree on (yes, 0x10, 1_000, 1e3) is refused. */
+/* State of a conversion from YAML to JSON. Values on which YAML parsers disagree (yes, 0x10, 1_000, 1e3)
+ * are rejected. */
 struct build {
-        const char *name; /* of the text, for messages */
+        const char *name; /* name of the text, for messages */
         struct error *e;
 };
 
@@ -14,8 +15,8 @@ static json_t *from_yaml(const struct build *b, const struct ynode *n);
 
 static json_t *refuse(const struct build *b, const struct ynode *n) {
         error_at(b->e, b->name, n->line, n->column,
-                 "%s: readers of YAML do not agree on its value; write it in quotes, or as a decimal number, "
-                 "true or false",
+                 "ambiguous value %s: YAML parsers interpret it differently. Quote it, or write a decimal "
+                 "integer, true or false",
                  n->value);
         return NULL;
 }
@@ -68,7 +69,7 @@ static json_t *from_map(const struct build *b, const struct ynode *n) {
         return TAKE_PTR(map);
 }
 
-/* NULL: b->e says why, unless memory has run out. */
+/* Returns NULL on failure, and sets b->e unless the cause is a lack of memory. */
 static json_t *from_yaml(const struct build *b, const struct ynode *n) {
         switch (n->kind) {
         case YNODE_SCALAR:
@@ -89,14 +90,16 @@ static int add_document(const struct ynode *n, const char *name, json_t *objects
         if (n->kind == YNODE_SCALAR && n->type == YTYPE_NULL)
                 return 0;
         if (n->kind != YNODE_MAP)
-                return error_at(e, name, n->line, n->column, "is no object, but %s", ynode_describe(n));
+                return error_at(e, name, n->line, n->column, "expected an object, found %s",
+                                ynode_describe(n));
         error_at(e, name, n->line, n->column, "out of memory");
         if (!(object = from_map(&b, n)))
                 return -EINVAL;
         if (json_array_append_new(objects, object) < 0)
                 return -ENOMEM;
         if (kube_ref_of(object, &ref, NULL) < 0)
-                return error_at(e, name, n->line, n->column, "has no apiVersion, kind or metadata.name");
+                return error_at(e, name, n->line, n->column,
+                                "the object lacks apiVersion, kind or metadata.name");
         return 0;
 }
 
@@ -128,7 +131,7 @@ static int put_missing(struct kube *k, const json_t *object, enum kube_mode mode
         if (mode != KUBE_ONCE)
                 return kube_server_apply(k, object, mode == KUBE_OURS, NULL, e);
         r = kube_create(k, object, NULL, e);
-        return r == -EEXIST ? 0 : r; /* somebody was faster, or the answer of an earlier try was lost */
+        return r == -EEXIST ? 0 : r; /* created concurrently, or by an attempt whose response was lost */
 }
 
 int kube_put(struct kube *k, const json_t *object, enum kube_mode mode, enum kube_outcome *ret_outcome,

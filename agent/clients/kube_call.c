@@ -1,4 +1,4 @@
-/* One call of the Kubernetes API over libcurl, and its tries. */
+/* One Kubernetes API call over libcurl, with retries. */
 #include "agent/base/monotonic.h"
 #include "agent/base/wait.h"
 #include "agent/clients/kube_priv.h"
@@ -18,7 +18,7 @@ struct exchange {
         const struct kube_request *q;
         struct kube_reply *reply;
         size_t room;
-        bool too_much;
+        bool too_large;
         char error[CURL_ERROR_SIZE];
 };
 
@@ -28,7 +28,8 @@ void kube_reply_done(struct kube_reply *r) {
         *r = (struct kube_reply){ 0 };
 }
 
-/* Grows by doubling into new memory, so that what is left behind can be wiped: replies hold Secrets. */
+/* Doubles the buffer by copying instead of with realloc(), so that the old memory can be wiped: responses
+ * may contain Secrets. */
 static int grow(struct exchange *x, size_t want) {
         size_t room = x->room ? x->room : 8192;
         char *body;
@@ -52,9 +53,9 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         struct exchange *x = userdata;
         struct kube_reply *r = x->reply;
 
-        x->too_much = n > MAX_REPLY - r->size;
-        if (x->too_much || grow(x, r->size + n + 1) < 0)
-                return 0; /* libcurl makes CURLE_WRITE_ERROR of it */
+        x->too_large = n > MAX_REPLY - r->size;
+        if (x->too_large || grow(x, r->size + n + 1) < 0)
+                return 0; /* libcurl then returns CURLE_WRITE_ERROR */
         memcpy(r->body + r->size, data, n * size);
         r->size += n * size;
         r->body[r->size] = '\0';
@@ -107,7 +108,7 @@ static int make_headers(const struct exchange *x, struct curl_slist **ret) {
         if (!x->q->body)
                 return 0;
         snprintf(type, sizeof type, "Content-Type: %s", x->q->content_type);
-        /* No "Expect: 100-continue": it costs a round trip. */
+        /* Suppress "Expect: 100-continue", which costs a round trip. */
         return add_header(ret, type) < 0 || add_header(ret, "Expect:") < 0 ? -ENOMEM : 0;
 }
 
@@ -126,7 +127,7 @@ static int set_request(struct exchange *x, const char *url, struct curl_slist *h
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, x);
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, x->error);
         curl_easy_setopt(easy, CURLOPT_MAXFILESIZE,
-                         (long)MAX_REPLY); /* of one that says so; on_body: of all */
+                         (long)MAX_REPLY); /* checks Content-Length; on_body() checks the actual size */
         if (x->q->body) {
                 curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(x->q->body));
                 curl_easy_setopt(easy, CURLOPT_POSTFIELDS, x->q->body);
@@ -140,16 +141,17 @@ static int out_of_memory(const struct kube_request *q, struct error *e) {
         return -ENOMEM;
 }
 
-/* What libcurl's code means to the caller; -EAGAIN: it may pass. */
+/* Maps libcurl codes to results. -EAGAIN marks a temporary failure. */
 static const struct cause {
         CURLcode code;
         int result;
         const char *remedy;
 } causes[] = {
         { CURLE_COULDNT_CONNECT, -EAGAIN,
-          "; does kube-apiserver run there? Look at its container's logs and at `journalctl -u kubelet`" },
+          ". Check that kube-apiserver is running there: see its container logs and `journalctl -u "
+          "kubelet`" },
         { CURLE_COULDNT_RESOLVE_HOST, -EAGAIN, "" },
-        { CURLE_OPERATION_TIMEDOUT, -EAGAIN, "; look at the logs of kube-apiserver and of etcd" },
+        { CURLE_OPERATION_TIMEDOUT, -EAGAIN, ". Check the logs of kube-apiserver and etcd" },
         { CURLE_GOT_NOTHING, -EAGAIN, "" },
         { CURLE_RECV_ERROR, -EAGAIN, "" },
         { CURLE_SEND_ERROR, -EAGAIN, "" },
@@ -157,33 +159,33 @@ static const struct cause {
         { CURLE_SSL_CONNECT_ERROR, -EAGAIN, "" },
         { CURLE_OUT_OF_MEMORY, -ENOMEM, "" },
         { CURLE_PEER_FAILED_VERIFICATION, -EACCES,
-          "; its certificate is not of this cluster's CA, or not for this address" },
-        { CURLE_SSL_CERTPROBLEM, -EACCES, "; the client certificate or its key cannot be used" },
-        { CURLE_SSL_CACERT_BADFILE, -EINVAL, "; the CA's certificate cannot be used" },
-        { CURLE_URL_MALFORMAT, -EINVAL, "; the server's address is no URL" },
-        { CURLE_UNSUPPORTED_PROTOCOL, -EINVAL, "; the API server's address must begin with https://" },
+          ". The server certificate is not signed by this cluster's CA, or is not valid for this address" },
+        { CURLE_SSL_CERTPROBLEM, -EACCES, ". The client certificate or its key is unusable" },
+        { CURLE_SSL_CACERT_BADFILE, -EINVAL, ". The CA certificate is unusable" },
+        { CURLE_URL_MALFORMAT, -EINVAL, ". The server address is not a valid URL" },
+        { CURLE_UNSUPPORTED_PROTOCOL, -EINVAL, ". The API server URL must begin with https://" },
 };
 
 static int failed(const struct exchange *x, CURLcode code, struct error *e) {
         const char *server = x->k->server, *subject = x->q->subject;
 
-        if (x->too_much || code == CURLE_FILESIZE_EXCEEDED) {
-                error_set(e, EXIT_FAILED, "%s: %s answers with more than %d MiB", subject, server,
+        if (x->too_large || code == CURLE_FILESIZE_EXCEEDED) {
+                error_set(e, EXIT_FAILED, "%s: the response from %s is larger than %d MiB", subject, server,
                           MAX_REPLY >> 20);
                 return -EMSGSIZE;
         }
         for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
                 if (causes[i].code == code) {
-                        error_set(e, EXIT_FAILED, "%s: no answer of %s: %s%s", subject, server,
+                        error_set(e, EXIT_FAILED, "%s: request to %s failed: %s%s", subject, server,
                                   *x->error ? x->error : curl_easy_strerror(code), causes[i].remedy);
                         return causes[i].result;
                 }
-        error_set(e, EXIT_FAILED, "%s: no answer of %s: %s", subject, server,
+        error_set(e, EXIT_FAILED, "%s: request to %s failed: %s", subject, server,
                   *x->error ? x->error : curl_easy_strerror(code));
         return code == CURLE_WRITE_ERROR ? -ENOMEM : -EIO;
 }
 
-/* One try; how long the server wants to be left alone, in ms, into *ret_pause (0: it does not say). */
+/* Makes one attempt. *ret_pause receives the server's Retry-After in milliseconds, or 0 if there is none. */
 static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
         CLEANUP(freep) char *url = NULL;
@@ -228,7 +230,7 @@ static bool take_extra_try(struct kube *k, long status, unsigned *pause_ms) {
 
 int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
         int64_t end = monotonic_us() + (int64_t)k->patience_ms * 1000;
-        unsigned wait = PAUSE_MS, told;
+        unsigned wait = PAUSE_MS, delay_ms;
 
         for (;;) {
                 struct exchange x = { .k = k, .q = q, .reply = ret };
@@ -236,18 +238,18 @@ int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *r
                 int r;
 
                 *ret = (struct kube_reply){ 0 };
-                if ((r = attempt(&x, &told, e)) == 0) {
+                if ((r = attempt(&x, &delay_ms, e)) == 0) {
                         k->extra_tries = 0;
                         return 0;
                 }
                 status = ret->status;
                 kube_reply_done(ret);
-                if (told < wait)
-                        told = wait;
-                if (r != -EAGAIN ||
-                    (monotonic_us() + (int64_t)told * 1000 >= end && !take_extra_try(k, status, &told)))
+                if (delay_ms < wait)
+                        delay_ms = wait;
+                if (r != -EAGAIN || (monotonic_us() + (int64_t)delay_ms * 1000 >= end &&
+                                     !take_extra_try(k, status, &delay_ms)))
                         return r;
-                wait_pause(told);
+                wait_pause(delay_ms);
                 wait = wait * 2 < PAUSE_MAX_MS ? wait * 2 : PAUSE_MAX_MS;
         }
 }

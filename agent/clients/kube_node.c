@@ -5,7 +5,7 @@
 
 enum { POLL_MS = 100, TRIES = 10 };
 
-/* name=value into patch.metadata[map], unless the node has just that. */
+/* Adds name=value to patch.metadata[map], unless the node already has that value. */
 static int want_meta(const json_t *node, json_t *patch, const char *map, const char *name,
                      const char *value) {
         const char *have = kube_string(node, "metadata", map, name, NULL);
@@ -31,7 +31,7 @@ static json_t *make_taint(const struct taint *t) {
         return o;
 }
 
-/* A node has one taint of a key and an effect. */
+/* Matches by key and effect, which together identify a taint on a node. */
 static bool is_wanted(const struct taints *want, const json_t *taint) {
         for (size_t i = 0; i < want->n; i++)
                 if (!strcmp(want->items[i].key, json_text(taint, "key")) &&
@@ -51,7 +51,8 @@ static bool has_taint(const json_t *list, const struct taint *t) {
         return false;
 }
 
-/* The whole list: those that are there, and those that are wanted. */
+/* Adds the complete taint list to the patch if a desired taint is missing: the desired taints, and the
+ * node's other ones. */
 static int want_taints(const json_t *node, json_t *patch, const struct taints *want) {
         const json_t *have = json_object_get(json_object_get(node, "spec"), "taints"), *taint;
         CLEANUP(jread_decref) json_t *list = json_array();
@@ -108,8 +109,8 @@ static int wait_for_node(struct kube *k, const struct kube_ref *ref, unsigned wa
                 ;
         if (r == -ENOENT)
                 error_set(e, EXIT_FAILED,
-                          "there is no Node %s, %u s were waited for it: its kubelet has not registered it; "
-                          "look at `journalctl -u kubelet`, then run this again",
+                          "the kubelet did not register Node %s within %u s. Check `journalctl -u kubelet`, "
+                          "then run the command again",
                           ref->name, wait_ms / 1000);
         return r;
 }
@@ -123,7 +124,8 @@ static int mark_once(struct kube *k, const struct kube_ref *ref, const struct ku
                 return r;
         if ((r = kube_node_patch(node, marks, &patch)) < 0)
                 return error_set(e, EXIT_FAILED, "Node %s: %s", ref->name,
-                                 r == -ENOMEM ? "out of memory" : "the API server's reply is no Node"),
+                                 r == -ENOMEM ? "out of memory"
+                                              : "the API server's response is not a valid Node"),
                        r;
         *ret_outcome = patch ? KUBE_CHANGED : KUBE_KEPT;
         return patch ? kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e) : 0;

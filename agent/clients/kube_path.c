@@ -1,8 +1,8 @@
-/* The address of an object in the API. */
+/* URL paths of API objects. */
 #include "agent/clients/kube_priv.h"
 #include <errno.h>
 
-/* The kinds that are ever asked for: a client of every kind would have to ask the API server for its list. */
+/* The kinds that triarch uses. Supporting all kinds would require API discovery. */
 static const struct kind {
         const char *api_version, *kind, *plural;
         bool namespaced;
@@ -54,7 +54,7 @@ static const struct kind *find(const struct kube_ref *ref) {
         return NULL;
 }
 
-/* The API server's rule for a part of an address, and nothing that would need an escape there. */
+/* Tests whether s is a valid path segment for the API server and needs no URL escaping. */
 static bool is_segment(const char *s) {
         static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:@";
 
@@ -63,17 +63,19 @@ static bool is_segment(const char *s) {
 
 static int check(const struct kube_ref *ref, const struct kind *k, const char *subject, struct error *e) {
         if (!k) {
-                error_set(e, EXIT_INPUT, "%s: the kind %s of %s is not known here", subject, ref->kind,
+                error_set(e, EXIT_INPUT, "%s: unsupported kind %s in API version %s", subject, ref->kind,
                           ref->api_version);
                 return -EOPNOTSUPP;
         }
         if (given(ref->namespace) && !k->namespaced)
-                return error_set(e, EXIT_INPUT, "%s: a %s has no namespace", subject, ref->kind);
+                return error_set(e, EXIT_INPUT,
+                                 "%s: the kind %s is cluster-scoped and cannot have a namespace", subject,
+                                 ref->kind);
         if (!given(ref->namespace) && k->namespaced && given(ref->name))
-                return error_set(e, EXIT_INPUT, "%s: a %s needs a namespace", subject, ref->kind);
+                return error_set(e, EXIT_INPUT, "%s: the kind %s requires a namespace", subject, ref->kind);
         if ((given(ref->namespace) && !is_segment(ref->namespace)) ||
             (given(ref->name) && !is_segment(ref->name)))
-                return error_set(e, EXIT_INPUT, "%s: that name cannot be asked for", subject);
+                return error_set(e, EXIT_INPUT, "%s: invalid name or namespace", subject);
         return 0;
 }
 

@@ -1,4 +1,4 @@
-/* The verbs: each makes one request and reads its reply. */
+/* The API verbs. Each one sends a request and parses the response. */
 #include "agent/base/jread.h"
 #include "agent/clients/kube_priv.h"
 #include "agent/util/file.h"
@@ -10,13 +10,13 @@ static int no_memory(const char *subject, struct error *e) {
         return -ENOMEM;
 }
 
-/* The reply as JSON. */
+/* Parses the response as a JSON object. */
 static int parse(const struct kube *k, const char *subject, const struct kube_reply *reply, json_t **ret,
                  struct error *e) {
         CLEANUP(jread_decref) json_t *object = kube_reply_json(reply);
 
         if (!json_is_object(object)) {
-                error_set(e, EXIT_FAILED, "%s: %s answers, but not with a JSON object: \"%.*s\"", subject,
+                error_set(e, EXIT_FAILED, "%s: the response from %s is not a JSON object: \"%.*s\"", subject,
                           k->server, (int)strnlen(reply->body, 120), reply->body);
                 return -EBADMSG;
         }
@@ -35,13 +35,14 @@ static int request(struct kube *k, const struct kube_request *q, json_t **ret, s
         return ret ? parse(k, q->subject, &reply, ret, e) : 0;
 }
 
-/* Whom a request is to, and what it does there. */
+/* The method and target of a request. */
 struct target {
         const char *method;
         char path[KUBE_PATH_SIZE], subject[KUBE_SUBJECT_SIZE];
 };
 
-/* With a body: dumped, sent and wiped, since it may be a Secret's. NULL: none. */
+/* Sends a request with an optional body (NULL: none). The serialized body is wiped afterwards, because it
+ * may contain a Secret. */
 static int send_to(struct kube *k, const struct target *to, const char *content_type, const json_t *body,
                    json_t **ret, struct error *e) {
         CLEANUP(secret_freep) char *text = body ? json_dumps(body, JSON_COMPACT) : NULL;
@@ -57,7 +58,7 @@ static int send_to(struct kube *k, const struct target *to, const char *content_
                        ret, e);
 }
 
-/* The address of one object, or (create) of the collection that it goes into, with a query. */
+/* Builds the path of one object or of its collection, and appends the query. */
 static int address(const struct kube_ref *ref, bool collection, const char *query, struct target *ret,
                    struct error *e) {
         struct kube_ref to = *ref;
@@ -66,7 +67,7 @@ static int address(const struct kube_ref *ref, bool collection, const char *quer
 
         kube_subject(ref, ret->subject);
         if (!collection && !(ref->name && *ref->name))
-                return error_set(e, EXIT_INPUT, "%s: which one?", ret->subject);
+                return error_set(e, EXIT_INPUT, "%s: the object name is missing", ret->subject);
         if ((r = kube_path(&to, ret->path, e)) < 0)
                 return r;
         if (collection) {
@@ -148,7 +149,8 @@ static int read_pages(struct kube *k, struct listing *l, json_t **ret, struct er
         return 0;
 }
 
-/* A continue token expires when etcd compacts its revision. The list then starts again. */
+/* Reads a whole list. It starts again if the continue token expires, which happens when etcd compacts its
+ * revision. */
 static int list(struct kube *k, const struct kube_ref *ref, const char *filter, json_t **ret,
                 struct error *e) {
         struct listing l = { ref, filter, PAGE_ITEMS };
@@ -253,7 +255,7 @@ int kube_ref_of(const json_t *object, struct kube_ref *ret, struct error *e) {
         if (!ret->api_version || !ret->kind)
                 return error_set(e, EXIT_INPUT, "an object has no apiVersion or no kind");
         if (!ret->name)
-                return error_set(e, EXIT_INPUT, "a %s has no metadata.name", ret->kind);
+                return error_set(e, EXIT_INPUT, "an object of kind %s has no metadata.name", ret->kind);
         return 0;
 }
 

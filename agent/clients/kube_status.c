@@ -1,27 +1,28 @@
-/* What the API server says when it does not do what was asked (meta/v1 Status). */
+/* Error responses of the API server (meta/v1 Status). */
 #include "agent/base/jread.h"
 #include "agent/clients/kube_priv.h"
 #include <errno.h>
 #include <stdarg.h>
 
-/* The reasons that need an answer of their own; the others are told by the HTTP status. */
+/* Results and remedies. Rows with a reason are special cases, and the others match by HTTP status. */
 static const struct verdict {
-        const char *reason; /* NULL: any of this status */
+        const char *reason; /* NULL: match by status */
         long status;
         int result;
         const char *remedy;
 } verdicts[] = {
         { "AlreadyExists", 409, -EEXIST, "" },
-        { "Conflict", 409, -EBUSY, "; somebody else changed it meanwhile: run this again" },
+        { "Conflict", 409, -EBUSY, ". The object was modified concurrently. Run the command again" },
         { NULL, 401, -EACCES,
-          "; the API server does not know this user: is the certificate or token of another cluster, or has "
-          "it expired?" },
-        { NULL, 403, -EPERM, "; give this user the right, or use a kubeconfig that has it" },
+          ". Authentication failed. Check whether the certificate or token has expired or belongs to another "
+          "cluster" },
+        { NULL, 403, -EPERM, ". Grant this user the permission, or use a kubeconfig that has it" },
         { NULL, 404, -ENOENT, "" },
-        { NULL, 409, -EBUSY, "; run this again" },
-        { NULL, 410, -ESTALE, "; run this again" },
-        { NULL, 429, -EAGAIN, "; the API server is overloaded: run this again later" },
-        { NULL, 504, -EAGAIN, "; the API server waits for etcd in vain: look at its logs" },
+        { NULL, 409, -EBUSY, ". Run the command again" },
+        { NULL, 410, -ESTALE, ". Run the command again" },
+        /* rollout/drain.c cuts the message about a disruption budget at this semicolon. */
+        { NULL, 429, -EAGAIN, "; the API server is overloaded. Run the command again later" },
+        { NULL, 504, -EAGAIN, ". The API server timed out waiting for etcd. Check its logs" },
 };
 
 static const struct verdict *verdict_of(const char *reason, long status) {
@@ -52,7 +53,8 @@ static void PRINTF_LIKE(2, 3) add(struct line *l, const char *fmt, ...) {
                 l->n += (size_t)n < room ? (size_t)n : room - 1;
 }
 
-/* Server-side apply names the other manager inside a sentence: conflict with "kubectl-edit" using v1. */
+/* Lists the conflicts of a server-side apply. The other manager is named only inside the message: conflict
+ * with "kubectl-edit" using v1. */
 static bool add_conflicts(struct line *l, const json_t *causes) {
         const json_t *cause;
         unsigned n = 0;
@@ -81,8 +83,8 @@ static void add_causes(struct line *l, const json_t *causes) {
 
 static int conflict(const char *subject, const struct line *fields, struct error *e) {
         error_set(e, EXIT_FAILED,
-                  "%s: fields that are to be set were changed by somebody else: %s; set them back, or take "
-                  "these fields out of what the other manager applies",
+                  "%s: another field manager has changed fields that triarch sets: %s. Revert those changes, "
+                  "or remove the fields from what the other manager applies",
                   subject, fields->v);
         return -EBUSY;
 }
@@ -100,9 +102,10 @@ static int refused(const char *server, const char *subject, const json_t *status
                 add(&why, "%s", json_text(status, "message"));
         else
                 add_causes(&why, causes);
-        if (!strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget")) /* which one */
+        if (!strcmp(json_text(json_array_get(causes, 0), "reason"),
+                    "DisruptionBudget")) /* names the budget */
                 add(&why, " %s", json_text(json_array_get(causes, 0), "message"));
-        error_set(e, EXIT_FAILED, "%s: the API server at %s answers %s (HTTP %ld)%s%s%s", subject, server,
+        error_set(e, EXIT_FAILED, "%s: the API server at %s returned %s (HTTP %ld)%s%s%s", subject, server,
                   *reason ? reason : "an error", code, why.n ? ": " : "", why.v, v ? v->remedy : "");
         if (v)
                 return v->result;
@@ -115,12 +118,12 @@ static int no_status(const char *server, const char *subject, const struct kube_
 
         if (reply->status >= 300 && reply->status < 400)
                 error_set(e, EXIT_FAILED,
-                          "%s: %s answers with a redirect (HTTP %ld), which no API server does; is it the "
-                          "address of the API server?",
+                          "%s: %s returned a redirect (HTTP %ld), which an API server never does. Check that "
+                          "this is the API server's address",
                           subject, server, reply->status);
         else
-                error_set(e, EXIT_FAILED, "%s: %s answers HTTP %ld, without saying why: \"%.*s\"%s", subject,
-                          server, reply->status, (int)strnlen(reply->body ? reply->body : "", 200),
+                error_set(e, EXIT_FAILED, "%s: %s returned HTTP %ld without a Status object: \"%.*s\"%s",
+                          subject, server, reply->status, (int)strnlen(reply->body ? reply->body : "", 200),
                           reply->body ? reply->body : "", v ? v->remedy : "");
         if (v)
                 return v->result;
@@ -136,8 +139,8 @@ int kube_status_error(const char *server, const char *subject, const struct kube
         return refused(server, subject, status, reply->status, e);
 }
 
-/* An object can come before its namespace: the API server makes kube-system and kube-public itself, a moment
- * after it says that it is ready. */
+/* Tests whether the namespace is missing. The API server creates kube-system and kube-public itself,
+ * shortly after it reports that it is ready, so an object can arrive before its namespace. */
 static bool lacks_namespace(const struct kube_reply *reply) {
         CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
 
@@ -145,7 +148,7 @@ static bool lacks_namespace(const struct kube_reply *reply) {
                !strcmp(json_text(json_object_get(status, "details"), "kind"), "namespaces");
 }
 
-/* A disruption budget refuses an eviction with 429, too. That may last for hours. */
+/* Tests whether a disruption budget blocked an eviction. That also returns 429, but may last for hours. */
 static bool violates_budget(const struct kube_reply *reply) {
         CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
         const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");

@@ -8,9 +8,9 @@
 #include <openssl/crypto.h>
 #include <time.h>
 
-enum { N_PAIRS = 8 + 1, TEXT = 1024 }; /* the last has no name */
+enum { N_PAIRS = 8 + 1, TEXT = 1024 }; /* the last pair is the terminator */
 
-/* The template's values; those of the Secret's data are base64 and owned. */
+/* The template's values. Those for the Secret's data are base64-encoded and owned by this struct. */
 struct values {
         struct tmpl_pair v[N_PAIRS];
         char *owned[N_PAIRS];
@@ -22,7 +22,7 @@ static void values_done(struct values *v) {
                 secret_free(v->owned[i]);
 }
 
-/* value NULL: the entry is left out. */
+/* Adds a base64-encoded value. If `value` is NULL, the template omits the entry. */
 static int add(struct values *v, const char *name, const char *value) {
         char *text = value ? pki_base64_encode(value) : NULL;
 
@@ -43,13 +43,13 @@ static bool has(const struct str_list *list, const char *word) {
 static int check(const struct kube_token *t, struct error *e) {
         if (pki_token_check(t->token) < 0)
                 return error_set(e, EXIT_INPUT,
-                                 "a bootstrap token is six and sixteen letters or digits with a dot between "
-                                 "them: abcdef.0123456789abcdef");
+                                 "invalid bootstrap token: expected 6 letters or digits, a dot, and 16 more, "
+                                 "as in abcdef.0123456789abcdef");
         for (size_t i = 0; t->usages && i < t->usages->n; i++)
                 if (strcmp(t->usages->items[i], "signing") != 0 &&
                     strcmp(t->usages->items[i], "authentication") != 0)
                         return error_set(e, EXIT_INPUT,
-                                         "bootstrap token %.6s: there is no usage \"%s\", only signing and "
+                                         "bootstrap token %.6s: invalid usage \"%s\": expected signing or "
                                          "authentication",
                                          t->token, t->usages->items[i]);
         return 0;
@@ -69,7 +69,7 @@ static int join_groups(const struct kube_token *t, char out[TEXT]) {
         return 0;
 }
 
-/* RFC 3339, UTC. */
+/* Formats the time as RFC 3339 in UTC. */
 static int expiry(int64_t at, char out[40]) {
         time_t t = (time_t)at;
         struct tm tm;
@@ -107,7 +107,7 @@ int kube_token_render(const struct kube_token *t, char **ret, size_t *ret_size, 
         if ((r = fill(t, &v, id)) == 0)
                 r = tmpl_render_objects("bootstrap-token", v.v, NULL, ret, ret_size, &why);
         if (r < 0)
-                error_set(e, EXIT_FAILED, "the bootstrap token %.6s cannot be made: %s", t->token,
+                error_set(e, EXIT_FAILED, "failed to create bootstrap token %.6s: %s", t->token,
                           *why.what ? why.what : strerror(-r));
         return r;
 }
@@ -126,7 +126,7 @@ static bool same_secret(const json_t *have, const json_t *want) {
         return a && b && strlen(a) == strlen(b) && !CRYPTO_memcmp(a, b, strlen(a));
 }
 
-/* The Secret may be the one that is there already. */
+/* Checks whether the existing Secret holds the same token. */
 static int compare(struct kube *k, const json_t *want, const struct kube_token *t, struct error *e) {
         CLEANUP(jread_decref) json_t *have = NULL;
         char name[32];
@@ -136,7 +136,8 @@ static int compare(struct kube *k, const json_t *want, const struct kube_token *
         if (r < 0 || same_secret(have, want))
                 return r;
         error_set(e, EXIT_FAILED,
-                  "there is another bootstrap token with the id %.6s; `kubeadm token delete %.6s` removes it",
+                  "a different bootstrap token with the ID %.6s already exists. Remove it with `kubeadm "
+                  "token delete %.6s`",
                   t->token, t->token);
         return -EEXIST;
 }

@@ -1,5 +1,5 @@
-/* Bootstrap tokens of Kubernetes, as `kubeadm token create` makes them: Secrets in kube-system by which a
- * machine that has nothing yet asks for its kubelet's certificate and checks cluster-info. */
+/* Kubernetes bootstrap tokens, as `kubeadm token create` creates them. They are Secrets in kube-system
+ * that a new node uses to request its kubelet certificate and to verify cluster-info. */
 #ifndef AGENT_CLIENTS_KUBE_TOKEN_H
 #define AGENT_CLIENTS_KUBE_TOKEN_H
 
@@ -16,11 +16,12 @@ struct kube_token {                    /* borrowed */
         const struct str_list *groups; /* NULL or empty: KUBE_TOKEN_GROUP */
 };
 
-/* The Secret as YAML; malloc'ed, a secret. -EINVAL: the token has not its form, or there is no such usage. */
+/* Renders the Secret as YAML. The result is malloc'ed and secret. Returns -EINVAL if the token is
+ * malformed or a usage is unknown. */
 int kube_token_render(const struct kube_token *t, char **ret, size_t *ret_size, struct error *e);
 
-/* Into the cluster. The same token that is there already is kept as it is, its expiry too; -EEXIST: another
- * one has its id. */
+/* Creates the token in the cluster. If the same token already exists, it is left unchanged, including its
+ * expiration. Returns -EEXIST if a different token has the same ID. */
 int kube_bootstrap_token_put(struct kube *k, const struct kube_token *t, enum kube_outcome *ret_outcome,
                              struct error *e);
 

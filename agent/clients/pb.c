@@ -101,7 +101,7 @@ static int read_varint(struct pb_in *in, uint64_t *ret) {
                 uint8_t b = *in->at++;
 
                 if (i == MAX_VARINT - 1 && b > 1)
-                        return -EBADMSG; /* beyond 64 bits */
+                        return -EBADMSG; /* more than 64 bits */
                 v |= (uint64_t)(b & 0x7f) << (7 * i);
                 if (!(b & 0x80)) {
                         *ret = v;

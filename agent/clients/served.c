@@ -12,8 +12,8 @@
 
 static const struct {
         const char *name;
-        uint16_t port; /* 0: the API server's */
-        bool mutual;   /* it wants a certificate of its clients */
+        uint16_t port; /* 0: the API server's port */
+        bool mutual;   /* requires a client certificate */
 } servers[] = {
         { "apiserver", 0, false },
         { "etcd-server", PORT_ETCD_CLIENTS, true },
@@ -28,7 +28,7 @@ bool served_port_of(const struct config *c, const char *name, struct served_port
                 if (strcmp(name, servers[i].name) != 0)
                         continue;
                 *ret = (struct served_port){ .port = servers[i].port ? servers[i].port : c->bind_port };
-                /* etcd listens for members at this address alone; the others do so, too. */
+                /* etcd's peer port listens only on the node IP, and the other servers listen there too. */
                 snprintf(ret->address, sizeof ret->address, "%s",
                          c->advertise_address ? c->advertise_address : "127.0.0.1");
                 if (servers[i].mutual && etcd_files_init(&files, "", c->cert_dir) == 0) {
@@ -40,15 +40,15 @@ bool served_port_of(const struct config *c, const char *name, struct served_port
         return false;
 }
 
-/* ---- one question ---- */
+/* ---- one probe ---- */
 
-struct talk {
-        SSL *ssl; /* NULL: over */
+struct handshake {
+        SSL *ssl; /* NULL: finished */
         int fd;
-        short wants; /* of poll() */
+        short wants; /* events for poll() */
 };
 
-static void talk_end(struct talk *t) {
+static void handshake_end(struct handshake *t) {
         SSL_free(t->ssl);
         t->ssl = NULL;
         if (t->fd >= 0)
@@ -57,7 +57,7 @@ static void talk_end(struct talk *t) {
         ERR_clear_error();
 }
 
-static void show(SSL *ssl, const struct served_port *port) {
+static void use_client_cert(SSL *ssl, const struct served_port *port) {
         if (*port->crt && (SSL_use_certificate_file(ssl, port->crt, SSL_FILETYPE_PEM) != 1 ||
                            SSL_use_PrivateKey_file(ssl, port->key, SSL_FILETYPE_PEM) != 1))
                 SSL_certs_clear(ssl);
@@ -76,22 +76,23 @@ static int begin_connect(const struct served_port *port, int *ret_fd) {
         return connect(*ret_fd, (struct sockaddr *)&to, size) < 0 && errno != EINPROGRESS ? -errno : 0;
 }
 
-static void talk_begin(struct talk *t, SSL_CTX *ctx, const struct served_port *port, struct served *ret) {
+static void handshake_begin(struct handshake *t, SSL_CTX *ctx, const struct served_port *port,
+                            struct served *ret) {
         int r;
 
         *ret = (struct served){ .state = SERVED_SILENT };
-        *t = (struct talk){ .fd = -1, .wants = POLLOUT };
+        *t = (struct handshake){ .fd = -1, .wants = POLLOUT };
         if ((r = begin_connect(port, &t->fd)) == 0 && ctx && (t->ssl = SSL_new(ctx)) &&
             SSL_set_fd(t->ssl, t->fd) == 1) {
-                show(t->ssl, port);
+                use_client_cert(t->ssl, port);
                 return;
         }
         if (r == -ECONNREFUSED)
                 ret->state = SERVED_CLOSED;
-        talk_end(t);
+        handshake_end(t);
 }
 
-static void take(SSL *ssl, struct served *ret) {
+static void read_peer_cert(SSL *ssl, struct served *ret) {
         X509 *crt = SSL_get0_peer_certificate(ssl);
         struct tm tm;
 
@@ -102,14 +103,14 @@ static void take(SSL *ssl, struct served *ret) {
         ret->state = SERVED_CERT;
 }
 
-/* A server that refuses us has shown its certificate before. */
-static void talk_go_on(struct talk *t, struct served *ret) {
+/* Continues the handshake. A server that rejects the client has already presented its certificate. */
+static void handshake_step(struct handshake *t, struct served *ret) {
         socklen_t size = sizeof(int);
         int failed = 0, r;
 
         if (getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &failed, &size) == 0 && failed == ECONNREFUSED) {
                 ret->state = SERVED_CLOSED;
-                talk_end(t);
+                handshake_end(t);
                 return;
         }
         r = SSL_connect(t->ssl);
@@ -123,36 +124,39 @@ static void talk_go_on(struct talk *t, struct served *ret) {
         default:
                 break;
         }
-        take(t->ssl, ret);
+        read_peer_cert(t->ssl, ret);
         if (r == 1)
                 SSL_shutdown(t->ssl);
-        talk_end(t);
+        handshake_end(t);
 }
 
-/* ---- all of them ---- */
+/* ---- all probes ---- */
 
-/* False: all are over, or the time is. */
-static bool wait_for_any(const struct talk *talks, struct pollfd *fds, size_t n, int64_t end_us) {
+/* Waits for activity. Returns false if all handshakes have finished or the deadline has passed. */
+static bool wait_for_any(const struct handshake *handshakes, struct pollfd *fds, size_t n, int64_t end_us) {
         int64_t left_us = end_us - monotonic_us();
         size_t open = 0;
 
         for (size_t i = 0; i < n; i++) {
-                fds[i] = (struct pollfd){ .fd = talks[i].ssl ? talks[i].fd : -1, .events = talks[i].wants };
-                open += talks[i].ssl != NULL;
+                fds[i] = (struct pollfd){ .fd = handshakes[i].ssl ? handshakes[i].fd : -1,
+                                          .events = handshakes[i].wants };
+                open += handshakes[i].ssl != NULL;
         }
         return open > 0 && left_us > 0 &&
                (poll(fds, n, (int)((left_us + 999) / 1000)) >= 0 || errno == EINTR);
 }
 
-static void talk_all(struct talk *talks, struct pollfd *fds, size_t n, int64_t end_us, struct served *ret) {
-        while (wait_for_any(talks, fds, n, end_us))
+static void handshake_all(struct handshake *handshakes, struct pollfd *fds, size_t n, int64_t end_us,
+                          struct served *ret) {
+        while (wait_for_any(handshakes, fds, n, end_us))
                 for (size_t i = 0; i < n; i++)
-                        if (talks[i].ssl && fds[i].revents)
-                                talk_go_on(&talks[i], &ret[i]);
+                        if (handshakes[i].ssl && fds[i].revents)
+                                handshake_step(&handshakes[i], &ret[i]);
         for (size_t i = 0; i < n; i++) {
-                if (talks[i].ssl)
-                        take(talks[i].ssl, &ret[i]); /* it came, and then nothing more */
-                talk_end(&talks[i]);
+                if (handshakes[i].ssl)
+                        read_peer_cert(handshakes[i].ssl,
+                                       &ret[i]); /* the handshake may have stalled after the certificate */
+                handshake_end(&handshakes[i]);
         }
 }
 
@@ -160,17 +164,17 @@ void served_ask(const struct served_port *ports, size_t n, unsigned timeout_ms, 
         int64_t end_us = monotonic_us() + (int64_t)timeout_ms * 1000;
         struct sigaction ignore = { .sa_handler = SIG_IGN }, before;
         CLEANUP(freep) struct pollfd *fds = calloc(n + 1, sizeof *fds);
-        CLEANUP(freep) struct talk *talks = calloc(n + 1, sizeof *talks);
-        SSL_CTX *ctx = SSL_CTX_new(TLS_client_method()); /* checks nothing of itself */
+        CLEANUP(freep) struct handshake *handshakes = calloc(n + 1, sizeof *handshakes);
+        SSL_CTX *ctx = SSL_CTX_new(TLS_client_method()); /* verifies nothing by default */
 
         memset(ret, 0, n * sizeof *ret);
         for (size_t i = 0; i < n; i++)
                 ret[i].state = SERVED_SILENT;
-        if (ctx && fds && talks) {
-                sigaction(SIGPIPE, &ignore, &before); /* OpenSSL writes to a server that may have gone */
+        if (ctx && fds && handshakes) {
+                sigaction(SIGPIPE, &ignore, &before); /* OpenSSL may write to a closed connection */
                 for (size_t i = 0; i < n; i++)
-                        talk_begin(&talks[i], ctx, &ports[i], &ret[i]);
-                talk_all(talks, fds, n, end_us, ret);
+                        handshake_begin(&handshakes[i], ctx, &ports[i], &ret[i]);
+                handshake_all(handshakes, fds, n, end_us, ret);
                 sigaction(SIGPIPE, &before, NULL);
         }
         SSL_CTX_free(ctx);

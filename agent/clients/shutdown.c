@@ -4,20 +4,20 @@
 #include <systemd/sd-bus.h>
 
 #define PRIVATE_SOCKET "unix:path=/run/systemd/private"
-#define SCHEDULED      "/run/systemd/shutdown/scheduled" /* logind's, as long as a shutdown is scheduled */
+#define SCHEDULED      "/run/systemd/shutdown/scheduled" /* logind keeps it while a shutdown is scheduled */
 
-/* Between the request and the start of the shutdown, programs that delay it have some seconds (logind's
- * inhibitors); systemd knows nothing of it yet. Where no logind answers there is no such time. */
-static bool prepares(void) {
+/* Tests whether logind is preparing a shutdown. Its inhibitors can delay a requested shutdown by several
+ * seconds, during which systemd does not know about it yet. Without logind there is no such delay. */
+static bool is_preparing(void) {
         CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
-        int prepares = 0;
+        int is_preparing = 0;
 
         if (sd_bus_open_system(&bus) < 0)
                 return false;
         sd_bus_get_property_trivial(bus, "org.freedesktop.login1", "/org/freedesktop/login1",
                                     "org.freedesktop.login1.Manager", "PreparingForShutdown", NULL, 'b',
-                                    &prepares);
-        return prepares;
+                                    &is_preparing);
+        return is_preparing;
 }
 
 static int open_private(sd_bus **ret) {
@@ -43,8 +43,8 @@ int shutdown_pending(struct error *e) {
                                                "org.freedesktop.systemd1.Manager", "SystemState", NULL,
                                                &state);
         if (r < 0)
-                return error_errno(e, r, NULL, "systemd does not say whether this machine is going down");
-        return !strcmp(state, "stopping") || prepares();
+                return error_errno(e, r, NULL, "failed to ask systemd whether this node is shutting down");
+        return !strcmp(state, "stopping") || is_preparing();
 }
 
 int boot_id(char out[BOOT_ID_SIZE]) {

@@ -1,16 +1,16 @@
-/* Is this machine about to go down? Asked of systemd itself, over its own socket, since the system bus may be
- * among the first things to go. For root; blocking, and short. */
+/* Detection of a pending system shutdown. It queries systemd over its private socket, because the system
+ * bus may be among the first services to stop. Requires root, and blocks briefly. */
 #ifndef AGENT_CLIENTS_SHUTDOWN_H
 #define AGENT_CLIENTS_SHUTDOWN_H
 
 #include "agent/base/error.h"
 
-/* 1: it goes down (halt, reboot or kexec has begun), or a shutdown is scheduled; 0: neither; negative errno
- * with *e: systemd does not answer. */
+/* Returns 1 if a halt, reboot or kexec has begun or a shutdown is scheduled, 0 if not, or a negative errno
+ * with *e if systemd does not respond. */
 int shutdown_pending(struct error *e);
 
 enum { BOOT_ID_SIZE = 37 };
-/* Another one after each boot. 0 or negative errno. */
+/* Reads the boot ID, which changes on every boot. Returns 0 or a negative errno. */
 int boot_id(char out[BOOT_ID_SIZE]);
 
 #endif

@@ -13,9 +13,9 @@ struct unit_bus {
         sd_bus *bus;
 };
 
-/* What a call was about, for the one message that a failure gets. */
+/* Sets the error for a failed bus call. `what` is a verb phrase that follows "failed to". */
 static int bus_failed(struct error *e, int r, const sd_bus_error *be, const char *what, const char *unit) {
-        error_set(e, EXIT_FAILED, "systemd: %s%s%s: %s", what, unit ? " " : "", unit ? unit : "",
+        error_set(e, EXIT_FAILED, "systemd: failed to %s%s%s: %s", what, unit ? " " : "", unit ? unit : "",
                   be && be->message ? be->message : strerror(-r));
         return r;
 }
@@ -36,12 +36,12 @@ int unit_bus_open(struct unit_bus **ret, struct error *e) {
                 return -ENOMEM;
         if ((r = sd_bus_open_system(&b->bus)) < 0) {
                 error_set(e, EXIT_FAILED,
-                          "cannot reach the system bus: %s; was this machine started with systemd, and is "
-                          "dbus running?",
+                          "failed to connect to the system bus: %s. Check that this node was booted with "
+                          "systemd and that dbus is running",
                           strerror(-r));
                 return r;
         }
-        /* JobRemoved is only sent to whoever has subscribed. */
+        /* systemd sends JobRemoved only to subscribers. */
         r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "Subscribe", &be, NULL, NULL);
         if (r < 0)
                 return bus_failed(e, r, &be, "subscribe to job results", NULL);
@@ -53,10 +53,11 @@ int unit_daemon_reload(struct unit_bus *b, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "Reload", &be, NULL, NULL);
 
-        return r < 0 ? bus_failed(e, r, &be, "reload of the unit files", NULL) : 0;
+        return r < 0 ? bus_failed(e, r, &be, "reload the unit files", NULL) : 0;
 }
 
-/* Both replies end in a(sss), the links that were made or removed: none is no change. */
+/* Reads the a(sss) that ends the replies to both enable and disable: the links that were created or
+ * removed. An empty array means no change. */
 static int read_changes(sd_bus_message *reply, bool *ret_changed) {
         int r;
 
@@ -107,7 +108,7 @@ int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct
 struct job {
         const char *verb, *unit;
         sd_bus_slot *match;
-        char path[256], result[32]; /* result "": not yet ended */
+        char path[256], result[32]; /* result is "" until the job completes */
 };
 
 static int on_job_removed(sd_bus_message *m, void *userdata, sd_bus_error *be) {
@@ -121,7 +122,7 @@ static int on_job_removed(sd_bus_message *m, void *userdata, sd_bus_error *be) {
         return 0;
 }
 
-/* 0 when the job has ended, whatever its result; -ETIMEDOUT. */
+/* Returns 0 when the job has completed with any result, or -ETIMEDOUT. */
 static int job_wait(struct unit_bus *b, const struct job *j, unsigned timeout_s) {
         int64_t deadline_us = monotonic_us() + (int64_t)timeout_s * 1000000;
 
@@ -147,12 +148,14 @@ static int job_failed(struct unit_bus *b, const char *verb, const char *unit, co
 
         unit_state(b, unit, state, NULL);
         error_set(e, EXIT_FAILED,
-                  "systemd: %s of %s ended with \"%s\", the unit is %s; its log tells why: journalctl -u %s",
+                  "systemd: failed to %s %s: the job result is \"%s\" and the unit state is %s. See "
+                  "`journalctl -u %s`",
                   verb, unit, result, state, unit);
         return -EIO;
 }
 
-/* The match is in place before the call: a job that ends at once would be missed otherwise. */
+/* Queues the job. The signal match is installed first, so that a job that completes immediately is not
+ * missed. */
 static int job_begin(struct unit_bus *b, struct job *j, const char *method, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
@@ -162,7 +165,7 @@ static int job_begin(struct unit_bus *b, struct job *j, const char *method, stru
         r = sd_bus_match_signal(b->bus, &j->match, SD_NAME, SD_PATH, SD_MANAGER, "JobRemoved", on_job_removed,
                                 j);
         if (r < 0)
-                return bus_failed(e, r, NULL, "watch the jobs for", j->unit);
+                return bus_failed(e, r, NULL, "watch the jobs of", j->unit);
         r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, method, &be, &reply, "ss", j->unit,
                                "replace");
         if (r < 0)
@@ -177,8 +180,7 @@ static int job_end(struct unit_bus *b, const struct job *j, unsigned timeout_s, 
         int r = job_wait(b, j, timeout_s);
 
         if (r == -ETIMEDOUT) {
-                error_set(e, EXIT_FAILED,
-                          "systemd: %s of %s has not ended within %u s; its log tells why: journalctl -u %s",
+                error_set(e, EXIT_FAILED, "systemd: failed to %s %s within %u s. See `journalctl -u %s`",
                           j->verb, j->unit, timeout_s, j->unit);
                 return r;
         }
@@ -262,7 +264,7 @@ int unit_allow_address(struct unit_bus *b, const char *unit, const char *address
                                        "sba(sv)", unit, true, 1, "IPAddressAllow", "a(iayu)", 1, AF_INET6, 16,
                                        a[0], a[1], a[2], a[3], a[4], a[5], a[6], a[7], a[8], a[9], a[10],
                                        a[11], a[12], a[13], a[14], a[15], 128);
-        return r < 0 ? bus_failed(e, r, &be, "allow an address to", unit) : 0;
+        return r < 0 ? bus_failed(e, r, &be, "extend IPAddressAllow= of", unit) : 0;
 }
 
 int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e) {
@@ -270,10 +272,11 @@ int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e)
         int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "KillUnit", &be, NULL, "ssi", unit,
                                    "all", signal);
 
-        return r < 0 ? bus_failed(e, r, &be, "end the processes of", unit) : 0;
+        return r < 0 ? bus_failed(e, r, &be, "signal the processes of", unit) : 0;
 }
 
-/* The object of a unit; systemd loads it if needed, and makes one for a name without a file too. */
+/* Returns the unit's object path. systemd loads the unit if necessary, and creates an object even for a
+ * name without a unit file. */
 static int unit_object(struct unit_bus *b, const char *unit, char **ret, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
@@ -305,7 +308,7 @@ int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error 
             (r = unit_string(b, object, "LoadState", unit, &load, e)) < 0 ||
             (r = unit_string(b, object, "ActiveState", unit, &active, e)) < 0)
                 return r;
-        /* A unit whose file is gone keeps running: it is its state that counts then. */
+        /* A unit keeps running after its file is deleted. In that case, report its active state. */
         if (!strcmp(load, "not-found") && !strcmp(active, "inactive"))
                 snprintf(out, 32, "not-found");
         else
@@ -331,13 +334,13 @@ int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct er
         uint32_t restarts;
         int r;
 
-        /* In this order a restart between the two questions is not counted twice. */
+        /* Read NRestarts before SubState, so that a restart between the two reads is not counted twice. */
         if ((r = unit_object(b, unit, &object, e)) < 0)
                 return r;
         r = sd_bus_get_property_trivial(b->bus, SD_NAME, object, SD_NAME ".Service", "NRestarts", &be, 'u',
                                         &restarts);
         if (r < 0)
-                return bus_failed(e, r, &be, "read the restarts of", unit);
+                return bus_failed(e, r, &be, "read the restart count of", unit);
         if ((r = unit_string(b, object, "SubState", unit, &state, e)) < 0)
                 return r;
         *ret = restarts + !strcmp(state, "auto-restart");

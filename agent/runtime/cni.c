@@ -6,10 +6,10 @@
 #include "agent/runtime/files.h"
 #include <errno.h>
 
-/* flannel's own plugin calls bridge and host-local, its list of plugins names portmap, and containerd sets up
- * each pod's lo with loopback. */
+/* The CNI plugins that pods need. flannel's plugin calls bridge and host-local, its plugin list names
+ * portmap, and containerd sets up each pod's lo interface with loopback. */
 static const char *const programs[] = { "loopback", "bridge", "host-local", "portmap" };
-/* Where flannel's own plugin is put on every node. */
+/* The directories into which flannel's plugin is installed on every node. */
 static const char *const usual[] = { CNI_BIN_DIR, CNI_BIN_DIR_DEBIAN };
 
 static bool is_in(const struct phase_ctx *ctx, const char *dir, const char *program) {
@@ -20,7 +20,8 @@ static bool is_in(const struct phase_ctx *ctx, const char *dir, const char *prog
 
 enum { MAX_DIRS = 8, DIRS_SIZE = MAX_DIRS * 512 };
 
-/* What the files say: a list from containerd 2.1 on, one directory before. */
+/* Reads the CNI directories from one file: a list since containerd 2.1, and a single directory before
+ * that. */
 static void dirs_of_file(const struct runtime_file *f, char out[DIRS_SIZE]) {
         static const struct runtime_setting one = { false, { "cni", "bin_dir" }, { 0 } };
         static const struct runtime_setting many = { false, { "cni", "bin_dirs" }, { 0 } };
@@ -42,8 +43,8 @@ static void dirs_of_file(const struct runtime_file *f, char out[DIRS_SIZE]) {
         }
 }
 
-/* The directories, with colons between them. Where no file names one, a containerd that runs is asked: each
- * distribution has its own default. */
+/* Finds the CNI directories, separated by colons. If no file sets one, the running containerd is queried,
+ * because each distribution has its own default. */
 static void find_dirs(const struct phase_ctx *ctx, char out[DIRS_SIZE]) {
         CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -64,7 +65,7 @@ static void find_dirs(const struct phase_ctx *ctx, char out[DIRS_SIZE]) {
                 snprintf(out, DIRS_SIZE, "%s", usual[0]);
 }
 
-/* The i-th of them. */
+/* Extracts directory number i from the list. */
 static bool dir_at(const char *dirs, size_t i, char out[PATH_MAX]) {
         for (; i > 0 && *dirs; i--) {
                 dirs += strcspn(dirs, ":");
@@ -94,8 +95,8 @@ static bool is_in_any(const struct phase_ctx *ctx, const char *dirs, const char 
 }
 
 bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_SIZE]) {
-        char dirs[DIRS_SIZE] =
-                CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni"; /* of runtimes that are not read */
+        char dirs[DIRS_SIZE] = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN
+                                           ":/usr/libexec/cni"; /* for runtimes other than containerd */
         size_t n = 0;
 
         if (addon_unwanted(ctx->config, "flannel"))
@@ -110,8 +111,8 @@ bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_S
         if (!n)
                 return false;
         snprintf(out + n, RUNTIME_MISSING_SIZE - n,
-                 ": not in %.200s, but flannel's network needs them; install CNI's plugins (Debian: "
-                 "containernetworking-plugins, in /usr/lib/cni; Kubernetes' packages: kubernetes-cni, in "
+                 ": not found in %.200s. flannel needs these CNI plugins. Install them (Debian: "
+                 "containernetworking-plugins, in /usr/lib/cni; Kubernetes packages: kubernetes-cni, in "
                  "/opt/cni/bin)",
                  dirs);
         return true;

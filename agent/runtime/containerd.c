@@ -11,7 +11,7 @@ enum { CALL_S = 60, TRANSFER_S = 3600, LEASE_S = 3600, CHUNK = 1 << 20 };
 
 struct containerd {
         struct grpc *grpc;
-        char lease[64]; /* ""; none */
+        char lease[64]; /* lease ID, or "" */
 };
 
 void containerd_free(struct containerd *c) {
@@ -21,7 +21,7 @@ void containerd_free(struct containerd *c) {
         free(c);
 }
 
-/* What the caller does with an answer. */
+/* The caller's handler for a response. */
 struct answer {
         int (*read)(void *target, struct pb_in in);
         void *target;
@@ -33,7 +33,7 @@ static int on_answer(void *userdata, const uint8_t *data, size_t size) {
         return a->read ? a->read(a->target, pb_in(data, size)) : 0;
 }
 
-/* Make a call; frees the request. */
+/* Makes one call and frees the request. */
 static int call(struct containerd *c, const char *method, struct pb_out *request, const struct answer *a,
                 struct grpc_status *s) {
         struct answer copy = a ? *a : (struct answer){ 0 };
@@ -48,23 +48,24 @@ static int call(struct containerd *c, const char *method, struct pb_out *request
         return r;
 }
 
-static bool says(int r, const struct grpc_status *s, unsigned code) {
+static bool has_code(int r, const struct grpc_status *s, unsigned code) {
         return r == -EREMOTEIO && s->code == code;
 }
 
 static int failed(struct containerd *c, int r, const struct grpc_status *s, struct error *e) {
         if (r == -EREMOTEIO && strstr(s->message, "no space left on device")) {
                 error_set(e, EXIT_FAILED,
-                          "containerd's disk is full (%.700s); make room (containerd keeps its images under "
-                          "its "
-                          "root, /var/lib/containerd unless configured), then run the command again",
+                          "containerd's disk is full (%.700s). Free up space in its root directory "
+                          "(/var/lib/containerd by default), then run the command again",
                           s->message);
                 return -ENOSPC;
         }
         if (r == -EREMOTEIO)
-                error_set(e, EXIT_FAILED, "containerd at %s: %.800s", grpc_socket(c->grpc), s->message);
+                error_set(e, EXIT_FAILED, "containerd at %s returned an error: %.800s", grpc_socket(c->grpc),
+                          s->message);
         else
-                error_set(e, EXIT_FAILED, "containerd does not answer: %.700s; is it running?", s->message);
+                error_set(e, EXIT_FAILED, "cannot reach containerd: %.700s. Check that it is running",
+                          s->message);
         return r;
 }
 
@@ -81,7 +82,7 @@ int containerd_ask(struct containerd *c, const char *method, struct pb_out *requ
         pb_out_done(request);
         if (r < 0)
                 r = failed(c, r, &s, e);
-        return says(r, &s, GRPC_NOT_FOUND) ? -ENOENT : says(r, &s, GRPC_ALREADY_EXISTS) ? -EEXIST : r;
+        return has_code(r, &s, GRPC_NOT_FOUND) ? -ENOENT : has_code(r, &s, GRPC_ALREADY_EXISTS) ? -EEXIST : r;
 }
 
 int containerd_open(const char *socket_path, struct containerd **ret, struct error *e) {
@@ -94,15 +95,14 @@ int containerd_open(const char *socket_path, struct containerd **ret, struct err
                 return error_memory(e);
         if ((r = grpc_new(socket_path, &c->grpc)) < 0 ||
             (r = grpc_add_header(c->grpc, "containerd-namespace", "k8s.io")) < 0) {
-                return error_errno(e, r, NULL, "containerd's socket %s", socket_path);
+                return error_errno(e, r, NULL, "cannot use the containerd socket %s", socket_path);
         }
         r = call(c, VERSION, &q, NULL, &s);
-        if (says(r, &s, GRPC_UNIMPLEMENTED)) {
+        if (has_code(r, &s, GRPC_UNIMPLEMENTED)) {
                 error_set(e, EXIT_FAILED,
-                          "what listens at %s is not containerd: archives are loaded and saved through "
-                          "containerd's own interface; with CRI-O, let it pull from a registry (skopeo "
-                          "copies an "
-                          "archive there: oci-archive:FILE)",
+                          "the container runtime at %s is not containerd. Loading and saving image archives "
+                          "requires containerd's native API. With CRI-O, pull the images from a registry; "
+                          "skopeo can copy an archive there from oci-archive:FILE",
                           socket_path);
                 return -EOPNOTSUPP;
         }
@@ -169,8 +169,8 @@ int containerd_get_image(struct containerd *c, const char *name, struct oci_blob
         *ret = (struct oci_blob){ 0 };
         pb_text(&q, 1, name);
         r = call(c, IMAGES "Get", &q, &(struct answer){ read_target, ret }, &s);
-        if (says(r, &s, GRPC_NOT_FOUND)) {
-                error_set(e, EXIT_FAILED, "containerd has no image %s", name);
+        if (has_code(r, &s, GRPC_NOT_FOUND)) {
+                error_set(e, EXIT_FAILED, "image %s not found in containerd", name);
                 return -ENOENT;
         }
         return r < 0 ? failed(c, r, &s, e) : 0;
@@ -201,9 +201,9 @@ int containerd_put_image(struct containerd *c, const char *name, const struct oc
 
         put_image(&q, name, target);
         r = call(c, IMAGES "Create", &q, NULL, &s);
-        if (says(r, &s, GRPC_ALREADY_EXISTS)) {
+        if (has_code(r, &s, GRPC_ALREADY_EXISTS)) {
                 put_image(&q, name, target);
-                pb_text(&mask, 1, "target"); /* its labels are others' */
+                pb_text(&mask, 1, "target"); /* keep the labels, which other clients own */
                 pb_sub(&q, 2, &mask);
                 r = call(c, IMAGES "Update", &q, NULL, &s);
         }
@@ -217,7 +217,7 @@ int containerd_has(struct containerd *c, const char *digest, struct error *e) {
 
         pb_text(&q, 1, digest);
         r = call(c, CONTENT "Info", &q, NULL, &s);
-        if (says(r, &s, GRPC_NOT_FOUND))
+        if (has_code(r, &s, GRPC_NOT_FOUND))
                 return 0;
         return r < 0 ? failed(c, r, &s, e) : 1;
 }
@@ -226,10 +226,10 @@ struct download {
         containerd_sink_fn sink;
         void *userdata;
         uint64_t offset;
-        bool sink_failed; /* what it says of it counts */
+        bool sink_failed; /* the sink has already set the error */
 };
 
-/* ReadContentResponse */
+/* Handles one ReadContentResponse. */
 static int on_content(void *userdata, const uint8_t *data, size_t size) {
         struct download *d = userdata;
         struct pb_value v;
@@ -266,15 +266,15 @@ int containerd_read(struct containerd *c, const struct oci_blob *blob, container
         r = grpc_run(c->grpc, &read, &s);
         if (d.sink_failed)
                 return r;
-        if (says(r, &s, GRPC_NOT_FOUND)) {
-                error_set(e, EXIT_FAILED, "containerd has not kept %s", blob->digest);
+        if (has_code(r, &s, GRPC_NOT_FOUND)) {
+                error_set(e, EXIT_FAILED, "blob %s not found in containerd's content store", blob->digest);
                 return -ENOENT;
         }
         if (r < 0)
                 return failed(c, r, &s, e);
         if (d.offset == blob->size)
                 return 0;
-        error_set(e, EXIT_FAILED, "containerd's %s has %llu bytes, but its description says %llu",
+        error_set(e, EXIT_FAILED, "blob %s in containerd has %llu bytes, but its descriptor specifies %llu",
                   blob->digest, (unsigned long long)d.offset, (unsigned long long)blob->size);
         return -EBADMSG;
 }
@@ -284,12 +284,13 @@ struct document {
         size_t size, room;
 };
 
-static int keep(void *userdata, const void *data, size_t size) {
+static int append_data(void *userdata, const void *data, size_t size) {
         struct document *d = userdata;
 
         size_t left = d->room - d->size;
 
-        memcpy(d->text + d->size, data, size < left ? size : left); /* more is found out by the sizes */
+        memcpy(d->text + d->size, data,
+               size < left ? size : left); /* containerd_read() detects excess data */
         d->size += size < left ? size : left;
         return 0;
 }
@@ -301,13 +302,14 @@ int containerd_read_document(struct containerd *c, const struct oci_blob *blob, 
         int r;
 
         if (blob->size > OCI_MAX_DOCUMENT || !(d.text = text = calloc(1, blob->size + 1))) {
-                error_set(e, EXIT_FAILED, "%s is too long for an index or manifest", blob->digest);
+                error_set(e, EXIT_FAILED, "blob %s is too large for an index or manifest", blob->digest);
                 return -EMSGSIZE;
         }
-        if ((r = containerd_read(c, blob, keep, &d, e)) < 0)
+        if ((r = containerd_read(c, blob, append_data, &d, e)) < 0)
                 return r;
         if (!oci_digest_matches(blob->digest, d.text, d.size)) {
-                error_set(e, EXIT_FAILED, "containerd's %s does not have that digest: its store is damaged",
+                error_set(e, EXIT_FAILED,
+                          "blob %s does not match its digest: containerd's content store is corrupt",
                           blob->digest);
                 return -EBADMSG;
         }
@@ -324,10 +326,10 @@ struct upload {
         char ref[OCI_DIGEST + 16];
         uint64_t offset;
         uint8_t *chunk;
-        bool committed, source_failed; /* what the source says of it counts */
+        bool committed, source_failed; /* source_failed: the source has already set the error */
 };
 
-/* As many bytes as a chunk takes; fewer only at the blob's end. */
+/* Reads a full chunk from the source. Only the last chunk of a blob is shorter. */
 static ssize_t fill_chunk(struct upload *u) {
         size_t want = u->blob->size - u->offset < CHUNK ? (size_t)(u->blob->size - u->offset) : CHUNK;
         size_t got = 0;
@@ -344,7 +346,7 @@ static ssize_t fill_chunk(struct upload *u) {
         return (ssize_t)got;
 }
 
-/* WriteContentRequest: the last one commits. */
+/* Builds the next WriteContentRequest. The last one commits the blob. */
 static int next_chunk(void *userdata, struct pb_out *out) {
         enum { WRITE = 1, COMMIT = 2 };
         struct upload *u = userdata;
@@ -393,8 +395,8 @@ int containerd_label(struct containerd *c, const char *digest, const struct cont
         return r < 0 ? failed(c, r, &s, e) : 0;
 }
 
-/* What was written of it before it failed takes room. */
-static void abandon(struct containerd *c, const char *ref) {
+/* Aborts a failed write, because its partial data occupies disk space. */
+static void abort_write(struct containerd *c, const char *ref) {
         struct pb_out q = { 0 };
         struct grpc_status s;
 
@@ -418,11 +420,11 @@ int containerd_write(struct containerd *c, const struct oci_blob *blob, containe
                 return error_memory(e);
         snprintf(u.ref, sizeof u.ref, "triarch-load-%s", blob->digest);
         r = grpc_run(c->grpc, &write, &s);
-        if (says(r, &s, GRPC_ALREADY_EXISTS))
+        if (has_code(r, &s, GRPC_ALREADY_EXISTS))
                 return containerd_label(c, blob->digest, labels, e);
         if (r < 0) {
                 r = u.source_failed ? r : failed(c, r, &s, e);
-                abandon(c, u.ref);
+                abort_write(c, u.ref);
         }
         return r;
 }
@@ -469,7 +471,7 @@ void containerd_lease_end(struct containerd *c) {
         if (!*c->lease)
                 return;
         pb_text(&q, 1, c->lease);
-        pb_number(&q, 2, 1); /* the room is free when the call returns */
+        pb_number(&q, 2, 1); /* sync: the space is free when the call returns */
         call(c, LEASES "Delete", &q, NULL, &s);
         *c->lease = '\0';
 }

@@ -1,9 +1,9 @@
-/* containerd's own interface (services of containerd.services.*.v1), in the namespace of Kubernetes: what
- * CRI has no word for, putting images in and taking them out as archives. Blocking. By its content store: the
- * transfer service is newer than Debian 12's containerd 1.6.
+/* A blocking client for containerd's native API (containerd.services.*.v1) in the Kubernetes namespace. It
+ * imports and exports images, which CRI cannot do. It uses the content store, because Debian 12's
+ * containerd 1.6 has no transfer service.
  *
- * Calls return 0 or negative errno with *e filled: containerd's words and what to do. -ENOSPC: its disk is
- * full. */
+ * Calls return 0, or a negative errno with containerd's message and a remedy in *e. -ENOSPC means that
+ * containerd's disk is full. */
 #ifndef AGENT_RUNTIME_CONTAINERD_H
 #define AGENT_RUNTIME_CONTAINERD_H
 
@@ -12,55 +12,61 @@
 #include "agent/runtime/oci.h"
 
 struct containerd;
-/* -EOPNOTSUPP: something else listens there (CRI-O, for instance, which has no such interface). */
+/* Connects to containerd. Returns -EOPNOTSUPP if another runtime, such as CRI-O, listens on the socket. */
 int containerd_open(const char *socket_path, struct containerd **ret, struct error *e);
 void containerd_free(struct containerd *c);
 DEFINE_CLEANUP(struct containerd *, containerd_free)
 
-/* Its major version: 1, 2. */
+/* Reads containerd's major version, such as 1 or 2. */
 int containerd_major(struct containerd *c, unsigned *ret, struct error *e);
 
-/* What the name stands for. -ENOENT: there is no such image. */
+/* Resolves an image name to its descriptor. Returns -ENOENT if the image does not exist. */
 int containerd_get_image(struct containerd *c, const char *name, struct oci_blob *ret, struct error *e);
-/* Give the name to it, whatever it stood for before. */
+/* Points the image name at `target`, replacing any previous target. */
 int containerd_put_image(struct containerd *c, const char *name, const struct oci_blob *target,
                          struct error *e);
 
-/* Is the blob in the store? 1 or 0. */
+/* Returns 1 if the blob is in the content store, or 0 if not. */
 int containerd_has(struct containerd *c, const char *digest, struct error *e);
-/* Its bytes, in order; a sink that fails ends it and fills *e itself. -ENOENT. */
+/* Streams a blob to `sink` in order. A sink that fails aborts the read and sets *e itself. Returns -ENOENT
+ * if the blob does not exist. */
 typedef int (*containerd_sink_fn)(void *userdata, const void *data, size_t size);
 int containerd_read(struct containerd *c, const struct oci_blob *blob, containerd_sink_fn sink,
                     void *userdata, struct error *e);
-/* A whole document, NUL-terminated beyond *ret_size; its digest is checked. */
+/* Reads a whole document and verifies its digest. A NUL follows the *ret_size bytes. */
 int containerd_read_document(struct containerd *c, const struct oci_blob *blob, char **ret, size_t *ret_size,
                              struct error *e);
 
-/* Bytes for a blob: how many were put into `to`; negative errno gives up, and fills the caller's *e. */
+/* Supplies data for a blob. Returns the number of bytes stored in `to`, or sets the caller's *e and
+ * returns a negative errno to abort. */
 typedef ssize_t (*containerd_source_fn)(void *userdata, void *to, size_t room);
 struct containerd_label {
         char key[64], value[OCI_DIGEST];
 };
-/* Sets labels (ended by an empty key) on an image, and keeps its others. An empty value removes a label. */
+/* Sets labels (terminated by an empty key) on an image, and keeps its other labels. An empty value removes
+ * a label. */
 int containerd_label_image(struct containerd *c, const char *name, const struct containerd_label *labels,
                            struct error *e);
 /* Appends the names of the images that have this label. The caller frees them, also after a failure. */
 int containerd_images_with_label(struct containerd *c, const char *key, struct str_list *ret,
                                  struct error *e);
-/* Put a blob in; containerd checks size and digest before anybody sees it. One that is there is left, but
- * gets the labels (NULL, or ended by an empty key). After a failure nothing of it stays. */
+/* Writes a blob. containerd verifies its size and digest before it becomes visible. An existing blob is
+ * kept, but receives the labels (NULL, or terminated by an empty key). Partial data is removed after a
+ * failure. */
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,
                      void *userdata, const struct containerd_label *labels, struct error *e);
 
-/* Unpack an image whose blobs are in the store, under a lease. Layers that are unpacked already are kept. */
+/* Unpacks an image whose blobs are in the store. Requires a lease. Layers that are already unpacked are
+ * kept. */
 int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const char *snapshotter,
                       struct error *e);
 
-/* What is put in from now on is kept although no image names it yet, for an hour at most. */
+/* Creates a lease that protects everything written from now on from garbage collection, for at most an
+ * hour, although no image references it yet. */
 int containerd_lease(struct containerd *c, struct error *e);
-/* This blob, too, although somebody else has put it in. */
+/* Adds a blob that another client has written to the lease. */
 int containerd_lease_add(struct containerd *c, const char *digest, struct error *e);
-/* The end of it: what no image names is collected. */
+/* Deletes the lease. containerd then garbage-collects the content that no image references. */
 void containerd_lease_end(struct containerd *c);
 
 #endif

@@ -1,5 +1,6 @@
-/* Each layer is applied to a snapshot of those below it, and the result is named by its chain id (OCI
- * image-spec, config.md): that is where containerd looks for it when a container is made. */
+/* Image unpacking. Each layer is applied to a snapshot of the layers below it, and the result is named
+ * after its chain ID (OCI image-spec, config.md). containerd looks for that name when it creates a
+ * container. */
 #include "agent/base/monotonic.h"
 #include "agent/runtime/containerd_priv.h"
 #include <errno.h>
@@ -13,7 +14,7 @@ struct layer {
         const struct oci_blob *blob;
         const char *diff_id;
         char parent[OCI_DIGEST], chain[OCI_DIGEST];
-        char key[OCI_DIGEST + 48]; /* of its snapshot until that is whole */
+        char key[OCI_DIGEST + 48]; /* name of the snapshot until it is committed */
 };
 
 static struct pb_out request(const struct layer *l, const char *name, const char *other) {
@@ -25,7 +26,7 @@ static struct pb_out request(const struct layer *l, const char *name, const char
         return q;
 }
 
-/* PrepareSnapshotResponse.mounts into ApplyRequest.mounts */
+/* Copies PrepareSnapshotResponse.mounts to ApplyRequest.mounts. */
 static int pass_mounts(void *userdata, const uint8_t *data, size_t size) {
         struct pb_in in = pb_in(data, size);
         struct pb_value v;
@@ -46,7 +47,7 @@ static int read_applied(void *userdata, const uint8_t *data, size_t size) {
         return pb_copy_text(&digest, userdata);
 }
 
-/* A snapshot that is not committed goes with the lease. */
+/* Unpacks one layer. An uncommitted snapshot is removed together with the lease. */
 static int make_snapshot(struct containerd *c, const struct layer *l, struct error *e) {
         CLEANUP(pb_out_donep) struct pb_out apply = { 0 };
         CLEANUP(freep) char *applied = NULL;
@@ -57,9 +58,10 @@ static int make_snapshot(struct containerd *c, const struct layer *l, struct err
         if ((r = containerd_ask(c, SNAPSHOTS "Prepare", &q, pass_mounts, &apply, e)) < 0 ||
             (r = containerd_ask(c, APPLY, &apply, read_applied, &applied, e)) < 0)
                 return r;
-        /* Other images would use it by that name. */
+        /* Verify the layer before committing it, because other images would reuse it by its chain ID. */
         if (!applied || strcmp(applied, l->diff_id) != 0)
-                return error_set(e, EXIT_FAILED, "its layer %s is not what its configuration names",
+                return error_set(e, EXIT_FAILED,
+                                 "layer %s does not match its diff ID in the image configuration",
                                  l->blob->digest);
         q = request(l, l->chain, l->key);
         r = containerd_ask(c, SNAPSHOTS "Commit", &q, NULL, NULL, e);
@@ -82,7 +84,7 @@ static int add_layer(struct containerd *c, struct layer *l, struct error *e) {
 int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const char *snapshotter,
                       struct error *e) {
         struct layer l = { .snapshotter = snapshotter };
-        struct containerd_label holds[2] = { 0 };
+        struct containerd_label gc_ref[2] = { 0 };
         char diff_ids[OCI_MAX_LAYERS][OCI_DIGEST];
         CLEANUP(freep) char *config = NULL;
         size_t size;
@@ -97,7 +99,7 @@ int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const 
                 if ((r = add_layer(c, &l, e)) < 0)
                         return r;
         }
-        snprintf(holds->key, sizeof holds->key, "containerd.io/gc.ref.snapshot.%s", snapshotter);
-        memcpy(holds->value, l.chain, OCI_DIGEST);
-        return containerd_label(c, m->config.digest, holds, e);
+        snprintf(gc_ref->key, sizeof gc_ref->key, "containerd.io/gc.ref.snapshot.%s", snapshotter);
+        memcpy(gc_ref->value, l.chain, OCI_DIGEST);
+        return containerd_label(c, m->config.digest, gc_ref, e);
 }

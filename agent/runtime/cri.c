@@ -17,8 +17,8 @@ int cri_new(const char *uri, struct cri **ret, struct error *e) {
         int r = c ? grpc_new(cri_socket_path(uri), &c->grpc) : -ENOMEM;
 
         if (r < 0) {
-                error_set(e, EXIT_FAILED, "the container runtime's socket %s: %s", cri_socket_path(uri),
-                          r == -ENAMETOOLONG ? "the path is too long" : strerror(-r));
+                error_set(e, EXIT_FAILED, "cannot use the container runtime socket %s: %s",
+                          cri_socket_path(uri), r == -ENAMETOOLONG ? "the path is too long" : strerror(-r));
                 return r;
         }
         *ret = TAKE_PTR(c);
@@ -56,16 +56,17 @@ int cri_call(struct cri *c, const char *method, struct pb_out *request, const st
 int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e) {
         if (r == -EREMOTEIO && s->code == GRPC_UNIMPLEMENTED)
                 error_set(e, EXIT_FAILED,
-                          "what listens at %s does not speak CRI v1 (%.400s): containerd does from 1.6, with "
-                          "its "
-                          "plugin \"cri\" not among disabled_plugins in /etc/containerd/config.toml",
+                          "the server at %s does not support CRI v1 (%.400s). Use containerd 1.6 or later, "
+                          "and make sure that disabled_plugins in /etc/containerd/config.toml does not "
+                          "contain \"cri\"",
                           grpc_socket(c->grpc), s->message);
         else if (r == -EREMOTEIO)
-                error_set(e, EXIT_FAILED, "the container runtime at %s: %.800s", grpc_socket(c->grpc),
-                          s->message);
+                error_set(e, EXIT_FAILED, "the container runtime at %s returned an error: %.800s",
+                          grpc_socket(c->grpc), s->message);
         else
                 error_set(e, EXIT_FAILED,
-                          "the container runtime does not answer: %.700s; start it, or give --cri-socket",
+                          "cannot reach the container runtime: %.700s. Start it, or specify its socket with "
+                          "--cri-socket",
                           s->message);
         return r;
 }
@@ -135,19 +136,19 @@ static int read_condition(struct cri_status *s, struct pb_in in) {
         return 0;
 }
 
-static void take_string(const json_t *o, const char *key, char *out, size_t size) {
+static void copy_string(const json_t *o, const char *key, char *out, size_t size) {
         const char *v = json_string_value(json_object_get(o, key));
 
         if (v && strlen(v) < size)
                 snprintf(out, size, "%s", v);
 }
 
-/* One until 2.0, then a list. */
-static void take_cni(const json_t *cni, char *out, size_t size) {
+/* Reads the CNI directories: a single one up to containerd 2.0, and a list in later versions. */
+static void read_cni_dirs(const json_t *cni, char *out, size_t size) {
         const json_t *list = json_object_get(cni, "binDirs");
         size_t n = 0;
 
-        take_string(cni, "binDir", out, size);
+        copy_string(cni, "binDir", out, size);
         for (size_t i = 0; i < json_array_size(list) && n < size; i++) {
                 const char *dir = json_string_value(json_array_get(list, i));
 
@@ -155,15 +156,15 @@ static void take_cni(const json_t *cni, char *out, size_t size) {
         }
 }
 
-/* containerd's verbose status has its configuration as JSON. */
-static void take_config(struct cri_status *s, const char *config) {
+/* Parses the JSON configuration in containerd's verbose status. */
+static void read_config(struct cri_status *s, const char *config) {
         CLEANUP(json_decrefp) json_t *o = json_loads(config, 0, NULL);
         const json_t *containerd = json_object_get(o, "containerd"), *systemd;
 
-        take_string(o, "sandboxImage", s->sandbox_image, sizeof s->sandbox_image);
-        take_string(json_object_get(o, "registry"), "configPath", s->registry_dirs, sizeof s->registry_dirs);
-        take_cni(json_object_get(o, "cni"), s->cni_bin_dirs, sizeof s->cni_bin_dirs);
-        take_string(containerd, "defaultRuntimeName", s->default_runtime, sizeof s->default_runtime);
+        copy_string(o, "sandboxImage", s->sandbox_image, sizeof s->sandbox_image);
+        copy_string(json_object_get(o, "registry"), "configPath", s->registry_dirs, sizeof s->registry_dirs);
+        read_cni_dirs(json_object_get(o, "cni"), s->cni_bin_dirs, sizeof s->cni_bin_dirs);
+        copy_string(containerd, "defaultRuntimeName", s->default_runtime, sizeof s->default_runtime);
         systemd = json_object_get(
                 json_object_get(json_object_get(json_object_get(containerd, "runtimes"), s->default_runtime),
                                 "options"),
@@ -181,7 +182,7 @@ static int read_info(struct cri_status *s, const struct pb_value *v) {
         int r = pb_copy_entry(v, &key, &value);
 
         if (r == 0 && !strcmp(key, "config"))
-                take_config(s, value);
+                read_config(s, value);
         return r;
 }
 
@@ -247,7 +248,7 @@ int cri_cgroup_systemd(struct cri *c, bool *ret, struct error *e) {
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
 }
 
-/* ImageStatusResponse.image, which is absent when the image is. */
+/* Reads ImageStatusResponse.image, which is absent if the image is not present. */
 static int read_image(void *target, struct pb_in *in) {
         struct cri_image *image = target;
         struct pb_value v;
@@ -292,7 +293,8 @@ static void put_auth(struct pb_out *q, const struct registry_auth *auth) {
         pb_sub(q, 2, &a);
 }
 
-/* containerd says Unknown for most of it; the registry's answer is in the text. */
+/* Classifies a pull error. containerd returns the code Unknown for most errors, with the registry's
+ * response in the message. */
 static int pull_errno(int r, const struct grpc_status *s) {
         if (r != -EREMOTEIO)
                 return r;
@@ -345,6 +347,6 @@ int cri_image_directory(struct cri *c, char ret[PATH_MAX], struct error *e) {
                 return cri_failed(c, r, &s, e);
         if (*ret)
                 return 0;
-        error_set(e, EXIT_FAILED, "the container runtime does not say where it keeps images");
+        error_set(e, EXIT_FAILED, "the container runtime does not report its image directory");
         return -ENODATA;
 }

@@ -1,7 +1,8 @@
-/* The container runtime of this machine, asked through Kubernetes' own interface for that (CRI, package
- * runtime.v1): containerd from 1.6, CRI-O from 1.20. Blocking; for threads a client each.
+/* A client for the local container runtime through the Kubernetes Container Runtime Interface (CRI,
+ * package runtime.v1). It supports containerd 1.6 and later, and CRI-O 1.20 and later. Calls block, and
+ * each thread needs its own client.
  *
- * Calls return 0 or negative errno with *e filled (EXIT_FAILED): the runtime's own words, and what to do. */
+ * Calls return 0, or a negative errno with the runtime's message and a remedy in *e (EXIT_FAILED). */
 #ifndef AGENT_RUNTIME_CRI_H
 #define AGENT_RUNTIME_CRI_H
 
@@ -11,11 +12,12 @@
 #include <stdint.h>
 
 struct cri;
-/* uri: "unix:///run/containerd/containerd.sock", or the path alone. Nothing is connected yet. */
+/* Creates a client without connecting. `uri` is "unix:///run/containerd/containerd.sock", or only the
+ * path. */
 int cri_new(const char *uri, struct cri **ret, struct error *e);
 void cri_free(struct cri *c);
 DEFINE_CLEANUP(struct cri *, cri_free)
-/* The path in it. */
+/* Returns the path part of the URI. */
 const char *cri_socket_path(const char *uri);
 
 struct cri_version {
@@ -27,28 +29,30 @@ int cri_version(struct cri *c, struct cri_version *ret, struct error *e);
 struct cri_status {
         bool runtime_ready, network_ready;
         char runtime_message[512], network_message[512];
-        /* What containerd goes by; "": it does not say (from 2.0 on of images and registries, and CRI-O
-         * nothing). */
-        char sandbox_image[512], registry_dirs[1024]; /* the latter with colons between them */
-        char default_runtime[64], cgroup_driver[16];  /* of that runtime: "systemd", "cgroupfs" */
-        char cni_bin_dirs[1024];                      /* with colons between them */
+        /* containerd's effective settings, or "" if not reported. containerd 2.0 and later omit the image
+         * and registry settings, and CRI-O reports none. */
+        char sandbox_image[512], registry_dirs[1024]; /* registry_dirs is colon-separated */
+        char default_runtime[64], cgroup_driver[16];  /* its driver: "systemd" or "cgroupfs" */
+        char cni_bin_dirs[1024];                      /* colon-separated */
 };
 int cri_status(struct cri *c, struct cri_status *ret, struct error *e);
-/* Does the runtime have its cgroups made by systemd? -EOPNOTSUPP (*e untouched): it cannot be asked
- * (RuntimeConfig came with containerd 2.0 and CRI-O 1.28). The kubelet cannot ask it either, then, and goes
- * by its own cgroupDriver. */
+/* Tests whether the runtime uses the systemd cgroup driver. Returns -EOPNOTSUPP without setting *e if the
+ * runtime lacks RuntimeConfig, which was added in containerd 2.0 and CRI-O 1.28. In that case the kubelet
+ * cannot query it either, and uses its own cgroupDriver. */
 int cri_cgroup_systemd(struct cri *c, bool *ret, struct error *e);
 
 struct cri_image {
-        char id[128]; /* "sha256:..." of its configuration */
+        char id[128]; /* "sha256:...", the digest of the image configuration */
 };
-/* 1: it is there, 0: it is not. */
+/* Returns 1 if the image is present, or 0 if not. */
 int cri_image_status(struct cri *c, const char *image, struct cri_image *ret, struct error *e);
-/* Have it pulled, whether it is there or not. auth may be NULL. -ENOENT: no registry that was asked has it;
- * -EACCES: a registry wants other credentials; else trying again may help. */
+/* Pulls the image, even if it is present. `auth` may be NULL. Returns -ENOENT if none of the registries
+ * has the image, -EACCES if a registry requires other credentials, or -EKEYREJECTED if its certificate is
+ * rejected. After other errors, a retry may succeed. */
 int cri_pull(struct cri *c, const char *image, const struct registry_auth *auth, unsigned timeout_s,
              struct error *e);
-/* Where images are kept. -ENODATA: it does not say. */
+/* Reads the directory in which the runtime stores images. Returns -ENODATA if the runtime does not report
+ * it. */
 int cri_image_directory(struct cri *c, char ret[PATH_MAX], struct error *e);
 
 #endif

@@ -6,12 +6,12 @@
 enum { ASK_TIMEOUT_S = 20, AFTER_KILL_S = 30 };
 enum { STATE_RUNNING = 1, STATE_EXITED = 2 }; /* ContainerState */
 
-/* What ListContainers tells of the pod that is looked for. */
+/* The criteria and result of a search in the ListContainers response. */
 struct search {
-        char pod[512]; /* "kube-apiserver-host1": the name of its mirror in the API */
+        char pod[512]; /* "kube-apiserver-host1": the name of the mirror pod */
         unsigned state;
         char id[128];
-        uint64_t created; /* of `id`, nanoseconds */
+        uint64_t created; /* creation time of `id`, in nanoseconds */
 };
 
 static int label_is_pod(const struct pb_value *v, const char *pod, bool *ret) {
@@ -24,11 +24,11 @@ static int label_is_pod(const struct pb_value *v, const char *pod, bool *ret) {
         return r;
 }
 
-/* Container: the newest of this pod stays in *s. */
+/* Reads one Container message, and keeps the pod's newest container in *s. */
 static int read_container(struct search *s, struct pb_in in) {
         uint64_t created = 0;
         char id[128] = "";
-        bool is_pod = false, ended = false;
+        bool is_pod = false, exited = false;
         struct pb_value f;
         int r;
 
@@ -36,7 +36,7 @@ static int read_container(struct search *s, struct pb_in in) {
                 if (f.field == 1)
                         r = cri_copy(&f, id, sizeof id);
                 else if (f.field == 6)
-                        ended = f.number == STATE_EXITED;
+                        exited = f.number == STATE_EXITED;
                 else if (f.field == 7)
                         created = f.number;
                 else if (f.field == 8)
@@ -44,7 +44,7 @@ static int read_container(struct search *s, struct pb_in in) {
                 if (r < 0)
                         return r;
         }
-        if (r == 0 && is_pod && ended == (s->state == STATE_EXITED) && *id && created >= s->created) {
+        if (r == 0 && is_pod && exited == (s->state == STATE_EXITED) && *id && created >= s->created) {
                 memcpy(s->id, id, sizeof id);
                 s->created = created;
         }
@@ -61,8 +61,8 @@ static int read_list(void *target, struct pb_in *in) {
         return r;
 }
 
-/* The runtime compares labels for equality alone; the name of the pod, which has the node's in it, is looked
- * at here, so that a list with its neighbours says nothing wrong. */
+/* Builds the filter, in which the runtime compares labels only for equality. The pod name, which includes
+ * the node name, is checked in read_container(), so other pods in the list cannot cause a wrong match. */
 static void put_filter(struct pb_out *q, const char *name, unsigned which) {
         struct pb_out filter = { 0 }, state = { 0 };
 
@@ -84,7 +84,7 @@ static int read_started(void *target, struct pb_in *in) {
 }
 
 /* ContainerStatusResponse.status.exit_code */
-static int read_ended(void *target, struct pb_in *in) {
+static int read_exit_status(void *target, struct pb_in *in) {
         struct cri_exited *x = target;
         struct pb_value status, f;
         int r = pb_find(*in, 1, &status);
@@ -94,7 +94,7 @@ static int read_ended(void *target, struct pb_in *in) {
         return r;
 }
 
-/* 1; 0: there is none, or it has gone since it was listed. */
+/* Returns 1 if the container is found, or 0 if there is none or it was removed after it was listed. */
 static int find(struct cri *c, const char *pod, const char *name, const char *node, struct search *found,
                 const struct cri_answer *status, struct error *e) {
         struct pb_out list = { 0 }, one = { 0 };
@@ -138,7 +138,7 @@ int cri_container_exited(struct cri *c, const char *name, const char *node, stru
         int r;
 
         *ret = (struct cri_exited){ 0 };
-        r = find(c, name, name, node, &found, &(struct cri_answer){ read_ended, ret }, e);
+        r = find(c, name, name, node, &found, &(struct cri_answer){ read_exit_status, ret }, e);
         ret->created_us = (int64_t)(found.created / 1000);
         return r;
 }

@@ -1,5 +1,6 @@
-/* The container of a static pod on this machine, found by the labels that the kubelet gives it. To stop it is
- * to restart it: the kubelet starts another one, whose id is new. Blocking, as agent/runtime/cri.h. */
+/* Access to the containers of local static pods, which are found by the kubelet's labels. Stopping such a
+ * container restarts it: the kubelet starts another one with a new ID. Calls block, as in
+ * agent/runtime/cri.h. */
 #ifndef AGENT_RUNTIME_CRI_CONTAINER_H
 #define AGENT_RUNTIME_CRI_CONTAINER_H
 
@@ -7,11 +8,11 @@
 
 struct cri_container {
         char id[128];
-        int64_t started_us; /* wall clock, since 1970: what it has read of files was there then */
+        int64_t started_us; /* Unix time; the container cannot have read its files before this */
 };
 
-/* The running container of the static pod `name` ("kube-apiserver") of the node `node`, of several the
- * newest. 1: *ret has it; 0: none runs; negative errno with *e. */
+/* Finds the newest running container of the static pod `name` ("kube-apiserver") on the node `node`.
+ * Returns 1 and sets *ret, 0 if none is running, or a negative errno with *e. */
 int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
                        struct error *e);
 /* Does the same for the container `name` of the static pod `pod`, such as a sidecar. */
@@ -22,15 +23,15 @@ int cri_container_exec(struct cri *c, const char *id, const char *const *argv, u
                        int32_t *ret_status, struct error *e);
 
 struct cri_exited {
-        int64_t created_us; /* as started_us */
+        int64_t created_us; /* Unix time */
         int32_t status;
 };
-/* The same of those that have ended. */
+/* Works like cri_container_find(), but finds the newest container that has exited. */
 int cri_container_exited(struct cri *c, const char *name, const char *node, struct cri_exited *ret,
                          struct error *e);
 
-/* Have it stopped: SIGTERM (or what its image says), after grace_s seconds SIGKILL. Returns when it has
- * ended; one that is gone is no error. */
+/* Stops a container with SIGTERM (or the image's stop signal), and with SIGKILL after grace_s seconds.
+ * Returns when it has exited. A container that no longer exists is not an error. */
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e);
 
 #endif

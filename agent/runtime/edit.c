@@ -3,10 +3,10 @@
 #include "agent/util/file.h"
 #include <errno.h>
 
-/* The files whose settings count together, and what is wanted there. */
+/* The state of one edit: the files whose settings take effect together, and the desired settings. */
 struct edit {
         struct runtime_group g;
-        unsigned major; /* of containerd; 0: not known */
+        unsigned major; /* containerd's major version; 0: unknown */
         const struct runtime_wants *w;
         struct error *e;
 };
@@ -17,7 +17,8 @@ static const struct runtime_setting certs_path = { true, { "registry", "config_p
 static const struct runtime_setting mirrors = { true, { "registry", "mirrors" }, { 0 } };
 static const struct runtime_setting tls = { true, { "registry", "configs", toml_any, "tls" }, { 0 } };
 static const struct runtime_setting old_cgroup = { false, { "systemd_cgroup" }, { 0 } };
-/* The default of containerd 1.x before default_runtime_name; where its type is set, it wins. */
+/* The default runtime of containerd 1.x before default_runtime_name existed. It takes precedence if its
+ * type is set. */
 static const struct runtime_setting old_type = { false,
                                                  { "containerd", "default_runtime", "runtime_type" },
                                                  { 0 } };
@@ -55,7 +56,7 @@ static int put(struct edit *x, struct runtime_file *f, const struct runtime_sett
         return put_as(x, f, f->version, s, value);
 }
 
-/* Is it set under the names of that version? 1, 0, -EINVAL. */
+/* Tests whether the setting exists under the names of that format version. Returns 1, 0 or -EINVAL. */
 static int is_set(struct edit *x, struct runtime_file *f, unsigned version, const struct runtime_setting *s) {
         const char *path[TOML_MAX_DEPTH + 1], *v;
         struct toml_error why = { 0 };
@@ -67,8 +68,9 @@ static int is_set(struct edit *x, struct runtime_file *f, unsigned version, cons
         return r == -EINVAL ? runtime_outcome(f, r, &why, name_of(s), x->e) : r;
 }
 
-/* Wherever it is set, so that the order of the files does not matter; else in `home`. In a file of version 2,
- * containerd 2 prefers what stands there under the names of version 3. */
+/* Changes the setting in every file that has it, so that the file order does not matter, or adds it to
+ * `home` if none does. In a version 2 file, containerd 2 prefers settings under the version 3 names, so
+ * those are changed too. */
 static int set(struct edit *x, struct runtime_file *home, const struct runtime_setting *s,
                const char *value) {
         bool found = false;
@@ -98,7 +100,8 @@ static int set_string(struct edit *x, struct runtime_file *home, const struct ru
         return r;
 }
 
-/* Of the last file that has the string: 1 with *ret (malloc'ed) and where it is; 0. */
+/* Reads a string from the last file that sets it. Returns 1 with *ret (malloc'ed) and its location, or 0
+ * if it is not set. */
 static int get(struct edit *x, const struct runtime_setting *s, char **ret, struct runtime_file **ret_file,
                unsigned *ret_line) {
         const char *path[TOML_MAX_DEPTH + 1];
@@ -118,7 +121,7 @@ static int get(struct edit *x, const struct runtime_setting *s, char **ret, stru
         return 0;
 }
 
-/* Is there anything below? 1 with the place. */
+/* Tests whether any file has an entry below the setting. Returns 1 with its location, or 0. */
 static int has(struct edit *x, const struct runtime_setting *s, struct runtime_file **ret_file,
                unsigned *ret_line) {
         const char *path[TOML_MAX_DEPTH + 1];
@@ -137,7 +140,8 @@ static int has(struct edit *x, const struct runtime_setting *s, struct runtime_f
         return r;
 }
 
-/* containerd 1.x loads no CRI where this is true, unless pods get the runtime for which it was made. */
+/* Changes systemd_cgroup wherever it is set. If it is true, containerd 1.x does not load the CRI plugin,
+ * unless pods use the legacy runtime for which the setting was made. */
 static int set_old_cgroup(struct edit *x, const char *value) {
         int r = 0;
 
@@ -147,7 +151,7 @@ static int set_old_cgroup(struct edit *x, const char *value) {
         return r < 0 ? r : 0;
 }
 
-/* The oldest way to set a default runtime. */
+/* Handles default_runtime, the oldest way to set a default runtime. */
 static int set_old_runtime(struct edit *x, const char *value) {
         CLEANUP(freep) char *type = NULL;
         struct runtime_file *f;
@@ -163,8 +167,8 @@ static int set_old_runtime(struct edit *x, const char *value) {
         return set_old_cgroup(x, "false");
 }
 
-/* Of the runtime that pods get unless they ask for another one. A table for it replaces containerd's own
- * defaults for that runtime, so its type is given, too. */
+/* Sets the cgroup driver of the default runtime. A table for a runtime replaces containerd's built-in
+ * defaults for it, so the runtime type is set too. */
 static int set_cgroup(struct edit *x) {
         const char *value = x->w->systemd_cgroup ? "true" : "false";
         CLEANUP(freep) char *name = NULL;
@@ -185,11 +189,10 @@ static int set_cgroup(struct edit *x) {
         if ((r = get(x, &kind, &type, &home, &type_line)) < 0)
                 return r;
         if (r == 0 && strcmp(runtime, "runc") != 0)
-                return error_at(
-                        x->e, from->path, line, 1,
-                        "default_runtime_name is %s, but that runtime has no runtime_type here: set it "
-                        "(\"io.containerd.runc.v2\" for one that takes runc's place)",
-                        runtime);
+                return error_at(x->e, from->path, line, 1,
+                                "default_runtime_name is %s, but that runtime has no runtime_type. Set "
+                                "runtime_type (\"io.containerd.runc.v2\" for a runc-compatible runtime)",
+                                runtime);
         if (r == 0)
                 home = x->g.v;
         if (r == 0 && (r = set_string(x, home, &kind, "io.containerd.runc.v2")) < 0)
@@ -197,8 +200,8 @@ static int set_cgroup(struct edit *x) {
         return set(x, home, &group, value);
 }
 
-/* containerd loads no CRI with both a config_path and registries of the old kind. Where nothing is wanted of
- * certs.d, those stay. */
+/* Checks for legacy registry settings. containerd does not load the CRI plugin if they are combined with
+ * config_path. They are kept if certs.d is not needed. */
 static int check_old_registries(struct edit *x, bool needed, bool *ret) {
         static const struct {
                 const struct runtime_setting *setting;
@@ -214,20 +217,21 @@ static int check_old_registries(struct edit *x, bool needed, bool *ret) {
         *ret = false;
         for (size_t i = 0; i < ARRAY_SIZE(old) && !*ret; i++) {
                 if (old[i].setting == &tls && (x->major >= 2 || x->g.v->version >= 3))
-                        continue; /* no word of containerd 2's */
+                        continue; /* containerd 2 does not have this setting */
                 if ((r = has(x, old[i].setting, &f, &line)) < 0)
                         return r;
                 if (r == 1 && needed)
                         return error_at(x->e, f->path, line, 1,
-                                        "%s is set, with which containerd reads no " RUNTIME_CERTS
-                                        ": move it to %s of triarch's configuration, and take it out here",
+                                        "%s is set, which prevents containerd from using " RUNTIME_CERTS
+                                        ". Move the setting to %s in the triarch configuration, and remove "
+                                        "it from this file",
                                         old[i].what, old[i].instead);
                 *ret = r == 1;
         }
         return 0;
 }
 
-/* The first directory of a list; a new one where there is none. */
+/* Returns the first directory of config_path in `certs`, and sets config_path if it is not set. */
 static int set_certs(struct edit *x, char certs[PATH_MAX]) {
         CLEANUP(freep) char *have = NULL;
         struct runtime_file *f;
@@ -244,8 +248,8 @@ static int set_certs(struct edit *x, char certs[PATH_MAX]) {
         return set_string(x, x->g.v, &certs_path, RUNTIME_CERTS);
 }
 
-/* hosts.toml has no place for credentials but a header, with which registries that give out tokens do not
- * work. containerd up to 2.3 reads them here. */
+/* Stores the credentials in config.toml, where containerd up to 2.3 reads them. hosts.toml supports
+ * credentials only as a header, which does not work with registries that issue tokens. */
 static int set_login(struct edit *x, const struct runtime_login *l) {
         const struct runtime_setting user = { true,
                                               { "registry", "configs", l->host, "auth", "username" },
@@ -270,8 +274,8 @@ static int edit_group(struct edit *x, char certs[PATH_MAX]) {
         return 0;
 }
 
-/* config.toml gets the settings, too, where another file has taken its section's place: for the day on which
- * that goes away. What cannot be set there does not matter now. */
+/* Also applies the settings to config.toml if an imported file overrides its section, in case that file is
+ * removed later. Failures are ignored, because these settings have no effect now. */
 static int edit_hidden(struct runtime_file *f, const struct runtime_wants *w) {
         struct error ignored;
         struct edit x = { { f, 1 }, 1, w, &ignored };
@@ -316,10 +320,11 @@ int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_w
                         return r;
         if ((r = begin_fresh(f->v)) == 0 && (r = runtime_format(f, e)) == 0) {
                 if (major == 1 && f->v->version >= 3)
-                        return error_at(e, f->v->path, f->v->version_line, 1,
-                                        "has version = %u, which this containerd 1 does not know: give it "
-                                        "version = 2 and that version's names, or install containerd 2",
-                                        f->v->version);
+                        return error_at(
+                                e, f->v->path, f->v->version_line, 1,
+                                "containerd 1.x does not support version = %u. Convert the file to version = "
+                                "2 and that version's setting names, or install containerd 2",
+                                f->v->version);
                 x.g = runtime_effective(f, major);
                 if (x.g.v != f->v)
                         r = edit_hidden(f->v, w);

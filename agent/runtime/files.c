@@ -17,14 +17,16 @@ void runtime_files_done(struct runtime_files *f) {
         f->n = 0;
 }
 
-/* Notepad's byte-order mark is a letter too many for containerd 2. */
+/* Checks the encoding and syntax. Removes a byte order mark, which Notepad writes and containerd 2
+ * rejects. */
 static int check_text(struct runtime_file *f, struct error *e) {
         struct toml_error why = { 0 };
         int r;
 
         if (f->size >= 2 && (!memcmp(f->text, "\xff\xfe", 2) || !memcmp(f->text, "\xfe\xff", 2)))
-                return error_at(e, f->path, 1, 1,
-                                "is UTF-16, which containerd does not read: save it as UTF-8");
+                return error_at(
+                        e, f->path, 1, 1,
+                        "the file is encoded as UTF-16, which containerd cannot read. Save it as UTF-8");
         if (f->size >= 3 && !memcmp(f->text, "\xef\xbb\xbf", 3)) {
                 f->size -= 3;
                 memmove(f->text, f->text + 3, f->size + 1);
@@ -32,11 +34,10 @@ static int check_text(struct runtime_file *f, struct error *e) {
         }
         if ((r = toml_check(f->text, f->size, &why)) != -EINVAL)
                 return r;
-        return error_at(
-                e, f->path, why.line, why.line ? 1 : 0,
-                "%s; containerd does not start with that, and nothing was changed: correct it, or move "
-                "the file away",
-                why.what);
+        return error_at(e, f->path, why.line, why.line ? 1 : 0,
+                        "%s. containerd cannot start with this file, and nothing was changed. Fix the file, "
+                        "or move it away",
+                        why.what);
 }
 
 int runtime_files_add(struct runtime_files *f, const char *path, char *text, size_t size, struct error *e) {
@@ -54,7 +55,7 @@ int runtime_files_add(struct runtime_files *f, const char *path, char *text, siz
         return -ENOMEM;
 }
 
-/* Of these two, one may import the other. */
+/* Tests whether the file is already loaded, because files may import each other. */
 static bool is_loaded(const struct runtime_files *f, const char *path) {
         for (size_t i = 0; i < f->n; i++)
                 if (!strcmp(f->v[i].path, path))
@@ -62,8 +63,8 @@ static bool is_loaded(const struct runtime_files *f, const char *path) {
         return false;
 }
 
-/* Where an import leads: relative to the file that has it. containerd 1.6 before 1.6.21 looks for a relative
- * pattern from the directory that it was started in; who has that is told after the restart. */
+/* Resolves an import relative to the importing file. containerd 1.6 before 1.6.21 resolves a relative
+ * pattern from its working directory instead. The check after the restart reports that case. */
 static int resolve(const char *from, const char *import, char out[PATH_MAX]) {
         int dir = (int)(strrchr(from, '/') - from), n;
 
@@ -85,13 +86,14 @@ static int load(const struct phase_ctx *ctx, struct runtime_files *f, const char
         r = phase_path(ctx, path, real) ? file_read(real, FILE_MAX, &text, &size) : -ENAMETOOLONG;
         if (r < 0)
                 return error_at(e, from, line, 1,
-                                "imports %s, which cannot be read: %s; containerd does not start with that: "
-                                "put the file there, or take it out of imports",
+                                "failed to read the imported file %s: %s. containerd cannot start without "
+                                "it. Create the file, or remove it from imports",
                                 path, strerror(-r));
         return runtime_files_add(f, path, text, size, e);
 }
 
-/* A pattern may have no file; a name must. Files whose names begin with a dot count for containerd, too. */
+/* Loads one import. A pattern may match no file, but a plain name must exist. As in containerd, patterns
+ * also match names that begin with a dot. */
 static int follow(const struct phase_ctx *ctx, struct runtime_files *f, const char *path, const char *from,
                   unsigned line, struct error *e) {
         char real[PATH_MAX];
@@ -166,11 +168,10 @@ void runtime_path(unsigned version, const struct runtime_setting *s, const char 
 int runtime_outcome(struct runtime_file *f, int r, const struct toml_error *why, const char *setting,
                     struct error *e) {
         if (r == -EINVAL)
-                return error_at(
-                        e, f->path, why->line, why->line ? 1 : 0,
-                        "%s cannot be set: %s; set it by hand, or move the file away to have a new one "
-                        "made",
-                        setting, why->what);
+                return error_at(e, f->path, why->line, why->line ? 1 : 0,
+                                "cannot set %s: %s. Set it manually, or move the file away so that triarch "
+                                "creates a new one",
+                                setting, why->what);
         if (r < 0)
                 return error_set(e, EXIT_FAILED, "out of memory"), r;
         f->changed |= r == 1;

@@ -1,10 +1,8 @@
-/* containerd's configuration as the files that it reads: config.toml and what that imports, and which of them
- * count. Within this folder.
+/* containerd's configuration files: config.toml and its imports, and which of them take effect. Private to
+ * this folder.
  *
- * containerd 1.x puts the section of a plugin in a later file in the place of the whole section before it;
- * from 2.0 on the two are merged (mergeConfig() in its services/server/config and
- * cmd/containerd/server/config).
- */
+ * In containerd 1.x, a plugin's section in a later file replaces the whole earlier section. Since 2.0, the
+ * two are merged (mergeConfig() in containerd's services/server/config and cmd/containerd/server/config). */
 #ifndef AGENT_RUNTIME_FILES_H
 #define AGENT_RUNTIME_FILES_H
 
@@ -12,14 +10,14 @@
 #include "agent/runtime/toml.h"
 
 struct runtime_file {
-        char *path; /* without the root */
+        char *path; /* without the --root prefix */
         char *text; /* NUL-terminated, owned */
         size_t size;
-        unsigned version; /* of its format; 0: none is given */
+        unsigned version; /* format version; 0: not specified */
         unsigned version_line;
-        bool cri;     /* it has settings of CRI's */
-        bool changed; /* since it was read */
-        bool secret;  /* a password came into it */
+        bool cri;     /* contains CRI settings */
+        bool changed; /* modified since it was read */
+        bool secret;  /* a password was written to it */
 };
 enum { RUNTIME_MAX_FILES = 64 };
 struct runtime_files {
@@ -27,36 +25,38 @@ struct runtime_files {
         size_t n;
 };
 void runtime_files_done(struct runtime_files *f);
-/* Read them all; a config.toml that is not there is an empty one. */
+/* Reads all files. A missing config.toml is treated as empty. */
 int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, struct error *e);
-/* Another file at the end; takes text, which ends with a NUL beyond its size. A byte-order mark goes.
- * -ENOMEM, or -EINVAL with *e (file and line) for what no containerd starts with: UTF-16, a key or a table
- * given twice. */
+/* Appends a file and takes ownership of `text`, which has a NUL at text[size]. Removes a byte order mark.
+ * Returns 0, -ENOMEM, or -EINVAL with the file and line in *e for content that no containerd accepts, such
+ * as UTF-16 or a duplicate key or table. */
 int runtime_files_add(struct runtime_files *f, const char *path, char *text, size_t size, struct error *e);
 
-/* Make all of them readable for every release that knows their format: a byte-order mark goes, version 1
- * becomes 2, which containerd 2 needs, and CRI comes out of disabled_plugins. Sets version and cri. -EINVAL
- * with *e (file and line) for what no containerd starts with. Pure. */
+/* Makes all files readable by every release that supports their format: converts version 1 to 2, which
+ * containerd 2 requires, and removes CRI from disabled_plugins. Sets `version` and `cri`. Returns -EINVAL
+ * with the file and line in *e for content that no containerd accepts. Pure. */
 int runtime_format(struct runtime_files *f, struct error *e);
 
-/* containerd 1 reads letters of other character sets, containerd 2 does not start: -EINVAL with *e. */
+/* Returns -EINVAL with *e if the file is not valid UTF-8. containerd 1 accepts other encodings, but
+ * containerd 2 does not start. */
 int runtime_check_utf8(const struct runtime_file *f, struct error *e);
 
-/* Those whose settings of CRI's count, given the major version of containerd (0: not known). */
+/* The files whose CRI settings take effect for a major version of containerd (0: unknown). */
 struct runtime_group {
         struct runtime_file *v;
         size_t n;
 };
 struct runtime_group runtime_effective(struct runtime_files *f, unsigned major);
 
-/* A setting of CRI's. Format 3 has split its plugin. */
+/* A CRI setting. Format version 3 splits the CRI plugin into an images plugin and a runtime plugin. */
 struct runtime_setting {
-        bool images;                         /* in format 3: of the plugin for images */
-        const char *old[TOML_MAX_DEPTH - 1]; /* its names below the plugin, NULL-ended */
-        const char *now[TOML_MAX_DEPTH - 1]; /* from format 3 on; none: as before */
+        bool images;                         /* in version 3: belongs to the images plugin */
+        const char *old[TOML_MAX_DEPTH - 1]; /* path below the plugin, NULL-terminated */
+        const char *now[TOML_MAX_DEPTH - 1]; /* path since version 3; empty: unchanged */
 };
 void runtime_path(unsigned version, const struct runtime_setting *s, const char *ret[TOML_MAX_DEPTH + 1]);
-/* What toml_set() and its like returned: note a change, or refuse by file, line and setting. */
+/* Handles the result of toml_set() or a similar function: records a change, or reports an error with the
+ * file, line and setting. */
 int runtime_outcome(struct runtime_file *f, int r, const struct toml_error *why, const char *setting,
                     struct error *e);
 

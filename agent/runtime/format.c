@@ -6,7 +6,7 @@
 
 enum { NEWEST = 4 };
 
-/* Plugins as version 1 called them: containerd's own table for its migration (v1MigratePluginName()). */
+/* Plugin names in format version 1, from containerd's own migration table (v1MigratePluginName()). */
 static const struct renamed {
         const char *id, *uri;
 } renamed[] = {
@@ -42,17 +42,16 @@ static int find_version(struct runtime_file *f, struct error *e) {
         if (r <= 0)
                 return r < 0 ? error_at(e, f->path, why.line, 1, "%s", why.what) : 0;
         if (n != 1 || *v < '1' || *v > '0' + NEWEST)
-                return error_at(
-                        e, f->path, why.line, 1,
-                        "version = %.*s is not known; 1 to %d are: configure containerd by hand and give "
-                        "--skip-phases runtime",
-                        (int)n, v, NEWEST);
+                return error_at(e, f->path, why.line, 1,
+                                "unsupported version = %.*s: expected 1 to %d. Configure containerd manually "
+                                "and use --skip-phases runtime",
+                                (int)n, v, NEWEST);
         f->version = (unsigned)(*v - '0');
         f->version_line = why.line;
         return 0;
 }
 
-/* The first plugin that is called by a name of version 1; its line, 0: none. */
+/* Finds the first plugin that has a version 1 name. Returns its line, or 0 if there is none. */
 static unsigned find_short_name(const struct runtime_file *f, char ret[TOML_MAX_KEY]) {
         static const char *const path[] = { "plugins", toml_any, NULL };
         struct toml_cursor c = { .s = f->text, .n = f->size, .line = 1 };
@@ -81,7 +80,7 @@ static int set_version(struct runtime_file *f, unsigned version, struct error *e
         return runtime_outcome(f, r, &why, "version", e);
 }
 
-/* containerd 2 leaves out what a file of version 1 sets for CRI. */
+/* Converts version 1 plugin names, because containerd 2 ignores the CRI settings of a version 1 file. */
 static int rename_plugins(struct runtime_file *f, struct error *e) {
         char name[TOML_MAX_KEY];
         unsigned line;
@@ -98,8 +97,8 @@ static int rename_plugins(struct runtime_file *f, struct error *e) {
                 return r;
         return error_at(
                 e, f->path, line, 1,
-                "the plugin \"%s\" is called so in version 1 of the format alone, which containerd 2 no "
-                "longer reads: write its full name (io.containerd.TYPE.vN.%s) and version = 2",
+                "the plugin name \"%s\" is valid only in configuration version 1, which containerd 2 no "
+                "longer supports. Use the full name (io.containerd.TYPE.vN.%s) and set version = 2",
                 name, name);
 }
 
@@ -110,8 +109,9 @@ static bool has_plugin(const struct runtime_file *f, const char *name) {
         return toml_has(f->text, f->size, path, &why) > 0;
 }
 
-/* Without a version an imported file is read as the one that imports it, unless that has format 3: then
- * containerd 2 takes it for version 1. */
+/* Determines the format version of a file. An imported file without a version inherits that of the
+ * importing file. The exception is an importing file of version 3: containerd 2 then treats the import as
+ * version 1. */
 static int find_format(struct runtime_file *f, const struct runtime_file *first, struct error *e) {
         char name[TOML_MAX_KEY];
         bool split = has_plugin(f, cri_plugins[1]) || has_plugin(f, cri_plugins[2]);
@@ -131,7 +131,8 @@ static int find_format(struct runtime_file *f, const struct runtime_file *first,
         return set_version(f, f == first && split ? 3 : known, e);
 }
 
-/* Docker's package comes with CRI disabled. */
+/* Maps an item of disabled_plugins, and drops the CRI plugins. Docker's containerd package ships with CRI
+ * disabled. */
 static const char *enabled(void *userdata, const char *item) {
         (void)userdata;
         for (size_t i = 0; i < ARRAY_SIZE(cri_plugins); i++)
@@ -157,14 +158,16 @@ static int map_list(struct runtime_file *f, const char *list, toml_map_fn map, s
         return runtime_outcome(f, r, &why, list, e);
 }
 
-/* containerd 1.7 and 2.3 do not start with it, 2.0 to 2.2 leave out what the first file sets for CRI. */
+/* Rejects an import with a newer version than config.toml. containerd 1.7 and 2.3 do not start with it,
+ * and 2.0 to 2.2 ignore the CRI settings of config.toml. */
 static int check_newer(const struct runtime_file *f, const struct runtime_file *first, struct error *e) {
         if (f->version <= first->version)
                 return 0;
-        return error_at(e, f->path, f->version_line, 1,
-                        "has version = %u, but %s, which imports it, version = %u: containerd does not start "
-                        "with that, or leaves out the settings of the first; give both the same version",
-                        f->version, first->path, first->version);
+        return error_at(
+                e, f->path, f->version_line, 1,
+                "this file has version = %u, but %s, which imports it, has version = %u. containerd would "
+                "fail to start or ignore the importing file's settings. Use the same version in both files",
+                f->version, first->path, first->version);
 }
 
 int runtime_check_utf8(const struct runtime_file *f, struct error *e) {
@@ -173,10 +176,9 @@ int runtime_check_utf8(const struct runtime_file *f, struct error *e) {
 
         for (const char *s = f->text; *s; s += n) {
                 if (!(n = clean_decode(s, &code)))
-                        return error_at(
-                                e, f->path, line, 1,
-                                "has a letter that is not UTF-8, with which containerd 2 does not start: "
-                                "save the file as UTF-8 (iconv -f latin1 -t utf-8)");
+                        return error_at(e, f->path, line, 1,
+                                        "invalid UTF-8, which prevents containerd 2 from starting. Save the "
+                                        "file as UTF-8 (iconv -f latin1 -t utf-8)");
                 line += *s == '\n';
         }
         return 0;

@@ -24,8 +24,9 @@ static void put_ca(FILE *f, const char *indent, const struct registry *r) {
         free(quoted);
 }
 
-/* A path of a mirror comes before the names of images, after the version of the API: what a project of a
- * registry that keeps copies is called. containerd adds /v2 at the end by itself, and is told not to. */
+/* Writes the entry for one mirror. A path in its URL, such as the name of a proxy cache project, goes
+ * between the API version (/v2) and the image name. override_path stops containerd from appending /v2
+ * itself. */
 static void put_mirror(FILE *f, const struct config *c, const char *url) {
         const char *host = after_scheme(url);
         size_t n = strcspn(host, "/"), k = strlen(host + n);
@@ -80,8 +81,9 @@ static bool has_mirrors(const struct config *c, const char *registry) {
         return false;
 }
 
-/* Is an image ever named by this host? A registry that is a mirror alone is spoken of in the files of those
- * it mirrors. A CA of its own is the only thing such a file could say. */
+/* Tests whether the registry needs a hosts.toml of its own, whose only content would be its CA. A registry
+ * that has mirrors already has a file. A mirror's CA is also written to the files of the registries that
+ * it mirrors. */
 static bool has_own_file(const struct config *c, const struct registry *r) {
         return r->ca_file && !has_mirrors(c, r->host);
 }

@@ -12,13 +12,13 @@ struct archive_stream {
         struct archive *a;
 };
 
-/* The first time over. */
+/* The state of the first pass. */
 struct scan {
         struct image_archive *to;
         struct archive_stream *from;
         struct oci_hash *hash;
         char *index;      /* index.json */
-        size_t documents; /* bytes kept of them */
+        size_t documents; /* total bytes of the documents kept in memory */
         size_t capacity;
 };
 
@@ -42,13 +42,13 @@ struct archive_blob *image_archive_blob(const struct image_archive *a, const cha
 }
 
 static int PRINTF_LIKE(3, 4) bad(const struct image_archive *a, struct error *e, const char *fmt, ...) {
-        char text[768]; /* e->message may be among what is put into it */
+        char text[768]; /* the arguments may include e->message */
         va_list ap;
 
         va_start(ap, fmt);
         vsnprintf(text, sizeof text, fmt, ap);
         va_end(ap);
-        error_at(e, a->file, 0, 0, "%s; nothing of the archive was used, get it anew", text);
+        error_at(e, a->file, 0, 0, "%s. Nothing was loaded from the archive. Copy or create it again", text);
         e->status = EXIT_FAILED;
         return -EBADMSG;
 }
@@ -78,7 +78,7 @@ static const char *why(const struct archive_stream *s) {
         return text ? text : "no reason given";
 }
 
-/* "./blobs/sha256/..." is how tar itself writes it. */
+/* Returns the path of a regular file without the leading "./" that tar writes, or "" for any other entry. */
 static const char *path_of(const struct archive_lib *l, struct archive_entry *entry) {
         const char *path = l->archive_entry_pathname(entry);
 
@@ -87,7 +87,7 @@ static const char *path_of(const struct archive_lib *l, struct archive_entry *en
         return strncmp(path, "./", 2) ? path : path + 2;
 }
 
-/* 1: `path` is where a blob lies, and this its digest. */
+/* Tests whether `path` is the path of a blob, and if so stores its digest. */
 static bool digest_of(const char *path, char ret[OCI_DIGEST]) {
         if (strncmp(path, BLOBS, strlen(BLOBS)) != 0)
                 return false;
@@ -109,7 +109,7 @@ static struct archive_blob *add_blob(struct scan *s) {
         return &blobs[to->n_blobs++];
 }
 
-/* All of the entry's bytes; small documents are kept, everything is summed up. */
+/* Reads and hashes the whole entry. Small documents are kept in memory. */
 static int read_entry(struct scan *s, uint64_t *ret_size, char ret_digest[OCI_DIGEST], char **ret_text) {
         CLEANUP(freep) char *text = NULL;
         uint64_t size = 0;
@@ -149,9 +149,9 @@ static int take_blob(struct scan *s, const char *digest, struct error *e) {
         uint64_t size;
 
         if (read_entry(s, &size, found, &document) < 0)
-                return bad(s->to, e, "the archive is cut short or damaged (%s)", why(s->from));
+                return bad(s->to, e, "the archive is truncated or corrupt (%s)", why(s->from));
         if (strcmp(digest, found) != 0)
-                return bad(s->to, e, "%s was altered: its bytes have another digest", digest);
+                return bad(s->to, e, "blob %s is corrupt: its content does not match its digest", digest);
         if (image_archive_blob(s->to, digest))
                 return 0;
         if (s->to->n_blobs == MAX_BLOBS)
@@ -171,8 +171,8 @@ static int take_index(struct scan *s, struct error *e) {
         free(s->index);
         s->index = NULL;
         if (read_entry(s, &size, digest, &s->index) < 0)
-                return bad(s->to, e, "the archive is cut short or damaged (%s)", why(s->from));
-        return s->index ? 0 : bad(s->to, e, "index.json is no index");
+                return bad(s->to, e, "the archive is truncated or corrupt (%s)", why(s->from));
+        return s->index ? 0 : bad(s->to, e, "index.json is not a valid image index");
 }
 
 static int scan_entries(struct scan *s, struct error *e) {
@@ -191,12 +191,12 @@ static int scan_entries(struct scan *s, struct error *e) {
         if (r < 0)
                 return r;
         if (found != ARCHIVE_EOF)
-                return bad(s->to, e, "that is no tar archive, or it is cut short or damaged (%s)",
+                return bad(s->to, e, "the file is not a tar archive, or it is truncated or corrupt (%s)",
                            why(s->from));
         return 0;
 }
 
-/* The manifest of an entry of the index: itself, or this machine's in an index of its own. */
+/* Finds the manifest for an index entry: the entry itself, or this machine's manifest in a nested index. */
 static int find_manifest(const struct image_archive *a, const struct oci_entry *entry, struct oci_blob *ret,
                          struct error *e) {
         CLEANUP(freep) struct oci_index *index = NULL;
@@ -206,19 +206,22 @@ static int find_manifest(const struct image_archive *a, const struct oci_entry *
         *ret = entry->blob;
         if (oci_is_manifest(entry->blob.media_type)) {
                 if (*entry->arch && strcmp(entry->arch, oci_arch()) != 0)
-                        return bad(a, e, "the images are for %s machines, not for this one", entry->arch);
+                        return bad(a, e,
+                                   "the images are for the %s architecture, which does not match this node",
+                                   entry->arch);
                 return 0;
         }
         if (!oci_is_index(entry->blob.media_type))
-                return bad(a, e, "%s is neither an index nor a manifest", entry->blob.digest);
+                return bad(a, e, "blob %s is neither an index nor a manifest", entry->blob.digest);
         if (!(blob = image_archive_blob(a, entry->blob.digest)) || !blob->document)
-                return bad(a, e, "%s is missing: the archive is cut short or incomplete", entry->blob.digest);
+                return bad(a, e, "blob %s is missing: the archive is truncated or incomplete",
+                           entry->blob.digest);
         if (!(index = calloc(1, sizeof *index)))
                 return error_memory(e);
         if (oci_index_parse(blob->document, blob->size, blob->digest, index, e) < 0)
                 return bad(a, e, "%s", e->message);
         if (!(ours = oci_index_pick(index)))
-                return bad(a, e, "%s has no image for this machine's architecture", entry->name);
+                return bad(a, e, "%s has no image for this node's architecture", entry->name);
         *ret = ours->blob;
         return 0;
 }
@@ -227,9 +230,10 @@ static int check_blob(const struct image_archive *a, const struct oci_blob *want
         const struct archive_blob *blob = image_archive_blob(a, wanted->digest);
 
         if (!blob)
-                return bad(a, e, "%s is missing: the archive is cut short or incomplete", wanted->digest);
+                return bad(a, e, "blob %s is missing: the archive is truncated or incomplete",
+                           wanted->digest);
         if (blob->size != wanted->size)
-                return bad(a, e, "%s has another size than its description says", wanted->digest);
+                return bad(a, e, "the size of blob %s does not match its descriptor", wanted->digest);
         return 0;
 }
 
@@ -241,7 +245,7 @@ static int check_image(const struct image_archive *a, struct archive_image *imag
                 return r;
         blob = image_archive_blob(a, image->blob.digest);
         if (!blob->document)
-                return bad(a, e, "%s is no manifest", blob->digest);
+                return bad(a, e, "blob %s is not a valid manifest", blob->digest);
         if (oci_manifest_parse(blob->document, blob->size, blob->digest, &image->manifest, e) < 0)
                 return bad(a, e, "%s", e->message);
         r = check_blob(a, &image->manifest.config, e);
@@ -255,13 +259,13 @@ static int add_image(struct image_archive *a, const struct oci_entry *entry, str
         int r;
 
         if (!*entry->name)
-                return bad(a, e, "%s has no name: make the archive by `triarch config images save`",
+                return bad(a, e, "image %s has no name. Use `triarch config images save` to create archives",
                            entry->blob.digest);
         if (!(image = calloc(1, sizeof *image)))
                 return error_memory(e);
         a->images[a->n_images++] = image;
         if (!oci_name_full(entry->name, image->name))
-                return bad(a, e, "\"%s\" is no name of an image", entry->name);
+                return bad(a, e, "\"%s\" is not a valid image name", entry->name);
         if ((r = find_manifest(a, entry, &image->blob, e)) < 0)
                 return r;
         return check_image(a, image, e);
@@ -272,19 +276,20 @@ static int resolve(struct image_archive *a, const char *text, struct error *e) {
         int r = 0;
 
         if (!text)
-                return bad(a, e, "there is no index.json: that is no archive of images, or it is cut short");
+                return bad(a, e,
+                           "index.json is missing: the file is not an image archive, or it is truncated");
         if (!index || !(a->images = calloc(OCI_MAX_ENTRIES, sizeof *a->images)))
                 return error_memory(e);
         if (oci_index_parse(text, strlen(text), "index.json", index, e) < 0)
                 return bad(a, e, "%s", e->message);
         if (!index->n)
-                return bad(a, e, "there is no image in it");
+                return bad(a, e, "the archive contains no images");
         for (size_t i = 0; r == 0 && i < index->n; i++)
                 r = add_image(a, &index->v[i], e);
         return r;
 }
 
-/* `from` is open. */
+/* Runs the first pass. `from` must be open. */
 static int scan_all(struct archive_stream *from, const char *name, struct image_archive **ret,
                     struct error *e) {
         CLEANUP(image_archive_freep) struct image_archive *a = calloc(1, sizeof *a);
@@ -318,7 +323,7 @@ static int open_file(const char *file, struct archive_stream *ret, struct error 
         }
         if (ret->lib.archive_read_open_filename(ret->a, file, BLOCK) == ARCHIVE_OK)
                 return 0;
-        error_at(e, file, 0, 0, "that is no archive, or it is cut short (%s)", why(ret));
+        error_at(e, file, 0, 0, "the file is not an archive, or it is truncated (%s)", why(ret));
         e->status = EXIT_FAILED;
         return -EBADMSG;
 }
@@ -338,7 +343,7 @@ int image_archive_parse(const void *data, size_t size, const char *name, struct 
         if (r < 0)
                 return r;
         if (from.lib.archive_read_open_memory(from.a, data, size) != ARCHIVE_OK) {
-                error_at(e, name, 0, 0, "that is no archive, or it is cut short (%s)", why(&from));
+                error_at(e, name, 0, 0, "the file is not an archive, or it is truncated (%s)", why(&from));
                 return -EBADMSG;
         }
         return scan_all(&from, name, ret, e);
@@ -350,15 +355,15 @@ ssize_t image_archive_data(struct archive_stream *s, void *to, size_t room) {
         return n < 0 ? -EIO : n;
 }
 
-/* The file may have changed since it was scanned, or its disk fail: no image must be named without its
- * layers. */
-static int check_taken(const struct image_archive *a, struct error *e) {
+/* Checks that every wanted blob was read, because an image must never be named without its layers. The
+ * file may have changed since the first pass, or its disk may have failed. */
+static int check_all_read(const struct image_archive *a, struct error *e) {
         for (size_t i = 0; i < a->n_blobs; i++) {
                 if (!a->blobs[i].wanted)
                         continue;
                 error_at(e, a->file, 0, 0,
-                         "%s is no longer in it: it changed while it was read; run the "
-                         "command again",
+                         "blob %s is no longer in the archive: the file changed while it was being read. Run "
+                         "the command again",
                          a->blobs[i].digest);
                 e->status = EXIT_FAILED;
                 return -EBADMSG;
@@ -381,5 +386,5 @@ int image_archive_each(const struct image_archive *a, archive_take_fn take, void
                 r = take(userdata, blob, &s, e);
                 blob->wanted = false;
         }
-        return r < 0 ? r : check_taken(a, e);
+        return r < 0 ? r : check_all_read(a, e);
 }

@@ -10,16 +10,16 @@ struct archive_writer {
         int fd;
         char file[PATH_MAX], temporary[PATH_MAX];
         struct oci_hash *hash;
-        struct oci_blob blob; /* being written; size 0 and no digest: none */
-        uint64_t written;     /* of it */
+        struct oci_blob blob; /* the blob being written; an empty digest means none */
+        uint64_t written;     /* bytes of that blob written so far */
 };
 
 static int failed(struct archive_writer *w, int r, struct error *e) {
         const char *why = w->a ? w->lib.archive_error_string(w->a) : NULL;
 
-        error_at(e, w->file, 0, 0, "cannot be written: %s%s; nothing of it was left behind",
+        error_at(e, w->file, 0, 0, "failed to write the archive: %s. No partial file was left behind%s",
                  r == -EIO && why ? why : strerror(-r),
-                 r == -ENOSPC ? "; make room or name another place" : "");
+                 r == -ENOSPC ? ". Free up space, or choose another location" : "");
         if (e)
                 e->status = EXIT_FAILED;
         return r;
@@ -31,13 +31,13 @@ static int archive_errno_of(struct archive_writer *w) {
         return code > 0 && code < 4096 ? -code : -EIO;
 }
 
-/* 0644 whatever the umask leaves of it: there is no secret in an image. */
+/* Creates the temporary file with mode 0644, subject to the umask. Images contain no secrets. */
 static int open_temporary(struct archive_writer *w) {
         int n = snprintf(w->temporary, sizeof w->temporary, "%s.triarch-new", w->file);
 
         if (n < 0 || (size_t)n >= sizeof w->temporary)
                 return -ENAMETOOLONG;
-        if (unlink(w->temporary) < 0 && errno != ENOENT) /* of a run that was killed */
+        if (unlink(w->temporary) < 0 && errno != ENOENT) /* left over from a killed run */
                 return -errno;
         w->fd = open(w->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
         if (w->fd < 0) {
@@ -57,9 +57,9 @@ int archive_writer_new(const char *file, struct archive_writer **ret, struct err
                 return error_memory(e);
         w->fd = -1;
         if (snprintf(w->file, sizeof w->file, "%s", file) >= (int)sizeof w->file)
-                return error_set(e, EXIT_INPUT, "the name of the archive is too long"), -ENAMETOOLONG;
+                return error_set(e, EXIT_INPUT, "the path of the archive is too long"), -ENAMETOOLONG;
         if (access(file, F_OK) == 0) {
-                error_at(e, file, 0, 0, "is there already; remove it, or name another file");
+                error_at(e, file, 0, 0, "the file already exists. Remove it, or specify another file");
                 return -EEXIST;
         }
         if ((r = archive_lib_load(&w->lib, e)) < 0)
@@ -100,13 +100,13 @@ static int begin_entry(struct archive_writer *w, const char *path, uint64_t size
         w->lib.archive_entry_set_filetype(entry, AE_IFREG);
         w->lib.archive_entry_set_perm(entry, 0644);
         w->lib.archive_entry_set_size(entry, (int64_t)size);
-        w->lib.archive_entry_set_mtime(entry, 0, 0); /* the same images make the same archive */
+        w->lib.archive_entry_set_mtime(entry, 0, 0); /* makes the archive reproducible */
         r = w->lib.archive_write_header(w->a, entry);
         w->lib.archive_entry_free(entry);
         return r == ARCHIVE_OK ? 0 : failed(w, archive_errno_of(w), e);
 }
 
-/* The blob before must have come whole and unaltered. */
+/* Verifies the size and digest of the previous blob. */
 static int end_blob(struct archive_writer *w, struct error *e) {
         char digest[OCI_DIGEST];
 
@@ -118,8 +118,8 @@ static int end_blob(struct archive_writer *w, struct error *e) {
                 return 0;
         }
         error_set(e, EXIT_FAILED,
-                  "the container runtime's bytes of %s do not have that digest: its store is damaged; have "
-                  "the image pulled anew",
+                  "blob %s does not match its digest: the container runtime's content store is corrupt. Pull "
+                  "the image again",
                   w->blob.digest);
         return -EBADMSG;
 }
@@ -166,8 +166,9 @@ static int sync_directory(const char *file) {
         return fd >= 0 && fsync(fd) == 0 ? 0 : -errno;
 }
 
-/* A file that somebody else has made meanwhile is left alone, where the file system can tell. */
-static int give_name(const struct archive_writer *w) {
+/* Renames the temporary file. If the file system supports it, a file that was created in the meantime is
+ * not overwritten. */
+static int rename_into_place(const struct archive_writer *w) {
         int r = renameat2(AT_FDCWD, w->temporary, AT_FDCWD, w->file, RENAME_NOREPLACE);
 
         return r < 0 && errno == EINVAL ? rename(w->temporary, w->file) : r;
@@ -182,7 +183,7 @@ int archive_writer_end(struct archive_writer *w, struct error *e) {
                 return failed(w, archive_errno_of(w), e);
         if (fsync(w->fd) < 0)
                 return failed(w, -errno, e);
-        if (give_name(w) < 0)
+        if (rename_into_place(w) < 0)
                 return failed(w, -errno, e);
         *w->temporary = '\0';
         return (r = sync_directory(w->file)) < 0 ? failed(w, r, e) : 0;

@@ -17,8 +17,8 @@ static int add(struct str_list *l, const char *name, struct error *e) {
 
         if (!oci_name_full(name, full))
                 return error_set(e, EXIT_INPUT,
-                                 "\"%s\" is no name of an image; imageRepository and the like are "
-                                 "HOST[:PORT][/PATH] without a scheme",
+                                 "\"%s\" is not a valid image name. imageRepository and similar fields must "
+                                 "have the form HOST[:PORT][/PATH], without a scheme",
                                  name);
         if (l->n == MAX_IMAGES || !(l->items[l->n] = strdup(full)))
                 return error_memory(e);
@@ -39,9 +39,9 @@ int images_list(const struct config *c, struct str_list *ret, struct error *e) {
                         return r;
         if (r == -ENOENT)
                 return 0;
-        return error_set(e, EXIT_INPUT, "the images of Kubernetes %s from %s: %s", c->kubernetes_version,
-                         c->image_repository,
-                         r == -EOPNOTSUPP ? "this version is not known here" : strerror(-r));
+        return error_set(e, EXIT_INPUT, "failed to list the images for Kubernetes %s from %s: %s",
+                         c->kubernetes_version, c->image_repository,
+                         r == -EOPNOTSUPP ? "this version is not supported" : strerror(-r));
 }
 
 static const struct str_list *mirrors_of(const struct config *c, const char *host) {

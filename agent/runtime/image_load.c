@@ -11,10 +11,10 @@ enum { GC_LABELS = OCI_MAX_LAYERS + 1 };
 struct load {
         struct containerd *c;
         struct image_archive *a;
-        uint64_t bytes;  /* to be written */
-        struct error *e; /* of the source while a blob is written */
+        uint64_t bytes;  /* total size of the blobs to write */
+        struct error *e; /* receives the source's error while a blob is written */
         struct archive_stream *from;
-        char directory[PATH_MAX]; /* where the runtime unpacks images; "": it does not say */
+        char directory[PATH_MAX]; /* where the runtime unpacks images; "": unknown */
 };
 
 static bool is_named(const struct str_list *names, const char *name) {
@@ -34,15 +34,15 @@ static bool has_image(const struct image_archive *a, const char *name) {
 static int select_images(const struct image_archive *a, const struct str_list *names, struct error *e) {
         for (size_t i = 0; i < names->n; i++)
                 if (!has_image(a, names->items[i]))
-                        return error_set(e, EXIT_FAILED, "%s: there is no image %s in it", a->file,
-                                         names->items[i]),
+                        return error_set(e, EXIT_FAILED, "%s: the archive does not contain the image %s",
+                                         a->file, names->items[i]),
                                -ENOENT;
         for (size_t i = 0; i < a->n_images; i++)
                 a->images[i]->wanted = is_named(names, a->images[i]->name);
         return 0;
 }
 
-/* Mark what containerd lacks; what it has is kept for the time of the lease, too. */
+/* Marks the blob as wanted if containerd lacks it. An existing blob is also protected by the lease. */
 static int want_blob(struct load *l, const char *digest, struct error *e) {
         struct archive_blob *blob = image_archive_blob(l->a, digest);
         int r;
@@ -68,13 +68,13 @@ static int want_images(struct load *l, struct error *e) {
                 r = want_blob(l, image->manifest.config.digest, e);
                 for (size_t k = 0; r == 0 && k < image->manifest.n_layers; k++)
                         r = want_blob(l, image->manifest.layers[k].digest, e);
-                if (r == 0) /* is written afterwards, but belongs to the lease */
+                if (r == 0) /* the manifest is written later, but needs the lease too */
                         r = containerd_lease_add(l->c, image->blob.digest, e);
         }
         return r;
 }
 
-static void ask_directory(struct load *l, const struct config *c) {
+static void find_image_directory(struct load *l, const struct config *c) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct error ignored;
 
@@ -83,8 +83,9 @@ static void ask_directory(struct load *l, const struct config *c) {
                 *l->directory = '\0';
 }
 
-/* Better known before than in the middle. Where the runtime's directory is not ours to see, it will tell. */
-static int check_room(const struct load *l, struct error *e) {
+/* Checks the free space before anything is written. If the runtime's directory is not accessible, the
+ * runtime reports a full disk itself. */
+static int check_free_space(const struct load *l, struct error *e) {
         char need[24], have[24];
         struct statvfs st;
 
@@ -92,12 +93,11 @@ static int check_room(const struct load *l, struct error *e) {
                 return 0;
         if (l->bytes <= (uint64_t)st.f_bavail * st.f_frsize)
                 return 0;
-        error_set(
-                e, EXIT_FAILED,
-                "%s: %s are to be put under %s, which has room for %s, and unpacking takes more; make room, "
-                "then run the command again (nothing was changed)",
-                l->a->file, images_size(l->bytes, need), l->directory,
-                images_size((uint64_t)st.f_bavail * st.f_frsize, have));
+        error_set(e, EXIT_FAILED,
+                  "not enough disk space to load %s: %s is needed in %s, but only %s is free, and unpacking "
+                  "needs more. Nothing was changed. Free up space, then run the command again",
+                  l->a->file, images_size(l->bytes, need), l->directory,
+                  images_size((uint64_t)st.f_bavail * st.f_frsize, have));
         return -ENOSPC;
 }
 
@@ -107,7 +107,8 @@ static ssize_t from_archive(void *userdata, void *to, size_t room) {
 
         if (n > 0)
                 return n;
-        error_set(l->e, EXIT_FAILED, "%s: changed while it was read; run the command again", l->a->file);
+        error_set(l->e, EXIT_FAILED, "%s: the file changed while it was being read. Run the command again",
+                  l->a->file);
         return -EIO;
 }
 
@@ -137,7 +138,8 @@ static ssize_t from_text(void *userdata, void *to, size_t room) {
         return (ssize_t)n;
 }
 
-/* The manifest holds on to what it names by labels: containerd collects what nothing holds. */
+/* Writes the manifest with labels that reference its blobs, because containerd garbage-collects
+ * unreferenced content. */
 static int write_manifest(struct load *l, const struct archive_image *image, struct error *e) {
         const struct archive_blob *blob = image_archive_blob(l->a, image->blob.digest);
         CLEANUP(freep) struct containerd_label *labels = calloc(GC_LABELS + 1, sizeof *labels);
@@ -155,7 +157,7 @@ static int write_manifest(struct load *l, const struct archive_image *image, str
         return containerd_write(l->c, &image->blob, from_text, &source, labels, e);
 }
 
-/* 1: the name stands for this image already, by itself or as one of an index. */
+/* Returns 1 if the name already points to this image, directly or through an index. */
 static int is_same(struct load *l, const struct archive_image *image, struct oci_blob *ret_was,
                    struct error *e) {
         CLEANUP(freep) struct oci_index *index = NULL;
@@ -190,31 +192,31 @@ static int name_image(struct load *l, const struct archive_image *image, struct 
         if ((r = containerd_put_image(l->c, image->name, &image->blob, e)) < 0)
                 return r;
         if (*was.digest)
-                clean_line(stdout, "[images] loaded %s (the name stood for %s before)", image->name,
-                           was.digest);
+                clean_line(stdout, "[images] loaded %s (previously %s)", image->name, was.digest);
         else
                 clean_line(stdout, "[images] loaded %s", image->name);
         return 0;
 }
 
-/* As a pull does. Else containerd unpacks when a container first needs the image, and init or join wait for
- * that. So a failure loses only time. The directory is named after the snapshotter; containerd 2 tells it
- * nowhere else. */
+/* Unpacks the image, as a pull does. Otherwise containerd unpacks it when a container first needs it,
+ * which delays init or join. A failure therefore only costs time. The snapshotter's name is taken from the
+ * image directory, because containerd 2 reports it nowhere else. */
 static void unpack(struct load *l, const struct archive_image *image) {
         static const char plugin[] = "/io.containerd.snapshotter.v1.";
         const char *at = strstr(l->directory, plugin);
         struct error why;
 
         if (at && containerd_unpack(l->c, &image->manifest, at + strlen(plugin), &why) < 0)
-                clean_line(stderr, "triarch: warning: %s is not unpacked yet: %s", image->name, why.message);
+                clean_line(stderr, "triarch: warning: failed to unpack %s in advance: %s", image->name,
+                           why.message);
 }
 
-static int put_in(struct load *l, const struct config *c, struct error *e) {
+static int import_images(struct load *l, const struct config *c, struct error *e) {
         int r;
 
-        ask_directory(l, c);
+        find_image_directory(l, c);
         if ((r = containerd_lease(l->c, e)) < 0 || (r = want_images(l, e)) < 0 ||
-            (r = check_room(l, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0)
+            (r = check_free_space(l, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0)
                 return r;
         for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
                 if (l->a->images[i]->wanted)
@@ -234,7 +236,7 @@ int images_load(const struct config *c, const struct str_list *images, const cha
         struct load l;
         int r;
 
-        if (access(file, R_OK) < 0) /* said before anything that takes longer */
+        if (access(file, R_OK) < 0) /* fail before any slow step */
                 return r = -errno, error_at(e, file, 0, 0, "%s", strerror(-r)), r;
         if ((r = containerd_open(cri_socket_path(c->cri_socket), &containerd, e)) < 0)
                 return r;
@@ -243,7 +245,7 @@ int images_load(const struct config *c, const struct str_list *images, const cha
         if ((r = image_archive_read(file, &a, e)) < 0 || (r = select_images(a, images, e)) < 0)
                 return r;
         l = (struct load){ .c = containerd, .a = a };
-        r = put_in(&l, c, e);
+        r = import_images(&l, c, e);
         containerd_lease_end(containerd);
         return r;
 }

@@ -7,37 +7,38 @@
 #include <errno.h>
 #include <pthread.h>
 
-enum { TRIES = 3, PULL_TIMEOUT_S = 1800, WORD_EVERY_S = 10, MAX_PASSWORD = 4096 };
+enum { TRIES = 3, PULL_TIMEOUT_S = 1800, PROGRESS_EVERY_S = 10, MAX_PASSWORD = 4096 };
 
-/* The work and its workers. */
+/* The state that the worker threads share. */
 struct pull {
         const struct images_pull *q;
         const struct registry_auths *auths;
         struct image_result *results;
         size_t n, next, done;
-        pthread_mutex_t lock; /* of next, done and stdout; held for moments */
+        pthread_mutex_t lock; /* protects next, done and stdout; held only briefly */
         pthread_cond_t finished;
 };
 
-/* First row whose text the runtime says. */
+/* Remedies for pull errors. The first row whose text occurs in the runtime's message applies. */
 static const struct {
-        const char *says, *advice;
-} advices[] = {
+        const char *contains, *remedy;
+} remedies[] = {
         { "x509: certificate signed by unknown authority",
-          "give the registry's CA (registries: caFile) and run the phase runtime" },
-        { "x509:", "the registry's certificate must be valid for the name by which it is asked" },
+          "Configure the registry's CA (registries: caFile) and run the runtime phase" },
+        { "x509:", "The registry's certificate must be valid for the host name that is used to reach it" },
         { "http: server gave HTTP response to HTTPS client",
-          "the registry does not speak TLS: name it as http://... in registryMirrors" },
-        { "401 Unauthorized", "give credentials (registries: username, passwordFile)" },
-        { "authorization failed", "give credentials (registries: username, passwordFile)" },
-        { "403 Forbidden", "the credentials do not suffice for this image" },
-        { "no space left on device", "make room where the runtime keeps its images" },
-        { ": not found", "copy it to one of these registries, or bring it by `triarch config images load`" },
-        { "", "are these registries reachable from here? Name one that is in registryMirrors or "
-              "imageRepository, or bring the image by `triarch config images load`" },
+          "The registry does not use TLS. List it as http://... in registryMirrors" },
+        { "401 Unauthorized", "Configure credentials (registries: username, passwordFile)" },
+        { "authorization failed", "Configure credentials (registries: username, passwordFile)" },
+        { "403 Forbidden", "The credentials do not grant access to this image" },
+        { "no space left on device", "Free up space in the runtime's image directory" },
+        { ": not found",
+          "Copy the image to one of these registries, or load it with `triarch config images load`" },
+        { "", "Check that this node can reach these registries. Otherwise set a reachable one in "
+              "registryMirrors or imageRepository, or load the image with `triarch config images load`" },
 };
 
-/* containerd's text without what only says again which image it is about. */
+/* Skips the prefixes of containerd's message that only repeat the image name. */
 static const char *without_image(const char *text) {
         static const char *const prefixes[] = { "failed to pull and unpack image \"",
                                                 "failed to resolve reference \"" };
@@ -50,15 +51,15 @@ static const char *without_image(const char *text) {
 }
 
 static void explain(const struct config *c, struct image_result *r) {
-        char places[IMAGES_PLACES], said[560];
+        char places[IMAGES_PLACES], cause[560];
         size_t i = 0;
 
-        while (!strstr(r->error.message, advices[i].says))
+        while (!strstr(r->error.message, remedies[i].contains))
                 i++;
-        snprintf(said, sizeof said, "%.559s", without_image(r->error.message));
+        snprintf(cause, sizeof cause, "%.559s", without_image(r->error.message));
         images_places(c, r->image, places);
-        error_set(&r->error, EXIT_FAILED, "%s cannot be had: %s; looked for at %s; %s", r->image, said,
-                  places, advices[i].advice);
+        error_set(&r->error, EXIT_FAILED, "failed to pull %s: %s. Tried %s. %s", r->image, cause, places,
+                  remedies[i].remedy);
 }
 
 static int read_password(const char *file, char **ret, struct error *e) {
@@ -66,14 +67,14 @@ static int read_password(const char *file, char **ret, struct error *e) {
         int r = pki_text_read(file, MAX_PASSWORD, ret, &size);
 
         if (r < 0) {
-                error_at(e, file, 0, 0, "the password of a registry: %s", pki_text_why(r));
+                error_at(e, file, 0, 0, "failed to read the registry password: %s", pki_text_why(r));
                 return r;
         }
         (*ret)[strcspn(*ret, "\r\n")] = '\0';
         return 0;
 }
 
-/* The configuration's credentials for the image's registry; 1: there are. */
+/* Looks up the configured credentials for the image's registry. Returns 1 if there are any. */
 static int own_auth(const struct config *c, const char *image, struct registry_auth *ret, struct error *e) {
         char host[256];
         int r;
@@ -92,7 +93,7 @@ static int own_auth(const struct config *c, const char *image, struct registry_a
         return 0;
 }
 
-/* Trying again helps against none of these. */
+/* Tests whether the error is permanent, so that a retry would not help. */
 static bool is_final(int r) {
         return r == -ENOENT || r == -EACCES || r == -EKEYREJECTED || r == -ECONNREFUSED || r == -ETIMEDOUT;
 }
@@ -117,7 +118,7 @@ static int pull(const struct pull *p, struct cri *cri, const char *image, struct
         return r;
 }
 
-static enum image_outcome have(const struct pull *p, struct image_result *r) {
+static enum image_outcome ensure_image(const struct pull *p, struct image_result *r) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         enum image_pull policy = p->q->policy;
         struct cri_image there;
@@ -130,8 +131,8 @@ static enum image_outcome have(const struct pull *p, struct image_result *r) {
                 return IMAGE_KEPT;
         if (policy == IMAGE_PULL_NEVER) {
                 error_set(&r->error, EXIT_FAILED,
-                          "%s is not there, and imagePullPolicy is Never: bring it by `triarch config images "
-                          "load`",
+                          "image %s is not present, and imagePullPolicy is Never. Load it with `triarch "
+                          "config images load`",
                           r->image);
                 return IMAGE_FAILED;
         }
@@ -143,7 +144,7 @@ static enum image_outcome have(const struct pull *p, struct image_result *r) {
 
 static void report(const struct pull *p, const struct image_result *r) {
         if (r->outcome == IMAGE_FAILED)
-                return; /* the caller tells, after all others are done */
+                return; /* the caller reports failures after all pulls have finished */
         if (r->outcome == IMAGE_PULLED)
                 printf("[images] pulled %s (%.1f s; %zu of %zu)\n", r->image, r->seconds, p->done, p->n);
         else if (!p->q->quiet)
@@ -161,7 +162,7 @@ static void *work(void *arg) {
                 int64_t begin = monotonic_us();
 
                 pthread_mutex_unlock(&p->lock);
-                outcome = have(p, r);
+                outcome = ensure_image(p, r);
                 pthread_mutex_lock(&p->lock);
                 r->seconds = (double)(monotonic_us() - begin) / 1e6;
                 r->outcome = outcome;
@@ -173,20 +174,20 @@ static void *work(void *arg) {
         return NULL;
 }
 
-/* A word now and then of what takes long. */
+/* Waits for the workers, and periodically prints which images are still pending. */
 static void wait_for_all(struct pull *p) {
         int64_t begin = monotonic_us();
         struct timespec next;
 
         clock_gettime(CLOCK_MONOTONIC, &next);
-        next.tv_sec += WORD_EVERY_S;
+        next.tv_sec += PROGRESS_EVERY_S;
         pthread_mutex_lock(&p->lock);
         while (p->done < p->n)
                 if (pthread_cond_timedwait(&p->finished, &p->lock, &next) == ETIMEDOUT) {
-                        next.tv_sec += WORD_EVERY_S;
+                        next.tv_sec += PROGRESS_EVERY_S;
                         for (size_t i = 0; i < p->next; i++)
                                 if (p->results[i].outcome == IMAGE_WAITING)
-                                        printf("[images] waiting for %s since %lld s, %u min at most\n",
+                                        printf("[images] waiting for %s (%lld s elapsed, timeout %u min)\n",
                                                p->results[i].image,
                                                (long long)(monotonic_us() - begin) / 1000000,
                                                PULL_TIMEOUT_S / 60);
@@ -232,12 +233,14 @@ int images_pull(const struct images_pull *q, const struct str_list *images, stru
                 return r;
         p.auths = auths;
         if ((r = run_workers(&p)) < 0)
-                return error_errno(e, r, NULL, "no thread to be had");
+                return error_errno(e, r, NULL, "failed to create a thread");
         for (size_t i = 0; i < images->n; i++)
                 failures += ret[i].outcome == IMAGE_FAILED;
         if (!failures)
                 return 0;
-        error_set(e, EXIT_FAILED, "%zu of %zu images cannot be had; what was had is kept: run it again",
-                  failures, images->n);
+        error_set(
+                e, EXIT_FAILED,
+                "failed to pull %zu of %zu images. The other images are kept. Run the command again to retry",
+                failures, images->n);
         return -ENOENT;
 }

@@ -9,7 +9,7 @@ struct saved { /* an image to be saved */
         const char *name;
         struct oci_blob blob; /* the manifest for this machine */
         struct oci_manifest manifest;
-        char *text; /* of the manifest */
+        char *text; /* the manifest's JSON */
         size_t size;
 };
 struct save {
@@ -17,7 +17,7 @@ struct save {
         struct archive_writer *w;
         struct saved *images;
         size_t n;
-        char (*written)[OCI_DIGEST]; /* blobs that are in the archive: layers are shared */
+        char (*written)[OCI_DIGEST]; /* blobs already in the archive; images share layers */
         size_t n_written;
         uint64_t bytes;
         struct error *e;
@@ -30,7 +30,7 @@ static void save_done(struct save *s) {
         free(s->written);
 }
 
-/* An index of several machines' images is replaced by this machine's manifest. The index would name blobs
+/* Replaces a multi-platform index with this machine's manifest, because the index would reference blobs
  * that are not in the archive. */
 static int pick_manifest(struct save *s, struct saved *image, struct error *e) {
         CLEANUP(freep) struct oci_index *index = NULL;
@@ -57,7 +57,8 @@ static int find_image(struct save *s, struct saved *image, struct error *e) {
         int r = containerd_get_image(s->c, image->name, &image->blob, e);
 
         if (r == -ENOENT)
-                error_set(e, EXIT_FAILED, "%s is not here; `triarch config images pull` has it pulled",
+                error_set(e, EXIT_FAILED,
+                          "image %s is not present on this node. Pull it with `triarch config images pull`",
                           image->name);
         if (r < 0 || (r = pick_manifest(s, image, e)) < 0 ||
             (r = containerd_read_document(s->c, &image->blob, &image->text, &image->size, e)) < 0)
@@ -79,7 +80,7 @@ static json_t *blob_path(const struct oci_blob *blob) {
         return json_sprintf("blobs/sha256/%s", strchr(blob->digest, ':') + 1);
 }
 
-/* Of manifest.json, which `docker load` reads. */
+/* Builds an entry of manifest.json, which `docker load` reads. */
 static json_t *docker_entry(const struct saved *image) {
         json_t *layers = json_array();
 
@@ -140,8 +141,8 @@ static int write_blob(struct save *s, const struct saved *image, const struct oc
         r = containerd_read(s->c, blob, to_archive, s, e);
         if (r == -ENOENT)
                 error_set(e, EXIT_FAILED,
-                          "containerd has not kept %s of %s as it came from the registry "
-                          "(discard_unpacked_layers in its configuration); save where this is not set",
+                          "containerd has discarded the original blob %s of %s (discard_unpacked_layers in "
+                          "its configuration). Save the images on a node where this option is not set",
                           blob->digest, image->name);
         s->bytes += blob->size;
         return r;
@@ -196,7 +197,7 @@ int images_save(const struct config *c, const struct str_list *images, const cha
         s.c = containerd;
         s.w = w;
         if ((r = save_all(&s, images, e)) == 0)
-                printf("[images] %zu images, %s: %s\n", images->n, images_size(s.bytes, size), file);
+                printf("[images] wrote %zu images (%s) to %s\n", images->n, images_size(s.bytes, size), file);
         save_done(&s);
         return r;
 }

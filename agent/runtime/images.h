@@ -1,17 +1,19 @@
-/* The images of a cluster: which they are, how they are had, and as archives. Blocking; for commands and
- * phases, never for the agent. Progress goes to stdout, "[images] ..." for each image. */
+/* The cluster's container images: listing, pulling, and saving and loading archives. Calls block and are
+ * meant for commands and phases, never for the agent. Progress is printed to stdout, with one "[images]
+ * ..." line per image. */
 #ifndef AGENT_RUNTIME_IMAGES_H
 #define AGENT_RUNTIME_IMAGES_H
 
 #include "agent/config/settings.h"
 #include "agent/runtime/cri.h"
 
-/* Full names, in kubeadm's order, sandbox image and add-ons included. To be ended by images_list_done(), also
- * after a failure. */
+/* Lists the full image names in kubeadm's order, including the sandbox image and the add-ons. The caller
+ * must call images_list_done(), also after a failure. */
 int images_list(const struct config *c, struct str_list *ret, struct error *e);
 void images_list_done(struct str_list *l);
 
-/* Where an image is looked for: "https://m1:5000, https://m2 (registryMirrors), then registry.k8s.io". */
+/* Formats the registries from which an image is pulled: "https://m1:5000, https://m2 (registryMirrors),
+ * then registry.k8s.io". */
 enum { IMAGES_PLACES = 384 };
 void images_places(const struct config *c, const char *image, char ret[IMAGES_PLACES]);
 
@@ -20,29 +22,30 @@ struct image_result {
         const char *image; /* borrowed */
         enum image_outcome outcome;
         double seconds;
-        struct error error; /* of one that failed: what happened, where it was looked for, what to do */
+        struct error error; /* on failure: the cause, the registries tried, and a remedy */
 };
 enum { IMAGES_PARALLEL = 4 };
 struct images_pull {                 /* borrowed */
-        const struct config *config; /* its runtime, its mirrors, its credentials */
+        const struct config *config; /* supplies the runtime, mirrors and credentials */
         enum image_pull policy;
-        unsigned parallel;     /* so many at a time, IMAGES_PARALLEL at most */
-        const char *auth_file; /* more credentials; NULL: REGISTRY_AUTH_FILE */
-        bool quiet;            /* no word of what is kept */
+        unsigned parallel;     /* concurrent pulls, at most IMAGES_PARALLEL */
+        const char *auth_file; /* additional credentials; NULL: REGISTRY_AUTH_FILE */
+        bool quiet;            /* do not report images that are already present */
 };
-/* Have `images` there; one that fails keeps none of the others waiting. ret: images->n of them. 0; -ENOENT
- * with *e: some failed, and *ret says which; others: nothing was begun. */
+/* Ensures that `images` are present. A failed pull does not delay the others. `ret` must have room for
+ * images->n results. Returns 0, or -ENOENT with *e if some images failed, in which case `ret` shows which.
+ * Any other error means that no pull was started. */
 int images_pull(const struct images_pull *q, const struct str_list *images, struct image_result *ret,
                 struct error *e);
 
-/* Write those of `images` that the runtime has to an archive; all must be there. */
+/* Writes `images` from the runtime to an archive. All of them must be present. */
 int images_save(const struct config *c, const struct str_list *images, const char *file, struct error *e);
-/* Put the images of an archive into the runtime: those named (full names), or all when there are none. What
- * is there is kept. Pins them, and unpins versions older than those of `c` (image_pin.h). -EBADMSG: the
- * archive is not whole, nothing was changed. */
+/* Loads images from an archive into the runtime: those in `images` (full names), or all if the list is
+ * empty. Existing images are kept. Pins the images, and unpins versions older than those of `c`
+ * (image_pin.h). Returns -EBADMSG without changing anything if the archive is truncated or corrupt. */
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 
-/* "12.3 MiB" */
+/* Formats a size, such as "12.3 MiB". */
 const char *images_size(uint64_t bytes, char out[24]);
 
 #endif

@@ -14,7 +14,7 @@ struct line {
         size_t size;
 };
 
-/* "TIME stderr F TEXT" */
+/* Strips the prefix from a line of the form "TIME stderr F TEXT". */
 static struct line without_head(struct line l) {
         const size_t head = strlen(" stderr F ");
         const char *blank = memchr(l.text, ' ', l.size);
@@ -58,7 +58,7 @@ void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]) {
                 size_t n = end ? (size_t)(end - log) - at : size - at;
                 struct line l = without_head((struct line){ log + at, n });
 
-                /* Go repeats a logged panic without its error, and indents one that it has caused. */
+                /* Go repeats a logged panic without its error, and indents a follow-up panic. Skip both. */
                 if (l.size > 0 && (!fatal || (is_fatal(l) && *l.text != 'p' && *l.text != '\t'))) {
                         last = l;
                         fatal = is_fatal(l);

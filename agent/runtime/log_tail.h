@@ -1,5 +1,5 @@
-/* Why a static pod does not run, in its own words or the kubelet's. All give one line for people; "": nothing
- * is known. */
+/* Log excerpts that explain why a static pod is not running, from its own log or the kubelet's. Each
+ * function produces one human-readable line, or "" if nothing is known. */
 #ifndef AGENT_RUNTIME_LOG_TAIL_H
 #define AGENT_RUNTIME_LOG_TAIL_H
 
@@ -8,12 +8,12 @@
 
 enum { LOG_TAIL_SIZE = 400 };
 
-/* Pure. Of a container's log in the runtime's format: the last fatal line, which stacks and usage may follow,
- * or else the last line. */
+/* Picks a line from a container log in the CRI log format: the last fatal line, which may be followed by a
+ * stack trace or usage text, or otherwise the last line. Pure. */
 void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]);
-/* Of the newest log of the static pod `name`, unless that is older than `since`. */
+/* Picks a line from the newest log of the static pod `name`, unless that log is older than `since`. */
 void log_tail_of_pod(const char *root, const char *name, time_t since, char out[LOG_TAIL_SIZE]);
-/* Returns the kubelet's last line since then, or the panic before a stack trace. */
+/* Returns the kubelet's last log line after `since`, or the panic message before a stack trace. */
 void log_tail_of_kubelet(time_t since, char out[LOG_TAIL_SIZE]);
 
 #endif

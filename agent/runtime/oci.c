@@ -22,7 +22,8 @@ bool oci_digest_valid(const char *digest) {
                strspn(digest + strlen(DIGEST_KIND), "0123456789abcdef") == 64;
 }
 
-/* A text that fits, "" when it is absent; false: it is there and no such thing. */
+/* Copies a string field, or "" if it is absent. Returns false if the value is not a string, is too long,
+ * or contains spaces or control characters. */
 static bool take_text(const json_t *o, const char *key, char *out, size_t size) {
         const json_t *v = json_object_get(o, key);
         const char *text = json_string_value(v);
@@ -43,16 +44,18 @@ static int read_blob(const json_t *o, const char *what, struct oci_blob *ret, st
         const json_t *size = json_object_get(o, "size");
 
         if (!json_is_object(o) || !take_text(o, "mediaType", ret->media_type, sizeof ret->media_type))
-                return bad(e, what, "a descriptor has no proper mediaType");
+                return bad(e, what, "a descriptor has an invalid mediaType");
         if (!take_text(o, "digest", ret->digest, sizeof ret->digest) || !oci_digest_valid(ret->digest))
-                return bad(e, what, "a descriptor's digest is not sha256: and 64 digits");
+                return bad(e, what,
+                           "a descriptor has an invalid digest: expected \"sha256:\" and 64 hex digits");
         if (!json_is_integer(size) || json_integer_value(size) < 0)
-                return bad(e, what, "a descriptor has no proper size");
+                return bad(e, what, "a descriptor has an invalid size");
         ret->size = (uint64_t)json_integer_value(size);
         return 0;
 }
 
-/* containerd's annotation; else OCI's, which is a full name only with some programs. */
+/* Reads the image name from containerd's annotation, or else from OCI's, which only some tools set to a
+ * full name. */
 static bool take_name(const json_t *o, struct oci_entry *ret) {
         const json_t *annotations = json_object_get(o, "annotations");
 
@@ -74,11 +77,11 @@ static int read_entry(const json_t *o, const char *what, struct oci_entry *ret, 
         if (r < 0)
                 return r;
         if (!take_name(o, ret))
-                return bad(e, what, "an entry's name is no name of an image");
+                return bad(e, what, "an index entry has an invalid image name");
         if (!take_text(platform, "os", ret->os, sizeof ret->os) ||
             !take_text(platform, "architecture", ret->arch, sizeof ret->arch) ||
             !take_text(platform, "variant", ret->variant, sizeof ret->variant))
-                return bad(e, what, "an entry's platform is none");
+                return bad(e, what, "an index entry has an invalid platform");
         return 0;
 }
 
@@ -89,9 +92,9 @@ int oci_index_parse(const char *text, size_t size, const char *what, struct oci_
 
         ret->n = 0;
         if (!json_is_array(list))
-                return bad(e, what, "that is no index of images (\"manifests\")");
+                return bad(e, what, "not a valid image index: expected a \"manifests\" array");
         if (json_array_size(list) > OCI_MAX_ENTRIES)
-                return bad(e, what, "there are more than 256 entries");
+                return bad(e, what, "the index has more than 256 entries");
         for (size_t i = 0; i < json_array_size(list); i++)
                 if ((r = read_entry(json_array_get(list, i), what, &ret->v[ret->n++], e)) < 0)
                         return r;
@@ -106,9 +109,9 @@ int oci_manifest_parse(const char *text, size_t size, const char *what, struct o
 
         ret->n_layers = 0;
         if (!json_is_array(layers))
-                return bad(e, what, "that is no manifest of an image (\"layers\")");
+                return bad(e, what, "not a valid image manifest: expected a \"layers\" array");
         if (json_array_size(layers) > OCI_MAX_LAYERS)
-                return bad(e, what, "there are more than 256 layers");
+                return bad(e, what, "the manifest has more than 256 layers");
         if ((r = read_blob(json_object_get(o, "config"), what, &ret->config, e)) < 0)
                 return r;
         for (size_t i = 0; i < json_array_size(layers); i++)
@@ -117,7 +120,7 @@ int oci_manifest_parse(const char *text, size_t size, const char *what, struct o
         return 0;
 }
 
-/* Of the machine that this program was made for. */
+/* Requires exactly n diff IDs, one for each layer of the manifest. */
 int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n, char ret[][OCI_DIGEST],
                        struct error *e) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);

@@ -31,7 +31,7 @@ static bool is_skipped(const struct config *c) {
         return false;
 }
 
-static bool unit_is_there(struct error *e) {
+static bool unit_exists(struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32];
 
@@ -47,10 +47,10 @@ bool runtime_systemd_cgroup(const struct config *c) {
 
 bool runtime_will_do(const struct phase_ctx *ctx) {
         return !*ctx->root && runtime_is_containerd(ctx->config) && !is_skipped(ctx->config) &&
-               unit_is_there(NULL);
+               unit_exists(NULL);
 }
 
-/* --- what is wanted ----------------------------------------------------------------------------- */
+/* --- desired settings --------------------------------------------------------------------------- */
 
 static int find_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e) {
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
@@ -64,23 +64,24 @@ static int find_sandbox(const struct phase_ctx *ctx, char *out, size_t size, str
                 if (name && !strncmp(name, "/pause:", 7))
                         return 0;
         }
-        return error_set(e, EXIT_FAILED, "the sandbox image of Kubernetes %s is not known",
+        return error_set(e, EXIT_FAILED, "the sandbox image for Kubernetes %s is unknown",
                          ctx->config->kubernetes_version);
 }
 
-/* A CA that containerd could not use would make every pull fail, with a message far from here. */
+/* Validates the CA file early. An unusable CA would make every pull fail later, with an error that is hard
+ * to trace back. */
 static int check_ca(const struct phase_ctx *ctx, const struct registry *r, struct error *e) {
         char real[PATH_MAX];
         CLEANUP(fclosep) FILE *f = phase_path(ctx, r->ca_file, real) ? fopen(real, "re") : NULL;
         X509 *crt = NULL;
 
         if (!f)
-                return error_at(e, r->ca_file, 0, 0, "the CA of registry %s cannot be read: %s", r->host,
+                return error_at(e, r->ca_file, 0, 0, "failed to read the CA of registry %s: %s", r->host,
                                 strerror(errno));
         crt = PEM_read_X509(f, NULL, NULL, NULL);
         ERR_clear_error();
         if (!crt)
-                return error_at(e, r->ca_file, 0, 0, "the CA of registry %s is no certificate in PEM",
+                return error_at(e, r->ca_file, 0, 0, "the CA of registry %s is not a valid PEM certificate",
                                 r->host);
         X509_free(crt);
         return 0;
@@ -94,12 +95,12 @@ static int read_login(const struct phase_ctx *ctx, const struct registry *r, str
         int k;
 
         if (w->n_logins == RUNTIME_MAX_LOGINS)
-                return error_set(e, EXIT_INPUT, "registries: at most %d have credentials",
+                return error_set(e, EXIT_INPUT, "registries: at most %d registries can have credentials",
                                  RUNTIME_MAX_LOGINS);
         if (!phase_path(ctx, r->password_file, real))
-                return error_set(e, EXIT_INPUT, "registries: %s is too long a path", r->password_file);
+                return error_set(e, EXIT_INPUT, "registries: the path %s is too long", r->password_file);
         if ((k = pki_text_read(real, PASSWORD_MAX, &l->password, &size)) < 0)
-                return error_at(e, r->password_file, 0, 0, "the password for registry %s cannot be read: %s",
+                return error_at(e, r->password_file, 0, 0, "failed to read the password for registry %s: %s",
                                 r->host, pki_text_why(k));
         l->password[strcspn(l->password, "\r\n")] = '\0';
         l->host = r->host;
@@ -129,7 +130,7 @@ static int find_wants(const struct phase_ctx *ctx, char *sandbox, size_t size, s
         return r;
 }
 
-/* --- doing it ----------------------------------------------------------------------------------- */
+/* --- applying the settings ---------------------------------------------------------------------- */
 
 static int put_hosts(struct phase_ctx *ctx, const char *certs, struct error *e) {
         char dir[300], path[PATH_MAX];
@@ -149,7 +150,8 @@ static int put_hosts(struct phase_ctx *ctx, const char *certs, struct error *e) 
         return r;
 }
 
-/* Of the containerd that runs; 0: it does not answer, or belongs to another tree. */
+/* Returns 0 if containerd is unreachable, and under --root, where the running containerd belongs to
+ * another tree. */
 unsigned runtime_major(const struct phase_ctx *ctx) {
         CLEANUP(containerd_freep) struct containerd *c = NULL;
         struct error ignored;
@@ -160,11 +162,12 @@ unsigned runtime_major(const struct phase_ctx *ctx) {
         return major;
 }
 
-static bool is_to_be_put(const struct runtime_files *f, size_t i) {
+static bool needs_write(const struct runtime_files *f, size_t i) {
         return i == 0 || f->v[i].changed || f->v[i].secret;
 }
 
-/* managed_put() refuses links and the like; by then a file before it would be changed. */
+/* Checks all files in advance. managed_put() rejects symbolic links and other special files, but by then
+ * an earlier file would already have been changed. */
 static int check_writable(const struct phase_ctx *ctx, const struct runtime_files *f, struct error *e) {
         int r = 0;
 
@@ -173,23 +176,23 @@ static int check_writable(const struct phase_ctx *ctx, const struct runtime_file
                 size_t size;
                 bool there;
 
-                if (is_to_be_put(f, i))
+                if (needs_write(f, i))
                         r = managed_read(ctx, f->v[i].path, &text, &size, &there, e);
         }
         return r;
 }
 
-static void warn_elsewhere(const struct runtime_files *f, const struct runtime_file *counts) {
+static void warn_overridden(const struct runtime_files *f, const struct runtime_file *counts) {
         if (counts != f->v && counts->changed)
-                host_warn("%s takes the place of all that " RUNTIME_CONFIG
-                          " sets for Kubernetes (containerd 1.x does not merge them), so triarch's settings "
-                          "are in both; if another program writes it anew, run `triarch init phase runtime` "
-                          "again",
+                host_warn("%s overrides all Kubernetes settings in " RUNTIME_CONFIG
+                          " (containerd 1.x does not merge them), so triarch puts its settings in both "
+                          "files. If another program rewrites the overriding file, run `triarch init phase "
+                          "runtime` again",
                           counts->path);
 }
 
-/* What triarch has set and the configuration no longer has is put back. All is found out before the first
- * file is changed. */
+/* Writes containerd's configuration. Settings that triarch made earlier and that are no longer configured
+ * are restored. All edits are computed before the first file is changed. */
 static int put_config(struct phase_ctx *ctx, const struct runtime_wants *w, unsigned major,
                       struct runtime_files *f, char certs[PATH_MAX], struct error *e) {
         int r = runtime_files_load(ctx, f, e);
@@ -199,14 +202,14 @@ static int put_config(struct phase_ctx *ctx, const struct runtime_wants *w, unsi
                 return r;
         if ((r = check_writable(ctx, f, e)) < 0)
                 return r;
-        warn_elsewhere(f, runtime_effective(f, major).v);
+        warn_overridden(f, runtime_effective(f, major).v);
         for (size_t i = 0; i < f->n; i++) {
                 struct runtime_file *x = &f->v[i];
                 const struct managed_file file = {
                         .path = x->path, .mode = x->secret ? 0600 : 0644, .text = x->text, .size = x->size
                 };
 
-                if (!is_to_be_put(f, i))
+                if (!needs_write(f, i))
                         continue;
                 if ((r = managed_put(ctx, "runtime", &file, e)) < 0)
                         return r;
@@ -215,36 +218,36 @@ static int put_config(struct phase_ctx *ctx, const struct runtime_wants *w, unsi
         return 0;
 }
 
-#define OTHER_FILE ": does it read another file (systemctl cat containerd)?"
+#define OTHER_FILE ". Check whether containerd reads a different file (`systemctl cat containerd`)"
 
-/* What another file, or a containerd that reads them otherwise, has made of the settings. A sandbox image
- * that can be had will do, too. */
+/* Compares containerd's effective settings with the desired ones. They can differ if containerd reads
+ * another file or interprets the files differently. A different sandbox image is only a warning, because
+ * any image that can be pulled works. */
 static int compare(const struct cri_status *have, const struct runtime_wants *w, const char *certs,
                    struct error *e) {
         const char *driver = w->systemd_cgroup ? "systemd" : "cgroupfs";
         size_t n = strcspn(have->registry_dirs, ":");
 
         if (*have->sandbox_image && strcmp(have->sandbox_image, w->sandbox_image) != 0)
-                host_warn("containerd's sandbox image is %s, not %s as in " RUNTIME_CONFIG OTHER_FILE,
+                host_warn("containerd's sandbox image is %s, not %s as set in " RUNTIME_CONFIG OTHER_FILE,
                           have->sandbox_image, w->sandbox_image);
         if (*have->cgroup_driver && strcmp(have->cgroup_driver, driver) != 0)
                 return error_set(e, EXIT_FAILED,
-                                 "containerd runs, but its default runtime %s has the cgroup driver %s, not "
-                                 "%s as in " RUNTIME_CONFIG OTHER_FILE,
+                                 "containerd is running, but its default runtime %s uses the cgroup driver "
+                                 "%s, not %s as set in " RUNTIME_CONFIG OTHER_FILE,
                                  have->default_runtime, have->cgroup_driver, driver);
         if (*have->sandbox_image && w->registries &&
             (n != strlen(certs) || memcmp(have->registry_dirs, certs, n) != 0))
-                return error_set(
-                        e, EXIT_FAILED,
-                        "containerd runs, but looks for registries in \"%s\", not in %s as in " RUNTIME_CONFIG
-                                OTHER_FILE,
-                        have->registry_dirs, certs);
+                return error_set(e, EXIT_FAILED,
+                                 "containerd is running, but reads registry settings from \"%s\", not from "
+                                 "%s as set in " RUNTIME_CONFIG OTHER_FILE,
+                                 have->registry_dirs, certs);
         return 0;
 }
 
-/* Until containerd answers; then what it goes by. */
-static int check_answer(const struct phase_ctx *ctx, const struct runtime_wants *w, const char *certs,
-                        struct error *e) {
+/* Waits until containerd responds, then checks its effective settings. */
+static int check_running_config(const struct phase_ctx *ctx, const struct runtime_wants *w, const char *certs,
+                                struct error *e) {
         struct waiting wait = wait_begin(ANSWER_S * UINT64_C(1000000), 200);
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_status status = { 0 };
@@ -255,9 +258,9 @@ static int check_answer(const struct phase_ctx *ctx, const struct runtime_wants 
         return r < 0 ? r : compare(&status, w, certs, e);
 }
 
-/* A configuration with which containerd does not start, or not as it should, must not stay: what the host had
- * last comes back, and containerd runs with that. all: also what an earlier run has written, which may have
- * been killed before it could restart containerd. */
+/* Rolls back a configuration with which containerd does not start or work correctly: restores the host's
+ * previous files and restarts containerd. With `all`, it also rolls back what an earlier run wrote,
+ * because that run may have been killed before it could restart containerd. */
 static void revert(struct phase_ctx *ctx, const struct runtime_files *f, bool all, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error why = { 0 };
@@ -271,10 +274,10 @@ static void revert(struct phase_ctx *ctx, const struct runtime_files *f, bool al
                 return;
         runs = unit_bus_open(&b, &why) == 0 && unit_restart(b, RUNTIME_UNIT, ANSWER_S, &why) == 0;
         used = strlen(e->message);
-        snprintf(e->message + used, sizeof e->message - used,
-                 "; " RUNTIME_CONFIG " was put back as it was, %s",
-                 runs ? "and containerd runs with that"
-                      : "but containerd does not start with that either: see journalctl -u containerd");
+        snprintf(e->message + used, sizeof e->message - used, ". " RUNTIME_CONFIG " was rolled back, %s",
+                 runs ? "and containerd is running with the previous configuration"
+                      : "but containerd does not start with the previous configuration either. See "
+                        "`journalctl -u containerd`");
 }
 
 static int restart(struct phase_ctx *ctx, const struct runtime_wants *w, const struct runtime_files *f,
@@ -291,7 +294,7 @@ static int restart(struct phase_ctx *ctx, const struct runtime_wants *w, const s
                 revert(ctx, f, true, e);
                 return r;
         }
-        if ((r = check_answer(ctx, w, certs, e)) == 0 || phase_ignored(ctx->config, "CRI"))
+        if ((r = check_running_config(ctx, w, certs, e)) == 0 || phase_ignored(ctx->config, "CRI"))
                 return 0;
         revert(ctx, f, false, e);
         return r;
@@ -325,7 +328,7 @@ int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, str
 
         if (!runtime_is_containerd(before) || (!before->registry_mirrors.n && !before->registries.n))
                 return 0;
-        /* The edit stays in memory: it tells where those files are. */
+        /* The edit stays in memory. It is only needed to find the directory of the registry files. */
         if ((r = find_sandbox(ctx, sandbox, sizeof sandbox, e)) < 0 ||
             (r = runtime_files_load(ctx, &f, e)) < 0 ||
             (r = runtime_edit(&f, runtime_major(ctx), &w, certs, e)) < 0)
@@ -341,15 +344,16 @@ int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, str
         return r;
 }
 
-/* preflight has said it on the first master. */
-static void warn_lacks(const struct phase_ctx *ctx) {
+/* Warns about missing CNI plugins during a join. On the first master, preflight has already reported them. */
+static void warn_missing_cni(const struct phase_ctx *ctx) {
         char text[RUNTIME_MISSING_SIZE];
 
         if (ctx->join && !*ctx->root && runtime_cni_missing(ctx, text))
                 host_warn("%s", text);
 }
 
-/* The two usual directories are served on every node, and besides them the first master's. */
+/* Warns if flannel cannot install its plugin. It installs into the two usual directories on every node,
+ * and also into the first master's directory. */
 static void check_cni_dir(const struct phase_ctx *ctx) {
         char dir[PATH_MAX];
 
@@ -367,9 +371,9 @@ static void check_cni_dir(const struct phase_ctx *ctx) {
                           "not start on this node: remove the init container install-cni-plugin-other and "
                           "its volume from the DaemonSet kube-flannel-ds");
         if (strcmp(dir, CNI_BIN_DIR) != 0 && strcmp(dir, CNI_BIN_DIR_DEBIAN) != 0)
-                host_warn("containerd looks for CNI's plug-ins in %s; flannel's gets there only if the first "
-                          "master's containerd looks there, too: otherwise set bin_dir to /opt/cni/bin or "
-                          "/usr/lib/cni in " RUNTIME_CONFIG,
+                host_warn("containerd looks for CNI plugins in %s. flannel installs its plugin there only if "
+                          "containerd on the first master uses the same directory. Otherwise, set bin_dir to "
+                          "/opt/cni/bin or /usr/lib/cni in " RUNTIME_CONFIG,
                           dir);
 }
 
@@ -381,22 +385,22 @@ int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e) {
         (void)sub;
         if (r < 0)
                 return r;
-        warn_lacks(ctx);
+        warn_missing_cni(ctx);
         if (!runtime_is_containerd(ctx->config)) {
-                printf("[runtime] %s is not containerd's, and is left as it is: its sandbox image should be "
-                       "%s, its "
-                       "cgroup driver %s\n",
+                printf("[runtime] %s is not a containerd socket, so the runtime is left unchanged. It should "
+                       "use the sandbox image %s and the cgroup driver %s\n",
                        ctx->config->cri_socket, sandbox, w.systemd_cgroup ? "systemd" : "cgroupfs");
                 return 0;
         }
         check_cni_dir(ctx);
-        if (*ctx->root || ctx->config->dry_run || unit_is_there(e))
+        if (*ctx->root || ctx->config->dry_run || unit_exists(e))
                 return apply(ctx, &w, e);
         if (phase_ignored(ctx->config, "CRI")) {
-                printf("[runtime] there is no " RUNTIME_UNIT ": nothing to configure\n");
+                printf("[runtime] " RUNTIME_UNIT " not found: nothing to configure\n");
                 return 0;
         }
         return error_set(e, EXIT_FAILED,
-                         "systemd knows no " RUNTIME_UNIT "; install containerd, or give --cri-socket"),
+                         "systemd unit " RUNTIME_UNIT
+                         " not found. Install containerd, or specify another runtime with --cri-socket"),
                -ENOENT;
 }

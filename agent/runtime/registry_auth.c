@@ -33,8 +33,8 @@ void registry_auths_free(struct registry_auths *a) {
         free(a);
 }
 
-/* "https://index.docker.io/v1/" and "HOST/" are how others have written it. */
-static char *place_of(const char *key) {
+/* Normalizes a key. Other tools write forms such as "https://index.docker.io/v1/" and "HOST/". */
+static char *normalize_key(const char *key) {
         const char *p = strstr(key, "://");
         char *place;
         size_t n;
@@ -57,7 +57,8 @@ static char *copy_text(const json_t *o, const char *name) {
         return text && *text ? strdup(text) : NULL;
 }
 
-/* "auth" is base64 of "USER:PASSWORD" and stands before the two fields. */
+/* Reads one entry. "auth" is the base64 encoding of "USER:PASSWORD", and takes precedence over "username"
+ * and "password". */
 static int read_auth(const json_t *o, struct registry_auth *a) {
         CLEANUP(secret_freep) char *joined = NULL;
         const char *auth = json_string_value(json_object_get(o, "auth"));
@@ -86,13 +87,13 @@ static int fill(struct registry_auths *a, json_t *entries, const char *file, str
         json_object_foreach(entries, key, value) {
                 struct entry *entry = &a->items[a->n++];
 
-                if (!(entry->place = place_of(key)))
+                if (!(entry->place = normalize_key(key)))
                         return error_memory(e);
                 if (read_auth(value, &entry->auth) < 0)
-                        return error_at(
-                                e, file, 0, 0,
-                                "\"auth\" of \"%s\" is not base64 of USER:PASSWORD; write the file again",
-                                key);
+                        return error_at(e, file, 0, 0,
+                                        "the \"auth\" value of \"%s\" is not the base64 encoding of "
+                                        "USER:PASSWORD. Correct the file",
+                                        key);
         }
         return 0;
 }
@@ -108,8 +109,8 @@ int registry_auths_parse(const char *text, size_t size, const char *file, struct
                 return error_memory(e);
         if (!json_is_object(o) || (entries && !json_is_object(entries)))
                 return error_at(e, file, 0, 0,
-                                "no credentials for registries: wanted {\"auths\": {\"HOST\": {\"auth\": "
-                                "\"base64 of USER:PASSWORD\"}}}");
+                                "invalid registry credentials file: expected {\"auths\": {\"HOST\": "
+                                "{\"auth\": \"base64 of USER:PASSWORD\"}}}");
         if (entries && (r = fill(a, entries, file, e)) < 0)
                 return r;
         *ret = TAKE_PTR(a);
@@ -124,12 +125,14 @@ int registry_auths_load(const char *file, struct registry_auths **ret, struct er
         if (r == -ENOENT)
                 return (*ret = calloc(1, sizeof **ret)) ? 0 : error_set(e, EXIT_FAILED, "out of memory");
         if (r < 0)
-                return error_at(e, file, 0, 0, "credentials for registries: %s", pki_text_why(r));
+                return error_at(e, file, 0, 0, "failed to read the registry credentials: %s",
+                                pki_text_why(r));
         return registry_auths_parse(text, size, file, ret, e);
 }
 
-/* What follows a host's name after a colon is a port, so another server's; after an image's it is a tag. */
-static bool is_of(const char *image, const char *place) {
+/* Tests whether the key applies to the image. A colon after a host name begins a port, which denotes
+ * another registry. After a repository path, it begins a tag. */
+static bool matches_image(const char *image, const char *place) {
         size_t n = strlen(place);
 
         return n && !strncmp(place, image, n) && (image[n] == '/' || (image[n] == ':' && strchr(place, '/')));
@@ -141,7 +144,8 @@ const struct registry_auth *registry_auths_find(const struct registry_auths *a, 
         for (size_t i = 0; i < a->n; i++) {
                 const struct entry *entry = &a->items[i];
 
-                if (is_of(image, entry->place) && (!best || strlen(entry->place) > strlen(best->place)))
+                if (matches_image(image, entry->place) &&
+                    (!best || strlen(entry->place) > strlen(best->place)))
                         best = entry;
         }
         return best ? &best->auth : NULL;

@@ -1,6 +1,6 @@
-/* Credentials for registries, from a file of Docker's form ({"auths": {"HOST": {"auth": "BASE64"}}}): the
- * kubelet reads the same file (/var/lib/kubelet/config.json) for what it pulls. Credential helpers
- * (credsStore, credHelpers) are programs of others and not run. */
+/* Registry credentials from a file in Docker's format ({"auths": {"HOST": {"auth": "BASE64"}}}). The
+ * kubelet reads the same file (/var/lib/kubelet/config.json) for its own pulls. Credential helpers
+ * (credsStore, credHelpers) are external programs and are not run. */
 #ifndef AGENT_RUNTIME_REGISTRY_AUTH_H
 #define AGENT_RUNTIME_REGISTRY_AUTH_H
 
@@ -13,12 +13,13 @@ struct registry_auth {                              /* secret: wiped when freed 
 };
 struct registry_auths;
 
-/* 0 (a missing file: *ret has none), or -EINVAL with *e: what is wrong with it, never what is in it. */
+/* Loads the file. A missing file yields an empty set. Returns 0, or -EINVAL with *e, which describes the
+ * problem but never quotes a credential. */
 int registry_auths_load(const char *file, struct registry_auths **ret, struct error *e);
 int registry_auths_parse(const char *text, size_t size, const char *file, struct registry_auths **ret,
                          struct error *e);
-/* The most specific entry for an image: keys are HOST[:PORT][/PATH], with or without "https://". NULL: none.
- */
+/* Returns the most specific entry for an image, or NULL. Keys have the form HOST[:PORT][/PATH], with or
+ * without "https://". */
 const struct registry_auth *registry_auths_find(const struct registry_auths *a, const char *image);
 void registry_auths_free(struct registry_auths *a);
 DEFINE_CLEANUP(struct registry_auths *, registry_auths_free)

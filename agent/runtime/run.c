@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #define SERVICE "/runtime.v1.RuntimeService/"
-/* Named and labelled as a static pod NAME on a node OWNER: crictl shows it so, and a kubelet would clear it
- * away. */
+/* The pod is named and labeled like a static pod NAME on a node OWNER, so crictl shows it as one and a
+ * kubelet would clean it up. */
 #define NAME  "first-start"
 #define OWNER "triarch"
 #define POD   NAME "-" OWNER
@@ -13,7 +13,7 @@
 enum { CALL_S = 30, GRACE_S = 10, ID_SIZE = 128 };
 enum { MODE_CONTAINER = 1, MODE_NODE = 2 }; /* NamespaceMode */
 
-/* What a kubelet hides from every container, and what it lets it read only. */
+/* The paths that a kubelet masks in every container, and those that it makes read-only. */
 static const char *const masked[] = { "/proc/acpi",
                                       "/proc/asound",
                                       "/proc/interrupts",
@@ -35,7 +35,7 @@ static const char *text_at(const struct ynode *map, const char *key) {
         return n && n->value ? n->value : "";
 }
 
-/* Of the list below the key; NULL past its end. */
+/* Returns item i of the list under `key`, or NULL past its end. */
 static const struct ynode *nth(const struct ynode *map, const char *key, size_t i) {
         const struct ynode *list = ynode_get(map, key);
 
@@ -48,8 +48,8 @@ static void put_labels(struct pb_out *q, unsigned field) {
         pb_entry(q, field, "io.kubernetes.pod.uid", POD);
 }
 
-/* Into a security context: NamespaceOption, and the runtime's default seccomp profile, which is the empty
- * one. */
+/* Writes the NamespaceOption and the seccomp profile of a security context. An empty profile selects the
+ * runtime's default. */
 static void put_confinement(struct pb_out *q, unsigned namespaces, unsigned seccomp) {
         struct pb_out options = { 0 };
 
@@ -141,7 +141,7 @@ static int read_id(void *target, struct pb_in *in) {
         return pb_find(*in, 1, &id) > 0 ? cri_copy(&id, target, ID_SIZE) : -EBADMSG;
 }
 
-/* ListPodSandboxResponse: the runtime allows one of a name. */
+/* Reads the first ID from ListPodSandboxResponse. The runtime allows only one sandbox with a given name. */
 static int read_listed(void *target, struct pb_in *in) {
         struct pb_value item;
         int r = pb_find(*in, 1, &item);
@@ -152,18 +152,18 @@ static int read_listed(void *target, struct pb_in *in) {
         return read_id(target, in);
 }
 
-static int ask(struct cri *c, const char *method, struct pb_out *q, struct cri_answer a, struct error *e) {
+static int call(struct cri *c, const char *method, struct pb_out *q, struct cri_answer a, struct error *e) {
         struct grpc_status s;
         int r = cri_call(c, method, q, &a, CALL_S, &s);
 
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
 }
 
-static int order(struct cri *c, const char *method, const char *id, struct error *e) {
+static int call_with_id(struct cri *c, const char *method, const char *id, struct error *e) {
         struct pb_out q = { 0 };
 
         pb_text(&q, 1, id);
-        return ask(c, method, &q, (struct cri_answer){ 0 }, e);
+        return call(c, method, &q, (struct cri_answer){ 0 }, e);
 }
 
 int run_start(struct cri *c, const struct static_pod *pod, bool systemd, struct error *e) {
@@ -172,14 +172,14 @@ int run_start(struct cri *c, const struct static_pod *pod, bool systemd, struct 
         int r;
 
         put_sandbox(&q, 1, systemd);
-        if ((r = ask(c, SERVICE "RunPodSandbox", &q, (struct cri_answer){ read_id, id }, e)) < 0)
+        if ((r = call(c, SERVICE "RunPodSandbox", &q, (struct cri_answer){ read_id, id }, e)) < 0)
                 return r;
         pb_text(&q, 1, id);
         put_container(&q, pod);
         put_sandbox(&q, 3, systemd);
-        if ((r = ask(c, SERVICE "CreateContainer", &q, (struct cri_answer){ read_id, id }, e)) < 0)
+        if ((r = call(c, SERVICE "CreateContainer", &q, (struct cri_answer){ read_id, id }, e)) < 0)
                 return r;
-        return order(c, SERVICE "StartContainer", id, e);
+        return call_with_id(c, SERVICE "StartContainer", id, e);
 }
 
 int run_is_running(struct cri *c, struct error *e) {
@@ -196,11 +196,12 @@ int run_remove(struct cri *c, struct error *e) {
 
         put_labels(&filter, 3);
         pb_sub(&q, 1, &filter);
-        if ((r = ask(c, SERVICE "ListPodSandbox", &q, (struct cri_answer){ read_listed, id }, e)) < 0 || !*id)
+        if ((r = call(c, SERVICE "ListPodSandbox", &q, (struct cri_answer){ read_listed, id }, e)) < 0 ||
+            !*id)
                 return r;
         if ((r = cri_container_find(c, NAME, OWNER, &found, e)) > 0)
                 r = cri_container_stop(c, found.id, GRACE_S, e);
-        if (r < 0 || (r = order(c, SERVICE "StopPodSandbox", id, e)) < 0)
+        if (r < 0 || (r = call_with_id(c, SERVICE "StopPodSandbox", id, e)) < 0)
                 return r;
-        return order(c, SERVICE "RemovePodSandbox", id, e);
+        return call_with_id(c, SERVICE "RemovePodSandbox", id, e);
 }

@@ -1,9 +1,9 @@
 #include "agent/runtime/run.h"
 
-/* All that a pod's spec may have, by its path. The items of a list have the list's path. */
+/* All fields that a pod's spec may have, by path. The items of a list have the path of the list. */
 static const struct {
         const char *path;
-        const char *value; /* NULL: any text; "*": anything, which is passed over */
+        const char *value; /* NULL: any string; "*": any value, because the field is ignored */
 } known[] = {
         { ".containers.args", NULL },
         { ".containers.command", NULL },
@@ -29,7 +29,8 @@ static const struct {
         { ".volumes.name", NULL },
 };
 
-/* A kubelet expands $(NAME) and $$. */
+/* Tests whether the value is supported. A string with '$' is not, because a kubelet expands $(NAME) and
+ * $$. */
 static bool is_known(const struct ynode *n, const char *path) {
         for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
                 const char *want = known[i].value;

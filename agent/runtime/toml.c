@@ -19,14 +19,14 @@ static size_t path_length(const char *const *path) {
         return n;
 }
 
-/* What the whole text has of a setting. */
+/* The result of searching the whole text for a setting. */
 struct found {
-        size_t value, value_size;      /* size 0: the setting is not there */
-        unsigned line;                 /* of the value */
-        unsigned below;                /* the first line with something in the table of that path; 0: none */
-        size_t table_end, table_begin; /* of the line of its table's name; 0 and 0: there is none */
-        bool under;                    /* the path is a table, by name or by what is in it */
-        unsigned obstacle;             /* the line that keeps a new setting from being added; 0: none */
+        size_t value, value_size;      /* size 0: the setting is absent */
+        unsigned line;                 /* line of the value */
+        unsigned below;                /* first line with content below the path; 0: none */
+        size_t table_end, table_begin; /* offsets of its table's header line; both 0: none */
+        bool under;                    /* the path is a table, explicitly or implicitly */
+        unsigned obstacle;             /* line that prevents adding the setting; 0: none */
         const char *why;
 };
 
@@ -47,16 +47,16 @@ static int see_pair(struct found *f, const struct toml_place *p, const struct to
         }
         if (k == p->full.n && k < n) {
                 f->obstacle = s->line;
-                f->why = text[s->value] == '{' ? "the setting is in a table on one line: write it as [table]"
-                                               : "this is a value, not a table";
+                f->why = text[s->value] == '{' ? "the setting is in an inline table; rewrite it as a [table]"
+                                               : "this key holds a value, not a table";
         } else if (s->dotted && n - 1 > p->table.n && p->full.n >= n && k >= n - 1) {
                 f->obstacle = s->line;
-                f->why = "its table is written with dotted keys: write it as [table]";
+                f->why = "the setting's table uses dotted keys; rewrite it as a [table]";
         }
         if (k != n || p->full.n != n)
                 return 0;
         if (f->value_size)
-                return refuse(e, s->line, "the setting is there twice");
+                return refuse(e, s->line, "the setting is defined twice");
         f->line = s->line;
         f->value = s->value;
         f->value_size = s->value_size;
@@ -109,14 +109,14 @@ int toml_get(const char *text, size_t size, const char *const *path, const char 
         if (r < 0)
                 return r;
         if (!f.value_size)
-                return f.obstacle && strstr(f.why, "on one line") ? refuse(e, f.obstacle, f.why) : 0;
+                return f.obstacle && strstr(f.why, "inline table") ? refuse(e, f.obstacle, f.why) : 0;
         *ret = text + f.value;
         *ret_size = f.value_size;
         e->line = f.line;
         return 1;
 }
 
-/* "{}" and "{ }" */
+/* Matches "{}" and "{ }". */
 static bool is_empty_table(const char *v, size_t n) {
         size_t i = 1;
 
@@ -131,7 +131,7 @@ int toml_below(const char *text, size_t size, const char *const *path, struct to
 
         if (r < 0)
                 return r;
-        if (!f.below && f.obstacle && strstr(f.why, "on one line"))
+        if (!f.below && f.obstacle && strstr(f.why, "inline table"))
                 return refuse(e, f.obstacle, f.why);
         if (!f.below && f.value_size && !is_empty_table(text + f.value, f.value_size))
                 f.below = f.line;
@@ -156,12 +156,12 @@ int toml_get_string(const char *text, size_t size, const char *const *path, char
                 return r;
         if (n < 2 || (*v != '"' && *v != '\'') || v[n - 1] != *v || (n >= 6 && v[1] == *v) ||
             (*v == '"' && memchr(v, '\\', n)))
-                return refuse(e, 0, "the value is not a plain string on one line");
+                return refuse(e, 0, "the value is not a single-line string without escapes");
         *ret = strndup(v + 1, n - 2);
         return *ret ? 1 : -ENOMEM;
 }
 
-/* Passwords may be in it. */
+/* Wipes the old text, because it may contain passwords. */
 void toml_replace(char **text, size_t *size, char *with, size_t with_size) {
         secret_wipe(*text, *size);
         free(*text);
@@ -169,7 +169,7 @@ void toml_replace(char **text, size_t *size, char *with, size_t with_size) {
         *size = with_size;
 }
 
-/* `with` in place of text[begin..end) */
+/* Replaces text[begin..end) with `with`. */
 static int splice(char **text, size_t *size, size_t begin, size_t end, const char *with) {
         size_t n = strlen(with), rest = *size - end;
         char *out = malloc(begin + n + rest + 1);
@@ -220,7 +220,7 @@ static int put_key(FILE *f, const char *part) {
         return 0;
 }
 
-/* As the text has them: a file from Windows stays one. */
+/* Returns the line ending that the text uses, so that a CRLF file stays one. */
 static const char *line_end(const char *text, size_t size) {
         const char *s = memchr(text, '\n', size);
 
@@ -236,7 +236,7 @@ static int put_setting(FILE *f, const char *indent, const char *key, const char 
         return r;
 }
 
-/* In its table, the line after the table's name, two columns further in than that. */
+/* Inserts the setting on the line after its table's header, indented by two more columns. */
 static int add_to_table(char **text, size_t *size, const struct found *f, const char *const *path,
                         const char *value) {
         CLEANUP(freep) char *line = NULL;
@@ -295,7 +295,7 @@ int toml_set(char **text, size_t *size, const char *const *path, const char *val
                 return splice(text, size, f.value, f.value + f.value_size, value);
         }
         if (f.under)
-                return refuse(e, 0, "the setting is there as a table");
+                return refuse(e, 0, "the setting is defined as a table");
         if (f.obstacle)
                 return refuse(e, f.obstacle, f.why);
         if (f.table_end || path_length(path) == 1)

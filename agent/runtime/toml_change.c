@@ -3,10 +3,10 @@
 #include "agent/util/macros.h"
 #include <errno.h>
 
-/* A text that is written anew from pieces of the old one. */
+/* A new text that is assembled from pieces of the old one. */
 struct copy {
         const char *text;
-        size_t at; /* up to here it is written */
+        size_t at; /* the old text is copied up to this offset */
         FILE *f;
         char *out;
         size_t size;
@@ -19,7 +19,7 @@ static int copy_begin(struct copy *x, const char *text) {
         return x->f ? 0 : -ENOMEM;
 }
 
-/* `with` in place of text[begin..end) */
+/* Replaces text[begin..end) with `with`. */
 static void copy_replace(struct copy *x, size_t begin, size_t end, const char *with) {
         fwrite(x->text + x->at, 1, begin - x->at, x->f);
         fputs(with, x->f);
@@ -27,7 +27,7 @@ static void copy_replace(struct copy *x, size_t begin, size_t end, const char *w
         x->changed = true;
 }
 
-/* r < 0: nothing comes of it. */
+/* Finishes the copy and replaces the text. If r < 0, the copy is discarded. */
 static int copy_end(struct copy *x, int r, char **text, size_t *size) {
         if (r == 0)
                 fwrite(x->text + x->at, 1, *size - x->at, x->f);
@@ -41,7 +41,8 @@ static int copy_end(struct copy *x, int r, char **text, size_t *size) {
         return x->changed;
 }
 
-/* The part of the statement's key that is the path's last name, if it is that path or below; -1. */
+/* Returns the index of the key part that corresponds to the last component of `path`, if the statement is
+ * at or below that path. Otherwise returns -1. */
 static int part_of(const struct toml_statement *s, const struct toml_place *p, const char *const *path,
                    size_t n) {
         const struct toml_key *full = s->kind == TOML_PAIR ? &p->full : &s->key;
@@ -72,7 +73,8 @@ int toml_rename(char **text, size_t *size, const char *const *path, const char *
         return copy_end(&x, r, text, size);
 }
 
-/* What is between the quotes of a plain string; NULL for any other value. -ENOMEM by *ret_r. */
+/* Returns the content of a plain string without its quotes, or NULL for any other value. Sets *ret_r to
+ * -ENOMEM if out of memory. */
 static char *plain(const char *v, size_t n, int *ret_r) {
         char *s;
 
@@ -89,9 +91,9 @@ static size_t back_over_spaces(const char *text, size_t at) {
         return at;
 }
 
-/* An item goes with its comma; from a line of its own, with the whole line. `before` is where the item before
- * ends, or the bracket: when nothing follows, the comma there goes, too. */
-static void take_out(struct copy *x, size_t size, const struct toml_item *item, size_t before) {
+/* Removes an item with its comma, or the whole line if the item is alone on it. `before` is the end of the
+ * previous item or of the opening bracket. If no item follows, the comma there is removed too. */
+static void remove_item(struct copy *x, size_t size, const struct toml_item *item, size_t before) {
         const char *text = x->text;
         size_t begin = back_over_spaces(text, item->begin), end = item->end;
         bool first = text[begin - 1] == '\n', comma;
@@ -127,7 +129,7 @@ static int map_items(struct copy *x, size_t size, size_t begin, toml_map_fn map,
                 if (r < 0 || (other && !quoted))
                         return -ENOMEM;
                 if (have && !want)
-                        take_out(x, size, &item, before);
+                        remove_item(x, size, &item, before);
                 else if (quoted)
                         copy_replace(x, item.begin, item.end, quoted);
                 before = item.end;

@@ -3,8 +3,8 @@
 #include "agent/util/macros.h"
 #include <errno.h>
 
-/* Full names are compared as text: their parts end with a line break, which no key can have. In an array of
- * tables each element has names of its own, told apart by its number. */
+/* Full names are compared as strings. Each part ends with a newline, which no key can contain. Each
+ * element of an array of tables has its own names, which are distinguished by the element's number. */
 enum { FULL = TOML_MAX_DEPTH * (TOML_MAX_KEY + 16) };
 struct name {
         char *full;
@@ -37,7 +37,8 @@ static struct array *find_array(const struct names *x, const char *full) {
         return NULL;
 }
 
-/* Append the parts to `full`; last: the element of an array that the whole name stands for, too. */
+/* Appends the key's parts to `full`. With `last`, also appends the element number if the whole name is an
+ * array of tables. */
 static void append(const struct names *x, const struct toml_key *k, bool last, char full[FULL]) {
         size_t at = strlen(full);
 
@@ -50,7 +51,7 @@ static void append(const struct names *x, const struct toml_key *k, bool last, c
         }
 }
 
-/* Room for one more; a power of two is full. */
+/* Makes room for one more element. The array is full when n is a power of two. */
 static void *grow(void *v, size_t n, size_t size) {
         return n & (n - 1) ? v : realloc(v, (n ? 2 * n : 1) * size);
 }
@@ -93,22 +94,22 @@ static int compare(const void *a, const void *b) {
         return r ? r : (x->line > y->line) - (x->line < y->line);
 }
 
-static int refuse_twins(struct names *x, struct toml_error *e) {
-        const struct name *twin = NULL;
+static int reject_duplicates(struct names *x, struct toml_error *e) {
+        const struct name *duplicate = NULL;
 
         if (x->n)
                 qsort(x->v, x->n, sizeof *x->v, compare);
         for (size_t i = 1; i < x->n; i++)
-                if (!strcmp(x->v[i - 1].full, x->v[i].full) && (!twin || x->v[i].line < twin->line))
-                        twin = &x->v[i];
-        if (!twin)
+                if (!strcmp(x->v[i - 1].full, x->v[i].full) && (!duplicate || x->v[i].line < duplicate->line))
+                        duplicate = &x->v[i];
+        if (!duplicate)
                 return 0;
-        e->line = twin->line;
-        for (char *s = twin->full; *s; s++)
+        e->line = duplicate->line;
+        for (char *s = duplicate->full; *s; s++)
                 if (*s == '\n')
                         *s = s[1] ? '.' : '\0';
-        snprintf(e->what, sizeof e->what, "%.100s is there twice, first on line %u", twin->full,
-                 twin[-1].line);
+        snprintf(e->what, sizeof e->what, "%.100s is defined twice, first on line %u", duplicate->full,
+                 duplicate[-1].line);
         return -EINVAL;
 }
 
@@ -124,7 +125,7 @@ int toml_check(const char *text, size_t size, struct toml_error *e) {
                         *table = '\0';
                 snprintf(full, sizeof full, "%s", table);
                 if (strlen(full) + s.key.n * (TOML_MAX_KEY + 16) > sizeof full)
-                        continue; /* its depth is refused by who wants to change it */
+                        continue; /* too deep; the editing functions reject it */
                 append(&x, &s.key, false, full);
                 r = s.kind == TOML_ARRAY_TABLE ? add_array(&x, full) : add_name(&x, full, s.line);
                 if (r < 0)
@@ -132,5 +133,5 @@ int toml_check(const char *text, size_t size, struct toml_error *e) {
                 if (s.kind != TOML_PAIR)
                         append(&x, &s.key, true, table);
         }
-        return r < 0 ? r : refuse_twins(&x, e);
+        return r < 0 ? r : reject_duplicates(&x, e);
 }

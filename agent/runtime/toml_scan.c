@@ -44,11 +44,11 @@ static void comment(struct toml_cursor *c) {
                         c->at++;
 }
 
-/* Nothing but a comment may follow on the line. */
+/* Skips to the next line. Only a comment may follow on this one. */
 static int rest_of_line(struct toml_cursor *c, struct toml_error *e) {
         spaces(c);
         comment(c);
-        return line_break(c) || c->at == c->n ? 0 : bad(c, e, "something follows where the line should end");
+        return line_break(c) || c->at == c->n ? 0 : bad(c, e, "unexpected text before the end of the line");
 }
 
 static void blank(struct toml_cursor *c) {
@@ -58,7 +58,7 @@ static void blank(struct toml_cursor *c) {
         } while (line_break(c));
 }
 
-/* Over a string on one line; the quotes included. */
+/* Skips a single-line string, including its quotes. */
 static int short_string(struct toml_cursor *c, struct toml_error *e) {
         int quote = peek(c);
 
@@ -69,12 +69,12 @@ static int short_string(struct toml_cursor *c, struct toml_error *e) {
                         continue;
                 c->at++;
                 if (!strchr("btnfre/\"\\uUx", c->s[c->at]))
-                        return bad(c, e, "a string has a backslash that begins nothing; \\\\ stands for one");
+                        return bad(c, e, "invalid escape sequence in a string; write \\\\ for a backslash");
         }
-        return bad(c, e, "a string has no end");
+        return bad(c, e, "unterminated string");
 }
 
-/* Up to two quotes may stand before the three that end it. */
+/* Skips a multi-line string. Up to two quotes may precede the three closing quotes. */
 static int long_string(struct toml_cursor *c, const char *quotes, struct toml_error *e) {
         for (c->at += 3; c->at < c->n; c->at++) {
                 if (ahead(c, quotes)) {
@@ -87,7 +87,7 @@ static int long_string(struct toml_cursor *c, const char *quotes, struct toml_er
                         c->at++;
                 c->line += c->s[c->at] == '\n';
         }
-        return bad(c, e, "a string has no end");
+        return bad(c, e, "unterminated string");
 }
 
 static int string(struct toml_cursor *c, struct toml_error *e) {
@@ -98,8 +98,8 @@ static int string(struct toml_cursor *c, struct toml_error *e) {
         return short_string(c, e);
 }
 
-/* A quoted part of a key, its quotes taken off. Escapes other than of quotes and backslash are for names that
- * nobody gives a table. */
+/* Reads a quoted key part without its quotes. Only escaped quotes and backslashes are supported, because
+ * real table names need no others. */
 static int quoted_part(struct toml_cursor *c, char out[TOML_MAX_KEY], struct toml_error *e) {
         int quote = peek(c);
         size_t from = c->at + 1, n = 0;
@@ -108,9 +108,9 @@ static int quoted_part(struct toml_cursor *c, char out[TOML_MAX_KEY], struct tom
                 return -EINVAL;
         for (size_t i = from; i + 1 < c->at; i++) {
                 if (quote == '"' && c->s[i] == '\\' && ++i + 1 < c->at && c->s[i] != '"' && c->s[i] != '\\')
-                        return bad(c, e, "a key has an escape that is not read here");
+                        return bad(c, e, "unsupported escape sequence in a key");
                 if (n + 1 >= TOML_MAX_KEY || c->s[i] == '\0')
-                        return bad(c, e, "a key is too long, or has a NUL");
+                        return bad(c, e, "a key is too long or contains a NUL");
                 out[n++] = c->s[i];
         }
         out[n] = '\0';
@@ -126,7 +126,7 @@ static int bare_part(struct toml_cursor *c, char out[TOML_MAX_KEY], struct toml_
                 out[n++] = c->s[c->at++];
         }
         out[n] = '\0';
-        return n > 0 ? 0 : bad(c, e, "here should be a key");
+        return n > 0 ? 0 : bad(c, e, "expected a key");
 }
 
 static int key(struct toml_cursor *c, struct toml_key *ret, struct toml_error *e) {
@@ -149,7 +149,7 @@ static int key(struct toml_cursor *c, struct toml_key *ret, struct toml_error *e
         }
 }
 
-/* A number, a date, true or false. */
+/* Tests whether the value is a number, a date, true or false. */
 static bool is_scalar(const char *v, size_t n) {
         static const char *const words[] = { "true", "false", "inf", "nan" };
 
@@ -172,10 +172,11 @@ static int scalar(struct toml_cursor *c, struct toml_error *e) {
         while (c->at > from && (c->s[c->at - 1] == ' ' || c->s[c->at - 1] == '\t'))
                 c->at--;
         if (c->at == from)
-                return bad(c, e, "here should be a value");
+                return bad(c, e, "expected a value");
         return is_scalar(c->s + from, c->at - from)
                        ? 0
-                       : bad(c, e, "a value is neither a string in plain quotes nor a number, true or false");
+                       : bad(c, e,
+                             "invalid value: expected a string in straight quotes, a number, true or false");
 }
 
 static int value(struct toml_cursor *c, unsigned depth, struct toml_error *e);
@@ -191,7 +192,7 @@ static int array(struct toml_cursor *c, unsigned depth, struct toml_error *e) {
                 if (peek(c) == ',')
                         c->at++;
                 else if (peek(c) != ']')
-                        return bad(c, e, "an array has no end");
+                        return bad(c, e, "unterminated array: expected \",\" or \"]\"");
         }
 }
 
@@ -204,7 +205,7 @@ static int inline_table(struct toml_cursor *c, unsigned depth, struct toml_error
                 if (key(c, &k, e) < 0)
                         return -EINVAL;
                 if (peek(c) != '=')
-                        return bad(c, e, "in a table on one line, = is missing");
+                        return bad(c, e, "expected \"=\" in an inline table");
                 c->at++;
                 if (value(c, depth + 1, e) < 0)
                         return -EINVAL;
@@ -213,7 +214,7 @@ static int inline_table(struct toml_cursor *c, unsigned depth, struct toml_error
                         c->at++;
                         spaces(c);
                 } else if (peek(c) != '}')
-                        return bad(c, e, "a table on one line has no end");
+                        return bad(c, e, "unterminated inline table");
         }
         c->at++;
         return 0;
@@ -221,7 +222,7 @@ static int inline_table(struct toml_cursor *c, unsigned depth, struct toml_error
 
 static int value(struct toml_cursor *c, unsigned depth, struct toml_error *e) {
         if (depth > MAX_NESTING)
-                return bad(c, e, "values are nested too deep");
+                return bad(c, e, "values are nested too deeply");
         spaces(c);
         switch (peek(c)) {
         case '"':
@@ -244,7 +245,7 @@ static int header(struct toml_cursor *c, struct toml_statement *ret, struct toml
         if (key(c, &ret->key, e) < 0)
                 return -EINVAL;
         if (!ahead(c, twice ? "]]" : "]"))
-                return bad(c, e, "the name of a table has no end");
+                return bad(c, e, "unterminated table header");
         c->at += twice ? 2 : 1;
         return rest_of_line(c, e);
 }
@@ -255,7 +256,7 @@ static int pair(struct toml_cursor *c, struct toml_statement *ret, struct toml_e
                 return -EINVAL;
         ret->dotted = ret->key.n > 1;
         if (peek(c) != '=')
-                return bad(c, e, "here should be =");
+                return bad(c, e, "expected \"=\" after the key");
         c->at++;
         spaces(c);
         ret->value = c->at;

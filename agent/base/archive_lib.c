@@ -5,11 +5,11 @@
 
 int archive_lib_load(struct archive_lib *l, struct error *e) {
         if (!(l->handle = dlopen(SONAME, RTLD_NOW | RTLD_LOCAL)))
-                return error_set(e, EXIT_FAILED, "%s cannot be loaded (%s); install libarchive13", SONAME,
-                                 dlerror());
+                return error_set(e, EXIT_FAILED, "failed to load %s: %s. Install the package libarchive13",
+                                 SONAME, dlerror());
 #define LOAD(name)                                                                                           \
         if (!(l->name = (__typeof__(&(name)))dlsym(l->handle, #name)))                                       \
-                return error_set(e, EXIT_FAILED, SONAME " has no function " #name);
+                return error_set(e, EXIT_FAILED, SONAME " does not provide the function " #name);
         ARCHIVE_FUNCTIONS(LOAD)
 #undef LOAD
         return 0;

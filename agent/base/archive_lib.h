@@ -1,6 +1,6 @@
-/* libarchive, loaded when the first archive is read or made: the agent is the same program, and would pay for
- * the eleven libraries in memory and at each start. Others' archives are hostile input, and libarchive's
- * readers have been fuzzed for a decade. */
+/* The loader for libarchive. The library is loaded only when the first archive is read or written, because
+ * the agent is the same program and would otherwise pay for eleven libraries in memory and at every start.
+ * Archives from elsewhere are untrusted input, and libarchive's readers have been fuzzed for a decade. */
 #ifndef AGENT_BASE_ARCHIVE_LIB_H
 #define AGENT_BASE_ARCHIVE_LIB_H
 
@@ -8,7 +8,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 
-/* Its functions, by their own names. */
+/* The functions that triarch uses, under their original names. */
 #define ARCHIVE_FUNCTIONS(X)                                                                                 \
         X(archive_errno)                                                                                     \
         X(archive_error_string)                                                                              \
@@ -57,9 +57,9 @@ struct archive_lib {
 #undef ARCHIVE_MEMBER
 };
 
-/* *e says which package is missing. */
+/* Loads the library. On failure, *e names the missing package. */
 int archive_lib_load(struct archive_lib *l, struct error *e);
-/* After all that was made with it. */
+/* Unloads the library. Free all objects that it created first. */
 void archive_lib_unload(struct archive_lib *l);
 
 #endif

@@ -20,7 +20,7 @@ size_t clean_decode(const char *s, unsigned *ret_code) {
         return more + 1;
 }
 
-/* The bytes of the character at s, which is not the end. */
+/* Returns the length in bytes of the character at s, which must not be the terminating NUL. */
 static size_t next(const char *s, bool *ret_hidden) {
         static const struct {
                 unsigned first, last;

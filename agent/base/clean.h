@@ -1,7 +1,7 @@
-/* Text from elsewhere on its way to a terminal or a journal: names, reasons, files, what servers answer.
- * Hidden is what a terminal obeys or what makes a line read otherwise than it is: control characters (in
- * UTF-8 also U+0080 to U+009F), marks of direction, separators of lines, the byte order mark, and bytes that
- * are no UTF-8. Letters of every language stay. */
+/* The sanitizer for untrusted text (names, reasons, files, server responses) that goes to a terminal or
+ * the journal. It hides characters that a terminal interprets or that change how a line reads: control
+ * characters (in UTF-8 also U+0080 to U+009F), bidirectional marks, line separators, the byte order mark,
+ * and bytes that are not valid UTF-8. Letters of all languages are kept. */
 #ifndef AGENT_BASE_CLEAN_H
 #define AGENT_BASE_CLEAN_H
 
@@ -10,14 +10,15 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* The bytes of the character at s, and which one it is; 0: they are no UTF-8. */
+/* Decodes the character at s into *ret_code. Returns its length in bytes, or 0 if it is not valid UTF-8. */
 size_t clean_decode(const char *s, unsigned *ret_code);
-/* Print it with each hidden byte as \xNN. `lines`: but for line breaks and tabs. */
+/* Prints the text with each hidden byte as \xNN. If `lines` is set, line breaks and tabs are kept. */
 void clean_print(FILE *out, const char *text, int lines);
-/* As printf(), but one line, whatever the arguments hold, and its end. */
+/* Works like printf(), but prints exactly one line, whatever the arguments contain, and appends the
+ * newline. */
 void clean_line(FILE *out, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void clean_vline(FILE *out, const char *fmt, va_list ap) PRINTF_LIKE(2, 0);
-/* Each hidden byte becomes a blank, in place. */
+/* Replaces each hidden byte with a space, in place. */
 void clean_blank(char *text);
 
 #endif

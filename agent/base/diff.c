@@ -18,7 +18,7 @@ static const char *next_line(const char *s) {
         return s ? s + 1 : NULL;
 }
 
-/* Scrubs the text as a whole: the lines above a value tell whether it is a secret. */
+/* Scrubs the text as a whole, because the lines above a value determine whether it is a secret. */
 static char *without_secrets(const char *text) {
         char *shown;
         size_t size;
@@ -60,14 +60,14 @@ static void put(FILE *out, const char *indent, char sign, unsigned number, const
         putc('\n', out);
 }
 
-/* Of one text, without the common beginning and end. */
+/* The lines of one text, without the prefix and suffix that both texts share. */
 struct part {
-        const struct line *v; /* NULL: there is no line at all */
+        const struct line *v; /* NULL if the text has no lines */
         size_t n;
 };
 
-/* Longest common subsequence: cell (i, j) has the length for the lines from i and from j on. NULL: too many
- * lines, or none. */
+/* Computes the table of the longest common subsequence: cell (i, j) holds its length for the lines from i
+ * and from j on. Returns NULL if there are too many lines, or none. */
 static uint32_t *common(const struct part *a, const struct part *b) {
         size_t w = b->n + 1;
         uint32_t *lcs = NULL;

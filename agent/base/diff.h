@@ -1,13 +1,13 @@
-/* What a change of a text file does, for people: the lines that go ("-") and come ("+"), in their order, with
- * the line numbers of the old file. What scrub() takes for a secret is not shown. */
+/* A human-readable diff of two text files: the removed ("-") and added ("+") lines in order, each with its
+ * line number in its own file. Anything that scrub() considers a secret is masked. */
 #ifndef AGENT_BASE_DIFF_H
 #define AGENT_BASE_DIFF_H
 
 #include <stddef.h>
 #include <stdio.h>
 
-/* Both texts are NUL-terminated. Each line printed begins with `indent`. Cannot fail: texts too large to be
- * compared are shown as one block that goes and one that comes. */
+/* Prints the diff of two NUL-terminated texts. Each line begins with `indent`. Cannot fail: texts that are
+ * too large to compare are shown as one removed block and one added block. */
 void diff_print(FILE *out, const char *indent, const char *old, const char *new);
 
 #endif

@@ -1,4 +1,4 @@
-/* What runs against what the configuration gives, for people: path and both values. */
+/* The differences between running and rendered files, each with its path and both values. */
 #include "agent/base/differences.h"
 #include "agent/base/clean.h"
 #include "agent/base/yaml.h"
@@ -14,8 +14,8 @@ struct differences {
         bool kubelet; /* a KubeletConfiguration */
 };
 
-/* NULL: it is not there. */
-static void say(struct differences *d, const char *path, const char *runs, const char *wanted) {
+/* Records one difference. A NULL value means that the field is absent. */
+static void add_difference(struct differences *d, const char *path, const char *runs, const char *wanted) {
         struct tmpl_difference shown;
         char line[640];
         int n;
@@ -24,14 +24,14 @@ static void say(struct differences *d, const char *path, const char *runs, const
         tmpl_difference(runs ? runs : "", runs ? strlen(runs) : 0, wanted ? wanted : "",
                         wanted ? strlen(wanted) : 0, &shown);
         if (!runs)
-                n = snprintf(line, sizeof line, "\n\t\t%s: not there, would be `%s`", path, shown.b);
+                n = snprintf(line, sizeof line, "\n\t\t%s: is not set, would be `%s`", path, shown.b);
         else if (!wanted)
-                n = snprintf(line, sizeof line, "\n\t\t%s: is `%s`, would not be there", path, shown.a);
+                n = snprintf(line, sizeof line, "\n\t\t%s: is `%s`, would be removed", path, shown.a);
         else
                 n = snprintf(line, sizeof line, "\n\t\t%s: is `%s`, would be `%s`", path, shown.a, shown.b);
         if (n < 0 || d->used + (size_t)n >= d->size)
                 return;
-        clean_blank(line + strspn(line, "\n\t")); /* a value with a line break makes no line */
+        clean_blank(line + strspn(line, "\n\t")); /* a value must not start a new line */
         memcpy(d->out + d->used, line, (size_t)n + 1);
         d->used += (size_t)n;
 }
@@ -64,7 +64,7 @@ static void compare_maps(struct differences *d, const char *path, const struct y
         }
 }
 
-/* What makes two items of lists the same one: the flag of "--flag=value", the name of a volume. */
+/* Tells whether two list items correspond: by the flag of "--flag=value", or by the name of a volume. */
 static bool same_item(const struct ynode *a, const struct ynode *b) {
         const struct ynode *x = a, *y = b;
         size_t n, m;
@@ -82,7 +82,7 @@ static bool same_item(const struct ynode *a, const struct ynode *b) {
         return n == m && !strncmp(x->value, y->value, n);
 }
 
-/* A flag that is there twice has an item of its own each time. */
+/* Prefers an exact match, so that each occurrence of a repeated flag finds its own item. */
 static const struct ynode *find_item(const struct ynode *list, const struct ynode *item) {
         for (size_t i = 0; i < list->n; i++)
                 if (item->kind == YNODE_SCALAR && list->items[i]->kind == YNODE_SCALAR &&
@@ -109,8 +109,9 @@ static void compare_lists(struct differences *d, const char *path, const struct 
         }
 }
 
-/* What kubeadm writes into a KubeletConfiguration for a field that nobody has set, or leaves out, as its
- * version is. A number is a value, but for those of `logging`. */
+/* Tells whether the value is a placeholder for an unset KubeletConfiguration field. Depending on its
+ * version, kubeadm writes such a placeholder or omits the field. A number counts as a value, except for
+ * zeros under `logging`. */
 static bool is_unset(const char *path, const struct ynode *n) {
         static const char *const unset[] = { "", "~", "null", "0s" };
 
@@ -143,13 +144,13 @@ static void compare(struct differences *d, const char *path, const struct ynode 
         else if (is_filled_list(wanted) && !runs)
                 compare_lists(d, path, &no_items, wanted);
         else if (!runs || !wanted || runs->kind != wanted->kind)
-                say(d, path, text_of(runs), text_of(wanted));
+                add_difference(d, path, text_of(runs), text_of(wanted));
         else if (runs->kind == YNODE_MAP)
                 compare_maps(d, path, runs, wanted);
         else if (runs->kind == YNODE_LIST)
                 compare_lists(d, path, runs, wanted);
         else if (strcmp(runs->value, wanted->value) != 0)
-                say(d, path, text_of(runs), text_of(wanted));
+                add_difference(d, path, text_of(runs), text_of(wanted));
 }
 
 static bool is_kubelet(const struct ynode *root) {
@@ -177,17 +178,17 @@ int file_differences(const char *runs, size_t n_runs, const char *wanted, size_t
 
 #define FLAGS "KUBELET_KUBEADM_ARGS="
 
-/* The image of the sandbox is the runtime's business: the flag only kept it from being deleted. */
-static bool is_old_news(const char *flag) {
+/* The runtime chooses the sandbox image. This flag only protected the image from garbage collection. */
+static bool is_sandbox_image(const char *flag) {
         return !strncmp(flag, "--pod-infra-container-image=", 28);
 }
 
-/* Read from this very flag: it is what the rest was compared with. */
+/* The socket in the configuration was read from this flag, so the comparison already covers it. */
 static bool is_socket(const char *flag) {
         return !strncmp(flag, "--container-runtime-endpoint=", 29);
 }
 
-/* Cuts one line into words, at blanks that are in no quotes; the quotes around all of it are gone. */
+/* Splits a line into words at unquoted whitespace, after removing the quotes around the whole line. */
 static size_t cut_flags(char *line, char *v[], size_t n) {
         size_t size = strlen(line);
         bool quoted = false;
@@ -207,7 +208,7 @@ static size_t cut_flags(char *line, char *v[], size_t n) {
         return n;
 }
 
-/* A line that is no flags of kubeadm's counts as one. */
+/* Splits the file into flags. A line other than KUBELET_KUBEADM_ARGS counts as one flag. */
 static size_t split_file(char *text, char *v[]) {
         char *rest = NULL;
         size_t n = 0;
@@ -243,13 +244,13 @@ int flag_differences(const char *runs, const char *wanted, char *out, size_t siz
         for (size_t i = 0; i < n; i++) {
                 const char *other = find_flag(y, m, x[i]);
 
-                if (is_old_news(x[i]) || (!other && is_socket(x[i])))
+                if (is_sandbox_image(x[i]) || (!other && is_socket(x[i])))
                         continue;
                 if (!other || strcmp(x[i], other) != 0)
-                        say(&d, "KUBELET_KUBEADM_ARGS", x[i], other);
+                        add_difference(&d, "KUBELET_KUBEADM_ARGS", x[i], other);
         }
         for (size_t i = 0; i < m; i++)
-                if (!is_old_news(y[i]) && strncmp(y[i], "--node-ip=", 10) != 0 && !find_flag(x, n, y[i]))
-                        say(&d, "KUBELET_KUBEADM_ARGS", NULL, y[i]);
+                if (!is_sandbox_image(y[i]) && strncmp(y[i], "--node-ip=", 10) != 0 && !find_flag(x, n, y[i]))
+                        add_difference(&d, "KUBELET_KUBEADM_ARGS", NULL, y[i]);
         return d.found;
 }

@@ -1,17 +1,19 @@
-/* What a file of this machine has, and what the configuration gives, for people. Pure. */
+/* A human-readable comparison of a file on this machine with the file rendered from the configuration.
+ * Pure. */
 #ifndef AGENT_BASE_DIFFERENCES_H
 #define AGENT_BASE_DIFFERENCES_H
 
 #include <stddef.h>
 
-/* The differences of two YAML texts, a line each with path and both values; as many as `out` holds. How many
- * there are; -EINVAL: one is no YAML of the kind that config files are. The order of lists does not count,
- * nor in a KubeletConfiguration a field that is there without a value. */
+/* Describes the differences between two YAML texts in `out`, as many as fit: one line each, with the path
+ * and both values. Returns the total number of differences, or -EINVAL if a text is not a single valid
+ * configuration document. Ignores the order of lists and, in a KubeletConfiguration, fields that are
+ * present but unset. */
 int file_differences(const char *runs, size_t n_runs, const char *wanted, size_t n_wanted, char *out,
                      size_t size);
-/* The same of two kubeadm-flags.env. What an upgrade by kubeadm leaves as it was does not count: the image of
- * the sandbox, and the runtime's socket where newer versions have no flag. Nor does a missing --node-ip,
- * which neither kubeadm nor earlier versions gave. */
+/* Does the same for two kubeadm-flags.env files. Ignores the flags that a kubeadm upgrade leaves behind:
+ * the sandbox image, and the runtime's socket where newer versions have no such flag. Also ignores a
+ * missing --node-ip, which neither kubeadm nor older releases of triarch set. */
 int flag_differences(const char *runs, const char *wanted, char *out, size_t size);
 
 #endif

@@ -22,7 +22,7 @@ static bool is_digit(char c) {
         return c >= '0' && c <= '9';
 }
 
-static const struct unit *take_unit(const char **s) {
+static const struct unit *parse_unit(const char **s) {
         for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
                 size_t len = strlen(units[i].name);
 
@@ -34,7 +34,7 @@ static const struct unit *take_unit(const char **s) {
         return NULL;
 }
 
-static int take_digits(const char **s, uint64_t *value) {
+static int parse_digits(const char **s, uint64_t *value) {
         for (; is_digit(**s); ++*s)
                 if (__builtin_mul_overflow(*value, 10, value) ||
                     __builtin_add_overflow(*value, (uint64_t)(**s - '0'), value))
@@ -42,27 +42,27 @@ static int take_digits(const char **s, uint64_t *value) {
         return 0;
 }
 
-/* One "1.5h": the fraction is exact, or refused. */
-static int take_term(const char **s, uint64_t *sum_ns) {
+/* Parses one term such as "1.5h". Rejects a fraction that cannot be represented exactly. */
+static int parse_term(const char **s, uint64_t *sum_ns) {
         uint64_t whole = 0, fraction = 0, scale = 1;
         const char *start = *s, *dot;
         const struct unit *u;
         size_t digits;
         int r;
 
-        if ((r = take_digits(s, &whole)) < 0)
+        if ((r = parse_digits(s, &whole)) < 0)
                 return r;
         digits = (size_t)(*s - start);
         if (**s == '.') {
                 dot = ++*s;
-                if ((r = take_digits(s, &fraction)) < 0)
+                if ((r = parse_digits(s, &fraction)) < 0)
                         return r;
                 digits += (size_t)(*s - dot);
                 for (const char *p = dot; p < *s; p++)
                         if (__builtin_mul_overflow(scale, 10, &scale))
                                 return -ERANGE;
         }
-        u = take_unit(s);
+        u = parse_unit(s);
         if (!digits || !u)
                 return -EINVAL;
         if (__builtin_mul_overflow(whole, u->ns, &whole) ||
@@ -85,7 +85,7 @@ int duration_parse(const char *text, uint64_t *ret_us) {
         if (!strcmp(s, "0"))
                 s++;
         while (*s)
-                if ((r = take_term(&s, &ns)) < 0)
+                if ((r = parse_term(&s, &ns)) < 0)
                         return r;
         if ((minus && ns) || ns % 1000)
                 return -ERANGE;

@@ -1,4 +1,4 @@
-/* Durations as Go writes them, and so kubeadm: "250ms", "1h30m", "1.5s". Pure. */
+/* Durations in the format of Go and kubeadm: "250ms", "1h30m", "1.5s". Pure. */
 #ifndef AGENT_BASE_DURATION_H
 #define AGENT_BASE_DURATION_H
 
@@ -7,10 +7,10 @@
 
 enum { DURATION_SIZE = 32 };
 
-/* 0; -EINVAL: no duration (a number without a unit neither, but "0" is); -ERANGE: negative, finer than
- * a microsecond or more than 64 bits hold. */
+/* Parses a duration. Returns 0; -EINVAL if the text is not a duration (every number except "0" needs a
+ * unit); or -ERANGE if it is negative, finer than a microsecond or too large for 64 bits. */
 int duration_parse(const char *text, uint64_t *ret_us);
-/* The shortest text that duration_parse() reads back. */
+/* Writes the duration in the largest exact unit, so that duration_parse() returns the same value. */
 void duration_format(uint64_t us, char out[DURATION_SIZE]);
 
 #endif

@@ -10,7 +10,7 @@ static void hide_tokens(char *text) {
                 memset(text + (s - text) + PKI_TOKEN_ID + 1, '*', PKI_TOKEN_SECRET);
 }
 
-/* Of "https://USER:PASSWORD@HOST". */
+/* Masks the password in "https://USER:PASSWORD@HOST". */
 static void hide_passwords(char *text) {
         for (char *s = text; (s = strstr(s, "://"));) {
                 size_t host, user;
@@ -23,8 +23,7 @@ static void hide_passwords(char *text) {
         }
 }
 
-/* The private half of a key that snapshots are sealed to (pki/seal.h), given in the place of the public one.
- */
+/* Masks a private snapshot encryption key (pki/seal.h) that was given instead of the public key. */
 static void hide_keys(char *text) {
         for (char *s = text; (s = strstr(s, "open-"));) {
                 size_t n;
@@ -42,15 +41,16 @@ static void hide_secrets(char *text) {
         hide_passwords(text);
 }
 
-/* What was mistaken is in the message, or is the option that is blamed. */
-static void tell_lookalike(struct error *e) {
+/* Appends a hint if the invalid input, which is in the message or is the option's name, has a lookalike
+ * character. */
+static void add_lookalike_hint(struct error *e) {
         size_t n = strlen(e->message);
         char what[80];
 
         if (!strstr(e->message, "(U+") && !strstr(e->message, " a U+") &&
             (lookalike_find(e->message, n, what, sizeof what) ||
              lookalike_find(e->file, strlen(e->file), what, sizeof what)))
-                snprintf(e->message + n, sizeof e->message - n, " (%s; type it anew)", what);
+                snprintf(e->message + n, sizeof e->message - n, " (%s; retype it)", what);
 }
 
 static void PRINTF_LIKE(6, 0) fill(struct error *e, enum exit_status status, const char *file, unsigned line,
@@ -65,7 +65,7 @@ static void PRINTF_LIKE(6, 0) fill(struct error *e, enum exit_status status, con
         hide_secrets(e->file);
         hide_secrets(e->message);
         if (status == EXIT_INPUT)
-                tell_lookalike(e);
+                add_lookalike_hint(e);
 }
 
 int error_set(struct error *e, enum exit_status status, const char *fmt, ...) {
@@ -134,7 +134,7 @@ int error_print(const struct error *e) {
                 fprintf(stderr, "%u:", e->column);
         if (*e->file)
                 putc(' ', stderr);
-        clean_print(stderr, e->message, false); /* one line stays one line */
+        clean_print(stderr, e->message, false); /* keep the message on one line */
         putc('\n', stderr);
         return (int)e->status;
 }

@@ -90,7 +90,7 @@ static int read_field(json_t *v, const struct jread_field *f) {
         return -EBADMSG;
 }
 
-static bool is_later(const json_t *o) {
+static bool has_newer_format(const json_t *o) {
         const json_t *format = json_object_get(o, "format");
 
         return format && json_integer_value(format) != 1;
@@ -103,7 +103,7 @@ int jread_object(const json_t *o, const struct jread_field *fields, const char *
         if (!json_is_object(o))
                 return -EBADMSG;
         *bad = "format";
-        if (is_later(o))
+        if (has_newer_format(o))
                 return -EPROTO;
         for (const struct jread_field *f = fields; f->name; f++) {
                 json_t *v = json_object_get(o, f->name);

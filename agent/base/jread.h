@@ -1,7 +1,8 @@
-/* JSON objects read by a table: every field of the table present and of its type and within its bounds. What
- * is not in the table is passed over: a later release may have put it there, beside what this one knows. What
- * changes its meaning gets another "format": a number, none is 1. Pure; for files of our own and for what
- * peers send. jansson reads the text: small, strict on request, and with line and position in its errors. */
+/* A table-driven reader for JSON objects, for triarch's own files and for messages from peers. Every field
+ * in the table must be present, have the right type and be within its bounds. Other fields are ignored,
+ * because a newer release may have added them. An incompatible change requires a new "format" number; the
+ * default is 1. Pure. jansson parses the text: it is small, strict on request, and reports line and
+ * position in errors. */
 #ifndef AGENT_BASE_JREAD_H
 #define AGENT_BASE_JREAD_H
 
@@ -11,12 +12,12 @@
 #include <stdint.h>
 
 enum jread_type {
-        JREAD_STRING, /* char[size]: size - 1 bytes at most, no control characters */
-        JREAD_TEXT,   /* const char *: borrowed from the object; size bytes at most */
+        JREAD_STRING, /* char[size]: at most size - 1 bytes, no control characters */
+        JREAD_TEXT,   /* const char *, borrowed from the object; at most size bytes */
         JREAD_INT,    /* int64_t, min..max */
         JREAD_BOOL,   /* bool */
         JREAD_HEX,    /* uint8_t[size]: exactly that many bytes, lower case */
-        JREAD_ARRAY,  /* json_t *, borrowed; size elements at most */
+        JREAD_ARRAY,  /* json_t *, borrowed; at most size elements */
         JREAD_OBJECT, /* json_t *, borrowed */
 };
 struct jread_field { /* a table ends with a NULL name */
@@ -27,22 +28,24 @@ struct jread_field { /* a table ends with a NULL name */
         int64_t min, max;
 };
 
-/* 0; -EBADMSG with *ret_bad (may be NULL) naming the field at fault: borrowed from the table, "" when `o` is
- * no object; -EPROTO: of a format that only a later release knows. Targets are then undefined. */
+/* Reads the object into the targets. Returns 0; -EPROTO if the format needs a newer release; or -EBADMSG
+ * with the name of the invalid field in *ret_bad (borrowed from the table; "" if `o` is not an object).
+ * ret_bad may be NULL. After an error, the targets are undefined. */
 int jread_object(const json_t *o, const struct jread_field *fields, const char **ret_bad);
-/* One JSON document and nothing after it, no duplicate keys, no NUL in strings. NULL: malformed. */
+/* Parses exactly one JSON document. Returns NULL if it is malformed or has trailing data, duplicate keys
+ * or a NUL in a string. */
 json_t *jread_parse(const void *data, size_t size);
 
-/* From here on everything that the JSON library frees is wiped first: for programs that carry keys in it.
- * Process-wide; call before anything else of JSON. */
+/* Makes the JSON library wipe all memory that it frees, for programs that keep keys in JSON. Applies to
+ * the whole process; call it before any other JSON function. */
 void jread_wipe_on_free(void);
 
-/* Lower case; out has 2 * size + 1 bytes. */
+/* Encodes the data as lowercase hex. `out` must have room for 2 * size + 1 bytes. */
 void hex_encode(const void *data, size_t size, char *out);
-/* `text` must be 2 * size digits exactly, lower case. 0 or -EBADMSG. */
+/* Decodes exactly 2 * size lowercase hex digits. Returns 0 or -EBADMSG. */
 int hex_decode(const char *text, void *out, size_t size);
 
-/* A string of the object; "" where there is none. */
+/* Returns the string under `key`, or "" if there is none. */
 static inline const char *json_text(const json_t *o, const char *key) {
         const char *s = json_string_value(json_object_get(o, key));
 

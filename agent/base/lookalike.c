@@ -1,8 +1,8 @@
 #include "agent/base/lookalike.h"
 #include "agent/base/clean.h"
 
-/* What somebody meant with this character; 0: itself. */
-static char meant(unsigned code) {
+/* Returns the ASCII character that this code point resembles, or 0. */
+static char ascii_equivalent(unsigned code) {
         static const struct {
                 unsigned first, last;
                 char ascii;
@@ -15,7 +15,7 @@ static char meant(unsigned code) {
                 { 0xfe63, 0xfe63, '-' },  { 0xfeff, 0xfeff, ' ' },
         };
 
-        if (code >= 0xff01 && code <= 0xff5e) /* the full-width forms, in ASCII's order */
+        if (code >= 0xff01 && code <= 0xff5e) /* the full-width forms, in ASCII order */
                 return (char)(code - 0xff01 + '!');
         for (size_t i = 0; i < ARRAY_SIZE(others); i++)
                 if (code >= others[i].first && code <= others[i].last)
@@ -23,8 +23,8 @@ static char meant(unsigned code) {
         return 0;
 }
 
-/* Does the character at s end before `end`? The text need not. */
-static bool is_whole(const char *s, const char *end) {
+/* Tells whether the character at s is complete before `end`. The text may not be NUL-terminated. */
+static bool is_complete(const char *s, const char *end) {
         unsigned char c = (unsigned char)*s;
 
         return end - s >= (c < 0x80 ? 1 : c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : 2);
@@ -33,16 +33,17 @@ static bool is_whole(const char *s, const char *end) {
 bool lookalike_find(const char *text, size_t size, char *out, size_t out_size) {
         size_t n;
 
-        for (const char *s = text; s < text + size && *s && is_whole(s, text + size); s += n) {
+        for (const char *s = text; s < text + size && *s && is_complete(s, text + size); s += n) {
                 unsigned code;
                 char ascii;
 
                 n = clean_decode(s, &code);
-                ascii = n ? meant(code) : 0;
+                ascii = n ? ascii_equivalent(code) : 0;
                 if (ascii == ' ')
-                        snprintf(out, out_size, "there is a U+%04X, which only looks like a blank", code);
+                        snprintf(out, out_size,
+                                 "the text contains a U+%04X character, which only looks like a space", code);
                 else if (ascii)
-                        snprintf(out, out_size, "\"%.*s\" (U+%04X) is no %c%c%c", (int)n, s, code,
+                        snprintf(out, out_size, "\"%.*s\" (U+%04X) only looks like %c%c%c", (int)n, s, code,
                                  ascii == '"' ? '\'' : '"', ascii, ascii == '"' ? '\'' : '"');
                 if (ascii)
                         return true;

@@ -1,11 +1,11 @@
-/* The clock that nobody sets: for deadlines of commands and services that block. */
+/* The monotonic clock, for the deadlines of blocking commands and services. */
 #ifndef AGENT_BASE_MONOTONIC_H
 #define AGENT_BASE_MONOTONIC_H
 
 #include <stdint.h>
 #include <time.h>
 
-/* CLOCK_MONOTONIC, microseconds. */
+/* Returns CLOCK_MONOTONIC in microseconds. */
 static inline int64_t monotonic_us(void) {
         struct timespec t;
 

@@ -5,8 +5,8 @@
 #include <getopt.h>
 
 enum {
-        LONG_BASE = 256,  /* getopt's value of option i is LONG_BASE + i: clear of every letter */
-        VERBOSE_MAX = 99, /* kubeadm and kubectl take 10 */
+        LONG_BASE = 256,  /* getopt returns LONG_BASE + i for option i, above all letters */
+        VERBOSE_MAX = 99, /* kubeadm and kubectl use up to 10 */
 };
 
 struct raw_common {
@@ -15,7 +15,7 @@ struct raw_common {
 };
 
 struct parser {
-        struct opt *all; /* the command's options, then the common ones; ended by a NULL name */
+        struct opt *all; /* the command's options, then the common ones; terminated by a NULL name */
         struct option *longs;
         char *shorts;
 };
@@ -36,11 +36,12 @@ static bool has_name(const struct opt *table, const char *name) {
 static int parser_init(struct parser *p, const struct opt *table, struct raw_common *raw) {
         const struct opt common[] = {
                 { "root", 0, OPT_STRING, &raw->root, "DIR",
-                  "work on the tree under DIR and start no service" },
-                { "rootfs", 0, OPT_STRING, &raw->root, "DIR", "the same" },
-                { "output", 'o', OPT_STRING, &raw->output, "FORMAT", "text (default) or json" },
-                { "v", 'v', OPT_STRING, &raw->verbose, "N", "say more, 0 to 10" },
-                { "help", 'h', OPT_FLAG, &raw->help, NULL, "print this" },
+                  "operate on the directory tree under DIR and do not start services" },
+                { "rootfs", 0, OPT_STRING, &raw->root, "DIR", "alias for --root" },
+                { "output", 'o', OPT_STRING, &raw->output, "FORMAT",
+                  "output format: text (default) or json" },
+                { "v", 'v', OPT_STRING, &raw->verbose, "N", "log verbosity, 0 to 10" },
+                { "help", 'h', OPT_FLAG, &raw->help, NULL, "show this help" },
         };
         size_t n = 0, m, shorts = 0;
 
@@ -55,13 +56,13 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
         if (n)
                 memcpy(p->all, table, n * sizeof *table);
         for (size_t i = 0; i < ARRAY_SIZE(common); i++)
-                if (!has_name(table, common[i].name)) /* its own of that name goes first */
+                if (!has_name(table, common[i].name)) /* the command's own option takes precedence */
                         p->all[m++] = common[i];
-        p->shorts[shorts++] = ':'; /* a missing value is told apart from an unknown option */
+        p->shorts[shorts++] = ':'; /* distinguish a missing value from an unknown option */
         for (int i = 0; p->all[i].name; i++) {
                 const struct opt *o = &p->all[i];
 
-                /* Flags may say =true or =false, as kubeadm's. */
+                /* Flags accept =true and =false, as in kubeadm. */
                 p->longs[i] = (struct option){ o->name, o->type == OPT_FLAG ? 2 : 1, NULL, LONG_BASE + i };
                 if (!o->short_name)
                         continue;
@@ -99,11 +100,12 @@ static int unknown_option(const struct parser *p, const char *command, const cha
                 }
         }
         if (best)
-                return error_at(e, name, 0, 0, "unknown option; did you mean --%s?", best);
-        return error_at(e, name, 0, 0, "unknown option; `triarch %s --help` lists them", command);
+                return error_at(e, name, 0, 0, "unknown option. Did you mean --%s?", best);
+        return error_at(e, name, 0, 0, "unknown option. Run `triarch %s --help` to list the options",
+                        command);
 }
 
-/* "a" and then "b" is "a,b", behind what was joined before. */
+/* Appends a repeated value: "a" and then "b" give "a,b", stored after the lists that were joined earlier. */
 static int add_to_list(const struct opt *o, const char *value, struct common *c, struct error *e) {
         const char **target = o->target;
         size_t used = c->lists_used;
@@ -118,7 +120,8 @@ static int add_to_list(const struct opt *o, const char *value, struct common *c,
                 char name[64];
 
                 snprintf(name, sizeof name, "--%s", o->name);
-                return error_at(e, name, 0, 0, "the values are too long; put them into the file of --config");
+                return error_at(e, name, 0, 0,
+                                "the values are too long. Put them in a configuration file and use --config");
         }
         *target = c->lists + used;
         c->lists_used += (size_t)n + 1;
@@ -136,7 +139,7 @@ static int store(const struct opt *o, const char *value, struct common *c, struc
         }
         if (value && strcmp(value, "true") != 0 && strcmp(value, "false") != 0) {
                 snprintf(name, sizeof name, "--%s", o->name);
-                return error_at(e, name, 0, 0, "\"%s\" is neither true nor false", value);
+                return error_at(e, name, 0, 0, "invalid value \"%s\": expected true or false", value);
         }
         *(bool *)o->target = !value || !strcmp(value, "true");
         return 0;
@@ -149,22 +152,22 @@ static const struct opt *find_short(const struct parser *p, int letter) {
         return NULL;
 }
 
-/* getopt_long takes unique beginnings of a name for the name; a script that relies on that would break
- * with the next option. `word` is what was written. */
+/* Detects an abbreviated name. getopt_long accepts any unique prefix, but a script that relies on one
+ * would break when a new option is added. `word` is the argument as written. */
 static bool is_abbreviated(const struct opt *o, const char *word) {
         size_t len = strcspn(word + 2, "=");
 
         return strncmp(word, "--", 2) != 0 || strlen(o->name) != len || strncmp(word + 2, o->name, len) != 0;
 }
 
-static int take_one(const struct parser *p, int c, char **argv, struct common *common, struct error *e) {
+static int parse_option(const struct parser *p, int c, char **argv, struct common *common, struct error *e) {
         const char *word = argv[optind - 1];
         char letter[] = { '-', (char)optopt, 0 };
 
         if (c == ':') {
                 const char *name = optopt < LONG_BASE ? letter : word;
 
-                return error_at(e, name, 0, 0, "a value is missing");
+                return error_at(e, name, 0, 0, "this option requires a value");
         }
         if (c == '?')
                 return unknown_option(p, argv[0], optopt > 0 && optopt < LONG_BASE ? letter : word, e);
@@ -178,30 +181,32 @@ static int take_one(const struct parser *p, int c, char **argv, struct common *c
         return store(&p->all[c - LONG_BASE], optarg, common, e);
 }
 
-static int take_root(const char *root, struct common *c, struct error *e) {
+static int parse_root(const char *root, struct common *c, struct error *e) {
         size_t len;
 
         if (!root)
                 return 0;
         if (!realpath(root, c->root))
-                return error_at(e, "--root", 0, 0, "%s: %s; it must be a directory", root, strerror(errno));
+                return error_at(e, "--root", 0, 0, "failed to resolve %s: %s. Specify an existing directory",
+                                root, strerror(errno));
         len = strlen(c->root);
         if (len == 1)
                 c->root[0] = 0;
         return 0;
 }
 
-static int take_common(const struct raw_common *raw, struct common *c, struct error *e) {
+static int parse_common(const struct raw_common *raw, struct common *c, struct error *e) {
         uint64_t verbose = 0;
 
         if (raw->output && strcmp(raw->output, "text") != 0 && strcmp(raw->output, "json") != 0)
-                return error_at(e, "--output", 0, 0, "\"%s\" is neither text nor json", raw->output);
+                return error_at(e, "--output", 0, 0, "invalid output format \"%s\": expected text or json",
+                                raw->output);
         c->json = raw->output && !strcmp(raw->output, "json");
         if (raw->verbose && !decimal_parse(raw->verbose, 0, VERBOSE_MAX, &verbose))
-                return error_at(e, "-v", 0, 0, "\"%s\" is not a number from 0 to %d", raw->verbose,
-                                VERBOSE_MAX);
+                return error_at(e, "-v", 0, 0, "invalid verbosity \"%s\": expected a number from 0 to %d",
+                                raw->verbose, VERBOSE_MAX);
         c->verbose = (unsigned)verbose;
-        return take_root(raw->root, c, e);
+        return parse_root(raw->root, c, e);
 }
 
 int opt_parse(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
@@ -215,16 +220,16 @@ int opt_parse(int argc, char **argv, const char *usage, const struct opt *table,
                 error_set(e, EXIT_FAILED, "out of memory");
                 return -ENOMEM;
         }
-        optind = 0; /* glibc: start anew, also after an earlier call */
+        optind = 0; /* glibc: reset the state of an earlier call */
         opterr = 0;
         while ((o = getopt_long(argc, argv, p.shorts, p.longs, NULL)) != -1)
-                if ((r = take_one(&p, o, argv, c, e)) < 0)
+                if ((r = parse_option(&p, o, argv, c, e)) < 0)
                         return r;
         if (raw.help) {
                 print_help(usage, &p);
                 return 1;
         }
-        if ((r = take_common(&raw, c, e)) < 0)
+        if ((r = parse_common(&raw, c, e)) < 0)
                 return r;
         c->args = argv + optind;
         c->n_args = argc - optind;
@@ -233,10 +238,10 @@ int opt_parse(int argc, char **argv, const char *usage, const struct opt *table,
 
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e) {
         if (without & OPT_NO_JSON && c->json)
-                return error_set(e, EXIT_INPUT, "%s has no JSON output", name);
+                return error_set(e, EXIT_INPUT, "%s does not support JSON output", name);
         if (without & OPT_NO_ROOT && *c->root)
-                return error_set(e, EXIT_INPUT, "%s works on the running machine: --root is not for it",
-                                 name);
+                return error_set(e, EXIT_INPUT,
+                                 "%s does not support --root: it operates on the running machine", name);
         return 0;
 }
 

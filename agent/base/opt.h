@@ -1,4 +1,4 @@
-/* Command line: a table of options per command, one parser (over getopt_long). */
+/* The command line parser, based on getopt_long. Each command has a table of options. */
 #ifndef AGENT_BASE_OPT_H
 #define AGENT_BASE_OPT_H
 
@@ -7,8 +7,8 @@
 
 enum opt_type {
         OPT_FLAG,   /* bool */
-        OPT_STRING, /* const char *, borrowed from argv; repeated: last wins */
-        OPT_LIST,   /* the same, "a,b"; repeated: all of them, joined in struct common */
+        OPT_STRING, /* const char *, borrowed from argv; if repeated, the last one wins */
+        OPT_LIST,   /* the same, "a,b"; repeated values are joined in struct common */
 };
 
 struct opt {
@@ -20,31 +20,33 @@ struct opt {
         const char *help;
 };
 
-/* Options of every command; one of the command's own with the same name takes its place, the letter included.
- */
+/* The options that all commands share. A command's own option with the same name replaces the common one,
+ * including its short name. */
 enum opt_without { OPT_NO_JSON = 1, OPT_NO_ROOT = 2 };
 struct common {
-        char root[PATH_MAX]; /* "" or DIR of --root / --rootfs: absolute, links resolved, no final slash */
+        char root[PATH_MAX]; /* "" or the DIR of --root / --rootfs: absolute, resolved, no trailing slash */
         bool json;           /* -o json */
         unsigned verbose;    /* -v N */
-        char lists[16384];   /* values of OPT_LIST that were given more than once */
+        char lists[16384];   /* storage for the joined values of repeated OPT_LIST options */
         size_t lists_used;
-        char **args; /* the arguments that belong to no option, in their order; argv's own */
+        char **args; /* the positional arguments, in order; borrowed from argv */
         int n_args;
-        unsigned without; /* for opt_parse_only(): the enum opt_without that the command does not take */
+        unsigned without; /* for opt_parse_only(): the enum opt_without flags of the command */
 };
 
-/* Overwrites *c. Names are taken in full only; a flag also as --NAME=true or =false. Parse argv[1..] by
- * `table` (ended by a NULL name) and the common options. `usage` is printed for --help. 0; 1: help was
- * printed, exit 0; -EINVAL with *e (EXIT_INPUT: unknown option, missing value). */
+/* Parses argv[1..] with `table` (terminated by a NULL name) and the common options, and overwrites *c.
+ * Abbreviated names are rejected. A flag may also be written as --NAME=true or --NAME=false. --help prints
+ * `usage`. Returns 0; 1 if help was printed and the program should exit with 0; or -EINVAL with *e
+ * (EXIT_INPUT) for an unknown option or a missing value. */
 int opt_parse(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
               struct error *e);
 
-/* For a command that takes options alone, and of the common ones not those in c->without, which is set
- * before. As opt_parse(). */
+/* Works like opt_parse(), but rejects positional arguments and the common options in c->without, which the
+ * caller sets first. */
 int opt_parse_only(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
                    struct error *e);
-/* What the command `name` does not take of *c. 0, or -EINVAL with *e (EXIT_INPUT). */
+/* Rejects the common options in *c that the command `name` does not support. Returns 0, or -EINVAL with *e
+ * (EXIT_INPUT). */
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e);
 
 #endif

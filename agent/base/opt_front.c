@@ -6,7 +6,8 @@ static bool is_flag(const char *word) {
         return !strcmp(word, "--help") || !strcmp(word, "-h") || !strcmp(word, "--version");
 }
 
-/* How many words the option takes: "--root DIR" two, "--root=DIR" and "-v5" one. 0: not one of them. */
+/* Returns the number of words in a common option: two for "--root DIR", one for "--root=DIR" and "-v5".
+ * Returns 0 for any other option. */
 static int words_of(const char *word) {
         static const char *const names[] = { "--root", "--rootfs", "--output", "--v", "-o", "-v" };
 
@@ -21,18 +22,18 @@ static int words_of(const char *word) {
         return 0;
 }
 
-/* The options before the command: argv[1] to argv[*ret_end - 1]. */
+/* Finds the command. The options before it are argv[1] to argv[*ret_end - 1]. */
 static int find_command(int argc, char **argv, int *ret_end, struct error *e) {
         int i = 1, n;
 
         for (; i < argc && argv[i][0] == '-' && !is_flag(argv[i]); i += n) {
                 n = words_of(argv[i]);
                 if (!n)
-                        return error_at(e, argv[i], 0, 0,
-                                        "is no option of every command; write it behind the command, or see "
-                                        "`triarch --help`");
+                        return error_at(
+                                e, argv[i], 0, 0,
+                                "not a global option. Put it after the command, or see `triarch --help`");
                 if (i + n > argc)
-                        return error_at(e, argv[i], 0, 0, "a value is missing");
+                        return error_at(e, argv[i], 0, 0, "this option requires a value");
         }
         *ret_end = i;
         return 0;

@@ -1,5 +1,4 @@
-/* The ports of a control plane. Each stands here, and in templates/ where the file of its program names it.
- */
+/* The ports of a control plane. A port also appears in templates/ if a component's file contains it. */
 #ifndef AGENT_BASE_PORTS_H
 #define AGENT_BASE_PORTS_H
 
@@ -14,11 +13,11 @@
 #define PORT_FLANNEL_VXLAN       8472 /* UDP, like the next two: flannel's defaults */
 #define PORT_FLANNEL_WIREGUARD   51820
 #define PORT_FLANNEL_WIREGUARD_6 51821 /* its tunnel over IPv6 */
-#define PORT_CHRONY              323   /* chronyd's commands, UDP */
+#define PORT_CHRONY              323   /* chronyd's command port, UDP */
 #define PORT_ENROLL              7644  /* default of enrollPort */
-#define PORT_METRICS             7645  /* the agent's, on the loopback: default of metrics */
+#define PORT_METRICS             7645  /* default of metrics: the agent's loopback port */
 
-/* In a text: "https://[::1]:" PORT_TEXT(PORT_ETCD_CLIENTS) */
+/* Converts a port to a string literal: "https://[::1]:" PORT_TEXT(PORT_ETCD_CLIENTS) */
 #define PORT_TEXT(port)  PORT_TEXT_(port)
 #define PORT_TEXT_(port) #port
 

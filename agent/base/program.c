@@ -13,7 +13,7 @@
 
 extern char **environ;
 
-/* Its number, or negative errno. */
+/* Returns the process ID, or a negative errno. */
 static pid_t start(const char *const argv[], int out) {
         posix_spawn_file_actions_t actions;
         pid_t pid = 0;
@@ -29,7 +29,7 @@ static pid_t start(const char *const argv[], int out) {
         return r ? -r : pid;
 }
 
-/* To its end, or until the time is over. */
+/* Reads until the end of the output or the deadline. */
 static int collect(int fd, int64_t end_us, char *out, size_t size) {
         char rest[512];
         size_t used = 0;
@@ -68,7 +68,7 @@ int program_output(const char *const argv[], unsigned timeout_ms, char *out, siz
         close(fds[0]);
         if (pid <= 0)
                 return r;
-        kill(pid, SIGKILL); /* who has closed its output has said everything */
+        kill(pid, SIGKILL); /* its output is complete, or it has timed out */
         while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
                 ;
         return r;

@@ -1,4 +1,4 @@
-/* The real path of a file on the tree that --root names. */
+/* Helpers for paths in the directory tree that --root names. */
 #ifndef AGENT_BASE_ROOTPATH_H
 #define AGENT_BASE_ROOTPATH_H
 
@@ -8,21 +8,21 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* out = root + path; -ENAMETOOLONG. */
+/* Sets out to root + path. Returns 0 or -ENAMETOOLONG. */
 static inline int root_path(char out[PATH_MAX], const char *root, const char *path) {
         int n = snprintf(out, PATH_MAX, "%s%s", root, path);
 
         return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-/* out = root + dir + "/" + file; -ENAMETOOLONG. */
+/* Sets out to root + dir + "/" + file. Returns 0 or -ENAMETOOLONG. */
 static inline int root_path_below(char out[PATH_MAX], const char *root, const char *dir, const char *file) {
         int n = snprintf(out, PATH_MAX, "%s%s/%s", root, dir, file);
 
         return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-/* Is there anything? */
+/* Tells whether the path exists. */
 static inline bool root_has(const char *root, const char *path) {
         char real[PATH_MAX];
 

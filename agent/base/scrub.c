@@ -8,8 +8,8 @@
 #include <strings.h>
 
 enum {
-        COLOUR = 16,    /* no longer is the code of one */
-        USER_MAX = 256, /* name and password without a scheme */
+        COLOR_MAX = 16, /* maximum length of a color escape sequence */
+        USER_MAX = 256, /* maximum length of user:password without a scheme */
 };
 
 typedef size_t (*rule_fn)(struct text rest, struct text before, size_t *keep); /* scrub_priv.h */
@@ -30,7 +30,8 @@ bool scrub_is_word(char c) {
         return isalnum((unsigned char)c) || c == '_' || c == '-';
 }
 
-/* The "n" of "\n" is no word, nor is the "m" that ends a terminal's colour. */
+/* Tells whether `before` ends in a word character. The "n" of "\n" does not count, nor does the "m" that
+ * ends a color escape sequence. */
 bool scrub_after_word(struct text before) {
         size_t at = before.n;
 
@@ -40,7 +41,7 @@ bool scrub_after_word(struct text before) {
                 return false;
         if (before.v[at - 1] != 'm')
                 return true;
-        for (at--; at > 0 && before.n - at < COLOUR && scrub_in("0123456789;", before.v[at - 1]); at--)
+        for (at--; at > 0 && before.n - at < COLOR_MAX && scrub_in("0123456789;", before.v[at - 1]); at--)
                 ;
         return at == 0 || before.v[at - 1] != '[';
 }
@@ -113,7 +114,7 @@ static size_t authorization(struct text t, struct text before, size_t *keep) {
         return scheme + scrub_run((struct text){ t.v + scheme, t.n - scheme }, is_credential);
 }
 
-/* A password may have a backslash (before it the domain), a slash and an at sign. */
+/* A password may contain a backslash (after a domain), a slash and an at sign. */
 static bool is_userinfo(char c) {
         return !isspace((unsigned char)c) && !scrub_in("\"'<>", c);
 }
@@ -135,7 +136,7 @@ static size_t url_user(struct text t, struct text before, size_t *keep) {
         if (!scrub_ends(before, "://"))
                 return 0;
         n = scrub_run(t, is_userinfo);
-        if ((next = memmem(t.v, n, "://", 3))) { /* of a list */
+        if ((next = memmem(t.v, n, "://", 3))) { /* the next URL of a list */
                 const char *comma = memrchr(t.v, ',', (size_t)(next - t.v));
 
                 n = (size_t)((comma ? comma : next) - t.v);
@@ -152,7 +153,7 @@ static bool is_user(char c) {
         return scrub_is_word(c) || c == '.' || c == '\\';
 }
 
-/* "user:password@proxy:3128". An image's "name:tag@sha256:..." is none. */
+/* Matches "user:password@proxy:3128", but not an image reference such as "name:tag@sha256:...". */
 static size_t plain_user(struct text t, struct text before, size_t *keep) {
         struct text rest = { t.v, t.n < USER_MAX ? t.n : USER_MAX };
         size_t user = scrub_after_word(before) || scrub_ends(before, "://") ? 0 : scrub_run(rest, is_user);
@@ -169,7 +170,7 @@ static size_t plain_user(struct text t, struct text before, size_t *keep) {
         return (size_t)(at - t.v);
 }
 
-/* ---- the pass ---- */
+/* ---- applying the rules ---- */
 
 static const rule_fn rules[] = { scrub_pem_key,      scrub_base64_key, token,    web_token,
                                  scrub_hex_key,      authorization,    url_user, scrub_named_value,

@@ -1,12 +1,12 @@
-/* Private keys, in PEM, in base64 of that and in hexadecimal digits. */
+/* The rules for private keys in PEM, in base64-encoded PEM and in hexadecimal. */
 #include "agent/base/scrub_priv.h"
 #include "agent/util/macros.h"
 #include <ctype.h>
 #include <stdint.h>
 
 enum {
-        PEM_BEGIN = 512,   /* in base64 the kind of a key stands in front of that */
-        KEY_LINE_MIN = 16, /* what is shorter is no line of a key, but for the last */
+        PEM_BEGIN = 512,   /* in base64, the key type appears within this many bytes */
+        KEY_LINE_MIN = 16, /* only the last line of a key can be shorter */
 };
 
 size_t scrub_pem_key(struct text t, struct text before, size_t *keep) {
@@ -19,7 +19,7 @@ size_t scrub_pem_key(struct text t, struct text before, size_t *keep) {
                 return 0;
         end = memmem(t.v, t.n, "-----END ", 9);
         if (!end || !(line_end = memmem(end + 9, t.n - (size_t)(end + 9 - t.v), "-----", 5)))
-                return t.n; /* cut short: all that is left of it */
+                return t.n; /* a truncated key: remove the rest of the text */
         return (size_t)(line_end + 5 - t.v);
 }
 
@@ -31,14 +31,15 @@ static bool is_indentation(char c) {
         return isspace((unsigned char)c) || c == '#';
 }
 
-/* A line break, also as JSON has it, and the indentation after it. */
+/* Returns the length of a line break, literal or escaped as in JSON, plus the indentation after it. */
 static size_t line_break(struct text t) {
         size_t n = scrub_starts(t, "\r\n") ? 2 : scrub_starts(t, "\n") ? 1 : scrub_starts(t, "\\n") ? 2 : 0;
 
         return n ? n + scrub_run((struct text){ t.v + n, t.n - n }, is_indentation) : 0;
 }
 
-/* base64(1) breaks its lines: what follows belongs to it for as long as the lines have nothing else. */
+/* Returns the length of a base64 text. base64(1) wraps its output, so the text continues for as long as
+ * the following lines contain only base64. */
 static size_t base64_run(struct text t) {
         size_t n = scrub_run(t, is_base64), skip, more;
 
@@ -53,12 +54,12 @@ static size_t base64_run(struct text t) {
         return n;
 }
 
-/* Wherever the lines are broken. */
+/* Searches for `s` across line breaks. */
 static bool has_base64(struct text t, const char *s) {
         for (size_t from = 0; from < t.n; from++) {
                 size_t k = 0;
 
-                if (t.v[from] != s[0]) /* from each blank of a long indentation it would go to its end */
+                if (t.v[from] != s[0]) /* avoids rescanning a long indentation from each space */
                         continue;
                 for (size_t at = from; at < t.n && s[k] && (t.v[at] == s[k] || !is_base64(t.v[at])); at++)
                         k += t.v[at] == s[k];
@@ -68,7 +69,7 @@ static bool has_base64(struct text t, const char *s) {
         return false;
 }
 
-/* "LS0tLS1CRUdJTi" is "-----BEGIN". Of what stands in its first line. */
+/* Matches a base64-encoded private key by its PEM header. "LS0tLS1CRUdJTi" is "-----BEGIN". */
 size_t scrub_base64_key(struct text t, struct text before, size_t *keep) {
         struct text head = { t.v, t.n < PEM_BEGIN ? t.n : PEM_BEGIN };
 
@@ -77,14 +78,14 @@ size_t scrub_base64_key(struct text t, struct text before, size_t *keep) {
         if (!scrub_starts(t, "LS0tLS1CRUdJTi"))
                 return 0;
         head.n = base64_run(head);
-        /* "PRIVATE KEY" at each of the three offsets that base64 knows */
+        /* "PRIVATE KEY" at each of the three possible base64 alignments */
         return has_base64(head, "UFJJVkFURSBLRV") || has_base64(head, "BSSVZBVEUgS0VZ") ||
                                has_base64(head, "QUklWQVRFIEtFW")
                        ? base64_run(t)
                        : 0;
 }
 
-/* How much of base64 the line has that ends at `end`, from its end on. */
+/* Counts the base64 characters at the end of the line that ends at `end`. */
 static size_t base64_at_end(const char *begin, const char *end) {
         const char *at = end;
 

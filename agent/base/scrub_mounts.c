@@ -1,4 +1,4 @@
-/* fstab(5) and /proc/mounts: of the options only what is known to be no secret stays. */
+/* Redaction of fstab(5) and /proc/mounts. Only the options that are known to be harmless are kept. */
 #include "agent/base/scrub.h"
 #include "agent/util/macros.h"
 #include <errno.h>
@@ -15,7 +15,7 @@ static const char *const flags[] = {
         "soft",      "inode64",  "attr2",       "noquota",    "usrquota", "grpquota",  "prjquota",
         "quota",     "swap",     "nodelalloc",  "user_xattr", "none",     "ssd",       "nosharecache",
 };
-/* With a value: "size=10%". */
+/* Options with a value, such as "size=10%". */
 static const char *const settings[] = {
         "errors",   "data",      "commit",    "pri",       "uid",
         "gid",      "mode",      "umask",     "fmask",     "dmask",
@@ -63,7 +63,7 @@ static void put_options(FILE *f, const char *s, size_t n) {
         }
 }
 
-/* "sshfs#user:password@host:/path" */
+/* Masks the password in a source such as "sshfs#user:password@host:/path". */
 static void put_source(FILE *f, const char *s, size_t n) {
         const char *at = memrchr(s, '@', n), *colon = at ? memchr(s, ':', (size_t)(at - s)) : NULL;
 
@@ -75,7 +75,7 @@ static void put_source(FILE *f, const char *s, size_t n) {
         fwrite(s, 1, n, f);
 }
 
-/* A comment may be a line that was in force once. */
+/* Scrubs comments too, because a comment may be a disabled entry. */
 static void put_line(FILE *f, const char *s, size_t n) {
         unsigned field = 0;
 

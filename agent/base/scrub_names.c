@@ -1,4 +1,4 @@
-/* Which names say that their value is a secret, and which values are known to be none. */
+/* The names that indicate a secret value, and the values that are known to be harmless. */
 #include "agent/base/scrub_priv.h"
 #include "agent/util/macros.h"
 #include <ctype.h>
@@ -36,15 +36,15 @@ bool scrub_says_secret(struct text name) {
 
         if (has_ending(name, settings, ARRAY_SIZE(settings)))
                 return false;
-        /* PWD is where a shell is */
+        /* PWD is a shell's working directory */
         return is_name(name, "value") || is_name(name, "authorization") ||
                (has_ending(name, endings, ARRAY_SIZE(endings)) && !is_name(name, "pwd") &&
                 !is_name(name, "oldpwd")) ||
                has_word(name, words, ARRAY_SIZE(words));
 }
 
-/* "passwordFile", "tokenTTL": they tell of a secret where it is, how long it lasts, how often it changes. A
- * path, a number or a digest there is none. */
+/* Recognizes names such as "passwordFile" and "tokenTTL", which describe a secret's location, lifetime or
+ * rotation. A path, number or digest under such a name is not a secret. */
 bool scrub_tells_of_one(struct text name) {
         static const char *const endings[] = { "file",     "path",       "dir",      "config",
                                                "hash",     "ttl",        "timeout",  "period",
@@ -54,7 +54,8 @@ bool scrub_tells_of_one(struct text name) {
         return has_ending(name, endings, ARRAY_SIZE(endings));
 }
 
-/* "failed to fetch anonymous token: unexpected status ...": why something fails is what a report is for. */
+/* Recognizes an error message, as in "failed to fetch anonymous token: unexpected status ...". A report
+ * exists to show such messages. */
 bool scrub_tells_an_error(struct text t) {
         static const char *const beginnings[] = {
                 "unexpected ", "connection ", "dial tcp",  "failed ",   "context ",   "x509:",   "tls:",

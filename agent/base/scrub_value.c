@@ -1,19 +1,19 @@
-/* Values whose name says that they are a secret: everything goes that is not known to be harmless, on as many
- * lines as it has. */
+/* The rules for values whose name indicates a secret. Such a value is removed on all of its lines, unless
+ * it is known to be harmless. */
 #include "agent/base/scrub_priv.h"
 #include "agent/util/macros.h"
 #include <ctype.h>
 #include <strings.h>
 
 enum {
-        MANY_LINES_MAX = 4 << 10, /* no quoted text or list is longer; else it was none */
-        STRUCTURE_NAME = 128,     /* the first name in a structure is no longer */
+        MANY_LINES_MAX = 4 << 10, /* maximum length of a quoted string or a list */
+        STRUCTURE_NAME = 128,     /* maximum length of the first name in a structure */
         NUMBER_MAX = 9,
         DURATION_MAX = 12, /* "876000h0m0s" */
 };
 
-/* The name that ends where the text before does: NAME, then a quote (in JSON within JSON behind a backslash)
- * or spaces perhaps. */
+/* Returns the name at the end of `before`. Spaces or a quote may follow the name; in nested JSON, the
+ * quote is escaped. */
 static struct text name_before(struct text before) {
         size_t end = before.n, from;
 
@@ -32,7 +32,7 @@ static bool is_number(struct text v) {
         return n == v.n;
 }
 
-/* What stands for nothing, or for a structure whose names are looked at one by one. */
+/* Recognizes an empty value, a boolean, or the start of a structure whose names are checked individually. */
 static bool is_empty(struct text v) {
         static const char *const words[] = { "true", "false", "null", "{}", "[]", "{" };
 
@@ -42,16 +42,16 @@ static bool is_empty(struct text v) {
         return v.n == 0;
 }
 
-/* A value, from the character between it and its name on. */
+/* A value. Offsets count from the separator between the name and the value. */
 struct value {
-        size_t at; /* where it begins */
+        size_t at; /* the offset of its start */
         struct text text;
         char quote;
-        bool escaped; /* the quotes are, being within a string themselves */
-        bool triple;  /* TOML's, for texts of many lines */
+        bool escaped; /* the quotes are escaped, because they are inside a string */
+        bool triple;  /* a TOML multi-line string */
 };
 
-/* "|", ">-", "|2 # comment": a text of many lines stands below. */
+/* Recognizes the header of a YAML block scalar: "|", ">-", "|2 # comment". */
 static bool is_block(struct text v) {
         size_t n = v.n > 0 && scrub_in("|>", v.v[0]) ? 1 : 0;
 
@@ -60,12 +60,13 @@ static bool is_block(struct text v) {
         return n > 0 && (n == v.n || isspace((unsigned char)v.v[n]));
 }
 
-/* A structure on one line, whose names are looked at one by one. */
+/* Recognizes a structure on one line, whose names are checked individually. */
 static bool is_structure(struct text v) {
         return v.n > 0 && v.v[0] == '{' && memchr(v.v, ':', v.n < STRUCTURE_NAME ? v.n : STRUCTURE_NAME);
 }
 
-/* "true,Other=false": the rest of a list of feature gates, after a gate such as ServiceAccountTokenJTI. */
+/* Recognizes "true,Other=false": the rest of a list of feature gates after a gate such as
+ * ServiceAccountTokenJTI. */
 static bool continues_gates(struct text v) {
         size_t n = scrub_starts(v, "true,") ? 5 : scrub_starts(v, "false,") ? 6 : 0;
 
@@ -76,7 +77,8 @@ static bool continues_gates(struct text v) {
         return scrub_starts(v, "=true") || scrub_starts(v, "=false");
 }
 
-/* By its beginning alone, so that a long line is not read to its end for each name in it. */
+/* Judges the value by its beginning only, so that a long line is not scanned to its end for each name in
+ * it. */
 static bool begins_harmless(struct text rest, char quote, struct text name, struct text before) {
         bool first = scrub_first_on_line(before, name);
 
@@ -91,7 +93,7 @@ static bool is_harmless(const struct value *v, struct text name) {
                (scrub_tells_of_one(name) && is_number(v->text));
 }
 
-/* A key in PEM is left to its own rule, which knows where it ends. */
+/* Recognizes a PEM key. It is left to its own rule, which knows where the key ends. */
 static bool is_pem(struct text t) {
         return scrub_starts(t, "-----BEGIN ");
 }
@@ -105,7 +107,7 @@ static size_t line_length(struct text t, bool one_word) {
         return n;
 }
 
-/* Is the quote at t.v[at] the one that ends v? */
+/* Tells whether the quote at t.v[at] closes v. */
 static bool closes(struct text t, size_t at, const struct value *v) {
         size_t backslashes = 0;
 
@@ -116,7 +118,8 @@ static bool closes(struct text t, size_t at, const struct value *v) {
         return v->escaped ? backslashes == 1 : v->quote == '\'' || backslashes % 2 == 0;
 }
 
-/* On whatever line its other quote is; without one, to the end of this line. */
+/* Returns the length up to the closing quote, which may be on a later line, or else up to the end of this
+ * line. */
 static size_t quoted_length(struct text t, const struct value *v) {
         struct text rest = { t.v + v->at, t.n - v->at };
 
@@ -132,7 +135,7 @@ static size_t quoted_length(struct text t, const struct value *v) {
         return line_length(rest, false);
 }
 
-/* To the bracket that ends it, or to the end of the line. */
+/* Returns the length up to the closing bracket, or else up to the end of the line. */
 static size_t list_length(struct text t) {
         unsigned depth = 0;
         char quote = '\0';
@@ -152,7 +155,7 @@ static size_t list_length(struct text t) {
         return line_length(t, false);
 }
 
-/* The quotes that a value begins with, if any: in JSON within JSON behind a backslash. */
+/* Consumes the value's opening quotes, if any. In nested JSON, they are escaped. */
 static void take_quotes(struct text t, struct value *v) {
         for (size_t q = v->at; q < t.n && !v->quote && scrub_in("\\\"'", t.v[q]); q++)
                 if (t.v[q] != '\\') {
@@ -165,7 +168,7 @@ static void take_quotes(struct text t, struct value *v) {
         v->at += v->triple ? 2 : 0;
 }
 
-/* "--password=two words": the quotes that the name stands in are the value's, too. */
+/* Applies the quotes around the name to the value too, as in "--password=two words". */
 static void take_outer_quotes(struct text before, struct text name, struct value *v) {
         size_t at = (size_t)(name.v - before.v);
 
@@ -175,7 +178,7 @@ static void take_outer_quotes(struct text before, struct text name, struct value
         v->escaped = at > 1 && before.v[at - 2] == '\\';
 }
 
-/* Where its quotes are known. */
+/* Sets the text of a value whose quotes are already known. */
 static void take_text(struct text t, struct value *v, bool one_word) {
         struct text rest = { t.v + v->at, t.n - v->at };
 
@@ -191,7 +194,7 @@ static size_t skip(struct text t, size_t at, const char *what) {
         return at;
 }
 
-/* ---- the lines below ---- */
+/* ---- continuation lines ---- */
 
 static size_t indentation(struct text line) {
         size_t n = 0;
@@ -201,7 +204,7 @@ static size_t indentation(struct text line) {
         return n;
 }
 
-/* Of the line that `before` ends in: a list's dash counts as a blank, and so does a comment's sign. */
+/* Returns the indentation of the last line of `before`. List dashes and comment signs count as spaces. */
 static size_t indentation_here(struct text before) {
         const char *begin = memrchr(before.v, '\n', before.n);
         size_t from = begin ? (size_t)(begin + 1 - before.v) : 0;
@@ -223,8 +226,8 @@ static size_t blanks(struct text line) {
         return n;
 }
 
-/* From the newline at `at` on, the end of the lines that are indented further than `outer`; 0: there is none.
- */
+/* Returns the end of the lines after the newline at `at` that are indented more than `outer`, or 0 if
+ * there are none. */
 static size_t deeper_lines(struct text t, size_t at, size_t outer) {
         size_t end = 0;
 
@@ -245,8 +248,8 @@ static bool has_name(struct text line) {
         return memmem(line.v, line.n, ": ", 2) || (line.n > 0 && line.v[line.n - 1] == ':');
 }
 
-/* Nothing stands behind the name: texts, in a list or not, may stand below it. (Where there are names, these
- * are looked at.) */
+/* Returns the end of the scalars or list items below a name that has no value on its own line. Stops at a
+ * line that has a name, because that name is checked separately. */
 static size_t texts_below(struct text t, size_t at, size_t outer) {
         size_t end = 0;
 
@@ -264,14 +267,14 @@ static size_t texts_below(struct text t, size_t at, size_t outer) {
         return end;
 }
 
-/* A backslash joins a line and the next. */
+/* Follows lines that are continued with a backslash. */
 static size_t joined_lines(struct text t, size_t end) {
         while (end > 0 && end < t.n && t.v[end] == '\n' && t.v[end - 1] == '\\')
                 end += 1 + line_at(t, end + 1).n;
         return end;
 }
 
-/* What belongs to a value and stands below its line: where it ends, 0: nothing does. */
+/* Returns the end of the value's continuation lines, or 0 if it has none. */
 static size_t below(struct text t, struct text before, const struct value *v) {
         size_t at = v->at + v->text.n;
 
@@ -307,15 +310,15 @@ size_t scrub_named_value(struct text t, struct text before, size_t *keep) {
         if (is_harmless(&v, name)) {
                 if (v.text.n && !is_block(v.text))
                         return 0;
-                *keep = v.at + v.text.n + 1; /* YAML's literal and folded texts, or what stands below */
+                *keep = v.at + v.text.n + 1; /* a YAML block scalar, or a value on the lines below */
                 return end;
         }
         *keep = v.at;
         return end ? end : v.at + v.text.n;
 }
 
-/* From the end of an option's name to its value: blanks, perhaps the end of the name's quotes; in a list the
- * comma or the next line's dash, too. 0: no value follows. */
+/* Returns the distance from the end of an option's name to its value, or 0 if no value follows. The gap
+ * may contain the name's closing quote, whitespace and, in a list, a comma or the next line's dash. */
 static size_t option_gap(struct text t) {
         size_t n = skip(t, 0, "\\\"'"), at = skip(t, n, " \t");
 
@@ -328,7 +331,8 @@ static size_t option_gap(struct text t) {
         return at > n ? at : 0;
 }
 
-/* "--password x", and as keepalived and others have it in their files: "auth_pass x", "password x". */
+/* Recognizes "--password x", and the form in the files of keepalived and others: "auth_pass x", "password
+ * x". */
 static bool is_option(struct text before, struct text name, struct text t) {
         if (name.n > 1 && name.v[0] == '-')
                 return true;

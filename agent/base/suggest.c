@@ -16,7 +16,7 @@ static bool same(char a, char b) {
 }
 
 unsigned suggest_distance(const char *a, const char *b) {
-        unsigned row[3][WORD_MAX + 1]; /* two ago, last, this: optimal string alignment */
+        unsigned row[3][WORD_MAX + 1]; /* the last three rows of the optimal string alignment */
         size_t na = strlen(a), nb = strlen(b);
 
         if (na > WORD_MAX || nb > WORD_MAX)

@@ -1,7 +1,7 @@
 #include "agent/base/wait.h"
 #include "agent/base/monotonic.h"
 
-enum { TELL_US = 10 * 1000000 };
+enum { PROGRESS_US = 10 * 1000000 };
 
 struct waiting wait_begin(uint64_t limit_us, unsigned pause_ms) {
         int64_t now = monotonic_us();
@@ -27,7 +27,7 @@ bool wait_more(const struct waiting *w) {
 bool wait_tells(struct waiting *w) {
         int64_t now = monotonic_us();
 
-        if (w->told_us && now - w->told_us <= TELL_US)
+        if (w->told_us && now - w->told_us <= PROGRESS_US)
                 return false;
         w->told_us = now;
         return true;

@@ -15,9 +15,9 @@ static int fail_at(struct reader *r, yaml_mark_t mark, const char *message) {
         return error_at(r->e, r->name, (unsigned)mark.line + 1, (unsigned)mark.column + 1, "%s", message);
 }
 
-/* ---- what libyaml does not read ---- */
+/* ---- syntax errors from libyaml ---- */
 
-/* Where the line begins, counted from 0; the end when there are fewer. */
+/* Returns the start of a line, counted from 0, or `end` if the text has fewer lines. */
 static const char *line_at(const char *text, const char *end, size_t line) {
         while (line-- > 0 && text < end) {
                 const char *newline = memchr(text, '\n', (size_t)(end - text));
@@ -33,8 +33,8 @@ static bool is_tabbed(const char *line, const char *end) {
         return line < end && *line == '\t';
 }
 
-/* What a person can do about it, as "; ..." or "": libyaml's own words name the grammar. */
-static void tell_why(const struct reader *r, char *out, size_t size) {
+/* Writes a hint to append to the message, or "". libyaml's own messages only describe the grammar. */
+static void format_hint(const struct reader *r, char *out, size_t size) {
         const yaml_parser_t *p = &r->parser;
         size_t last = p->problem_mark.line, first = p->context ? p->context_mark.line : last;
         const char *end = r->text + r->size, *at = line_at(r->text, end, last), *begin;
@@ -42,20 +42,20 @@ static void tell_why(const struct reader *r, char *out, size_t size) {
 
         *out = '\0';
         if (p->error == YAML_READER_ERROR) {
-                snprintf(out, size, "; the file is not UTF-8: save it as that");
+                snprintf(out, size, ". The file is not valid UTF-8. Save it as UTF-8");
                 return;
         }
-        /* What is wrong in one line may only be noticed at the next. */
+        /* The parser may notice an error only on the next line. */
         begin = line_at(r->text, end, last > 0 && first + 1 > last ? last - 1 : first);
         if (lookalike_find(begin, (size_t)(line_at(at, end, 1) - begin), what, sizeof what))
-                snprintf(out, size, "; %s: type it anew", what);
+                snprintf(out, size, " (%s; retype it)", what);
         else if (is_tabbed(at, end))
-                snprintf(out, size, "; there is a tab: YAML indents with blanks alone");
+                snprintf(out, size, ". The line is indented with a tab. YAML requires spaces");
         else if (end - at >= 3 && !memcmp(at, "```", 3))
-                snprintf(out, size, "; leave out the ``` that a web page or a chat put around it");
+                snprintf(out, size, ". Remove the ``` lines that were copied from a web page or a chat");
 }
 
-/* A byte that is no UTF-8 has an offset only. */
+/* Computes the line and column of an invalid UTF-8 byte, for which libyaml reports only an offset. */
 static yaml_mark_t mark_of_offset(const struct reader *r, size_t offset) {
         yaml_mark_t m = { 0 };
 
@@ -78,23 +78,24 @@ static int parser_failed(struct reader *r) {
                 return -ENOMEM;
         if (p->error == YAML_READER_ERROR)
                 mark = mark_of_offset(r, p->problem_offset);
-        tell_why(r, why, sizeof why);
+        format_hint(r, why, sizeof why);
         snprintf(message, sizeof message, "%s%s%s%s", p->problem, p->context ? " " : "",
                  p->context ? p->context : "", why);
         return fail_at(r, mark, message);
 }
 
-/* ---- what a configuration may hold ---- */
+/* ---- restrictions for configurations ---- */
 
-/* Scalars, lists and maps begin with the same two members, an alias with the first of them. */
+/* Rejects anchors, aliases and tags. The events of scalars, lists and maps begin with the same two
+ * members, and an alias event begins with the first of them. */
 static int check_anchor_and_tag(struct reader *r, const yaml_event_t *ev) {
         const char *tag = ev->type == YAML_ALIAS_EVENT ? NULL : (const char *)ev->data.scalar.tag;
         bool text = ev->type == YAML_SCALAR_EVENT && tag && (!strcmp(tag, YAML_STR_TAG) || !strcmp(tag, "!"));
 
         if (ev->data.scalar.anchor)
                 return fail_at(r, ev->start_mark,
-                               "anchors and aliases are not understood here; write the value out");
-        return !tag || text ? 0 : fail_at(r, ev->start_mark, "tags are not understood here; leave it out");
+                               "YAML anchors and aliases are not supported. Write out the value");
+        return !tag || text ? 0 : fail_at(r, ev->start_mark, "YAML tags are not supported. Remove the tag");
 }
 
 static int next_event(struct reader *r, yaml_event_t *ev) {
@@ -108,13 +109,13 @@ static int next(struct yaml_source *source, unsigned depth, yaml_event_t *ev) {
         if (k < 0 || ev->type == YAML_SEQUENCE_END_EVENT || ev->type == YAML_MAPPING_END_EVENT)
                 return k;
         if (depth > YAML_MAX_DEPTH)
-                return fail_at(r, ev->start_mark, "nested too deeply for a configuration");
+                return fail_at(r, ev->start_mark, "the configuration is nested too deeply");
         if ((k = check_anchor_and_tag(r, ev)) < 0)
                 return k;
         if (++r->nodes > YAML_MAX_NODES)
-                return fail_at(r, ev->start_mark, "too many values for a configuration");
+                return fail_at(r, ev->start_mark, "the configuration has too many values");
         if (ev->type == YAML_SCALAR_EVENT && memchr(ev->data.scalar.value, '\0', ev->data.scalar.length))
-                return fail_at(r, ev->start_mark, "a value cannot hold a NUL character");
+                return fail_at(r, ev->start_mark, "a value must not contain a NUL character");
         return 0;
 }
 
@@ -122,11 +123,12 @@ static int check_key(struct yaml_source *source, const struct ynode *key, const 
         struct reader *r = (struct reader *)source;
 
         if (key->kind != YNODE_SCALAR || key->type == YTYPE_NULL)
-                return error_at(r->e, r->name, key->line, key->column, "a key must be a word, not %s",
+                return error_at(r->e, r->name, key->line, key->column, "a key must be a string, not %s",
                                 ynode_describe(key));
         if (first)
                 return error_at(r->e, r->name, key->line, key->column,
-                                "\"%s\" is given twice; the first is in line %u", key->value, first->line);
+                                "duplicate key \"%s\": it is already defined on line %u", key->value,
+                                first->line);
         return 0;
 }
 
@@ -150,7 +152,7 @@ int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *r
 
         *ret = (struct ydocs){ 0 };
         if (size > YAML_MAX_SIZE)
-                return error_at(e, name, 0, 0, "%zu bytes are too many for a configuration", size);
+                return error_at(e, name, 0, 0, "the configuration is too large (%zu bytes)", size);
         if (yaml_parser_initialize(&r.parser)) {
                 yaml_parser_set_encoding(&r.parser, YAML_UTF8_ENCODING);
                 yaml_parser_set_input_string(&r.parser, (const unsigned char *)text, size);

@@ -1,4 +1,4 @@
-/* Addresses of both families and member ids, as they are read from YAML. */
+/* The YAML readers for IPv4 and IPv6 addresses and for member IDs. */
 #include "agent/base/decimal.h"
 #include "agent/config/fields.h"
 #include <errno.h>
@@ -9,7 +9,7 @@ static bool is_host_v4(const struct vrrp_ip *ip) {
         return ip->b[0] != 0 && ip->b[0] != 127 && ip->b[0] < 224;
 }
 
-/* Not ::, ::1, the IPv4 addresses in IPv6 clothes beside them, nor multicast. */
+/* Excludes ::, ::1, IPv4-compatible and IPv4-mapped addresses, and multicast. */
 static bool is_host_v6(const struct vrrp_ip *ip) {
         static const uint8_t zero[10];
 
@@ -20,7 +20,7 @@ static bool is_host(const struct vrrp_ip *ip) {
         return ip->family == AF_INET ? is_host_v4(ip) : is_host_v6(ip);
 }
 
-/* All bits after the prefix are `bit`. */
+/* Tells whether all bits after the prefix equal `bit`. */
 static bool host_bits_are(const struct vip_address *a, unsigned bit) {
         for (unsigned i = a->prefix; i < vrrp_ip_bits(&a->ip); i++)
                 if ((a->ip.b[i / 8] >> (7 - i % 8) & 1U) != bit)
@@ -38,18 +38,18 @@ static const char *address_problem(const struct vip_address *a) {
         if (config_prefix_unknown(a))
                 return NULL;
         if (a->ip.family == AF_INET && (a->prefix < 8 || a->prefix > 30))
-                return "must have the prefix of its network, 8 to 30";
+                return "must have the prefix length of its network, from 8 to 30";
         if (a->ip.family == AF_INET6 && (a->prefix < 8 || a->prefix > 126))
-                return "must have the prefix of its network, 8 to 126";
+                return "must have the prefix length of its network, from 8 to 126";
         if (host_bits_are(a, 0))
-                return "is the address of the network itself, not of a host";
+                return "is the network address, not a host address";
         if (a->ip.family == AF_INET && host_bits_are(a, 1))
                 return "is the network's broadcast address";
         return NULL;
 }
 
-/* "172.18.0.192/22", "fd00::9/64"; alone, or as /32, as keepalived and kube-vip have it, when the network is
- * to be found on the machine. */
+/* Parses "172.18.0.192/22" or "fd00::9/64". Without a prefix, or with /32 as in keepalived and kube-vip,
+ * the network is looked up on the machine later. */
 static bool parse_address(const char *text, struct vip_address *ret) {
         const char *slash = strchr(text, '/');
         char address[INET6_ADDRSTRLEN];
@@ -95,7 +95,8 @@ int config_read_addresses(struct config_reader *r, const struct field *f, const 
 
         config_done_addresses(f, target);
         if (count == 0 || count > CONFIG_MAX_ADDRESSES)
-                return config_fail(r, n, "must be one address or a list of up to %d", CONFIG_MAX_ADDRESSES);
+                return config_fail(r, n, "must be one address or a list of 1 to %d addresses",
+                                   CONFIG_MAX_ADDRESSES);
         if (!(v = calloc(count, sizeof *v)))
                 return config_no_memory(r);
         *list = (struct any_list){ (char *)v, count };
@@ -124,7 +125,8 @@ int config_read_ip(struct config_reader *r, const struct field *f, const struct 
         return 0;
 }
 
-/* Digits alone are a number to YAML, and e among them makes it a fraction: any scalar will do. */
+/* Accepts any scalar, because YAML reads an ID of only digits as an integer, or as a float if it contains
+ * an e. */
 int config_read_id(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         uint64_t *id = target;
 
@@ -134,7 +136,7 @@ int config_read_id(struct config_reader *r, const struct field *f, const struct 
         if (strlen(n->value) == ID_DIGITS && strspn(n->value, "0123456789abcdef") == ID_DIGITS)
                 *id = strtoull(n->value, NULL, 16);
         if (*id == 0 || *id == UINT64_MAX)
-                return config_bad_value(r, n,
-                                        "must be 16 hexadecimal digits in lower case, not all 0 nor all f");
+                return config_bad_value(
+                        r, n, "must be 16 lowercase hexadecimal digits, and must not be all 0 or all f");
         return 0;
 }

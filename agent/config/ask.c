@@ -1,4 +1,4 @@
-/* What follows from a finished configuration, for those who act on it. */
+/* Accessors for values that are computed from a validated configuration. */
 #include "agent/config/settings.h"
 #include <arpa/inet.h>
 

@@ -1,4 +1,5 @@
-/* What must hold between values. The value that was given is blamed, the later one first. */
+/* Validation of the constraints between fields. An error points to a value that was set explicitly,
+ * preferably the later one. */
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
 
@@ -13,10 +14,11 @@ static int check_health(struct config_reader *r) {
                 return config_blame(r, BLAME(h), "health.apiServer: \"endpoint\" is missing");
         if (!r->c->cluster && !h->ca_file)
                 return config_blame(r, BLAME(h),
-                                    "health.apiServer: \"caFile\" is missing; the server is always verified");
+                                    "health.apiServer: \"caFile\" is missing. It is required because the "
+                                    "server certificate is always verified");
         if (!h->cert_file != !h->key_file)
                 return config_blame(r, BLAME(&h->cert_file, &h->key_file),
-                                    "health.apiServer: certFile and keyFile go together");
+                                    "health.apiServer: certFile and keyFile must be set together");
         return 0;
 }
 
@@ -30,30 +32,26 @@ static int check_endpoint(struct config_reader *r) {
         if (!c->endpoint_host && r->any_address)
                 return 0;
         if (!c->endpoint_host)
-                return config_blame(
-                        r, BLAME(NULL),
-                        "a cluster needs an address that moves; give --vip ADDR/PREFIX or vip.address "
-                        "(or controlPlaneEndpoint where another load balancer has it)");
+                return config_blame(r, BLAME(NULL),
+                                    "a cluster needs a VIP. Set --vip ADDR/PREFIX or vip.address, or set "
+                                    "controlPlaneEndpoint if you use an external load balancer");
         if (!v || vrrp_ip_parse(c->endpoint_host, &a) < 0)
                 return 0;
         if (vrrp_ip_link_local(&a))
-                return config_blame(
-                        r, BLAME(&v->addresses),
-                        "vip.address: %s is link-local, which no controlPlaneEndpoint can be; put "
-                        "another address first, or give a DNS name there",
-                        c->endpoint_host);
+                return config_blame(r, BLAME(&v->addresses),
+                                    "vip.address: %s is link-local and cannot be the controlPlaneEndpoint. "
+                                    "Put another address first, or set controlPlaneEndpoint to a DNS name",
+                                    c->endpoint_host);
         if (!vrrp_ip_equal(&a, &v->addresses[0].ip))
-                return config_blame(
-                        r, BLAME(&c->endpoint_host, &v->addresses),
-                        "controlPlaneEndpoint: %s is not the VIP %s; use the VIP, a DNS name that leads "
-                        "to it, or leave it out",
-                        c->endpoint_host, vrrp_ip_text(&v->addresses[0].ip).v);
+                return config_blame(r, BLAME(&c->endpoint_host, &v->addresses),
+                                    "controlPlaneEndpoint: %s is not the VIP %s. Use the VIP or a DNS name "
+                                    "that resolves to it, or remove the field",
+                                    c->endpoint_host, vrrp_ip_text(&v->addresses[0].ip).v);
         if (c->endpoint_port != c->bind_port && c->endpoint_port != v->balancer_port)
-                return config_blame(
-                        r, BLAME(&c->endpoint_host, &c->bind_port),
-                        "controlPlaneEndpoint: the VIP leads to the API server itself, whose port is "
-                        "%u, not %u",
-                        c->bind_port, c->endpoint_port);
+                return config_blame(r, BLAME(&c->endpoint_host, &c->bind_port),
+                                    "controlPlaneEndpoint: the VIP connects directly to the API server, "
+                                    "which listens on port %u, not %u",
+                                    c->bind_port, c->endpoint_port);
         return 0;
 }
 
@@ -82,7 +80,7 @@ static int check_ports(struct config_reader *r) {
                         if (ports[i].port == ports[j].port &&
                             (c->cluster || (!ports[i].cluster && !ports[j].cluster)))
                                 return config_blame(r, BLAME(ports[i].target, ports[j].target),
-                                                    "%s: port %u is also that of %s", ports[i].name,
+                                                    "%s: port %u is already used by %s", ports[i].name,
                                                     ports[i].port, ports[j].name);
         return 0;
 }
@@ -98,7 +96,7 @@ static int check_volumes(struct config_reader *r) {
                         for (size_t j = 0; j < i; j++)
                                 if (!strcmp(lists[l]->items[i].name, lists[l]->items[j].name))
                                         return config_blame(r, BLAME(&lists[l]->items[i].name),
-                                                            "extraVolumes: a second volume named \"%s\"",
+                                                            "extraVolumes: duplicate volume name \"%s\"",
                                                             lists[l]->items[i].name);
         return 0;
 }

@@ -1,4 +1,5 @@
-/* Extra arguments that go against what the rest is made from; each is blamed where it was given. */
+/* The check for extra arguments that conflict with the rest of the configuration. An error points to the
+ * position of the argument. */
 #include "agent/base/lookalike.h"
 #include "agent/config/effective.h"
 #include "agent/config/fields.h"
@@ -10,8 +11,8 @@ static bool is_last(const struct name_values *args, size_t i) {
         return true;
 }
 
-/* No component reads them for what they look like. */
-static bool is_mistyped(const struct name_value *a) {
+/* Detects lookalike characters, which no component interprets as the ASCII characters that they resemble. */
+static bool has_lookalike(const struct name_value *a) {
         char unused[80];
 
         return lookalike_find(a->value, strlen(a->value), unused, sizeof unused) ||
@@ -37,10 +38,10 @@ int config_check_arguments(struct config_reader *r) {
                 for (size_t i = 0; i < lists[l].args->n; i++) {
                         const struct name_value *a = &lists[l].args->items[i];
 
-                        if (is_mistyped(a))
+                        if (has_lookalike(a))
                                 return config_blame(r, BLAME(&a->value, &a->name),
-                                                    "%s: \"%s=%s\" is mistyped", lists[l].name, a->name,
-                                                    a->value);
+                                                    "%s: \"%s=%s\" contains an invalid character",
+                                                    lists[l].name, a->name, a->value);
                         if (is_last(lists[l].args, i) &&
                             config_contradicts(c, lists[l].part, a->name, a->value, false, why))
                                 return config_blame(r, BLAME(&a->value, &a->name), "%s: %s", lists[l].name,

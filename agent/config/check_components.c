@@ -51,11 +51,10 @@ static int check_etcd_version(struct config_reader *r, const char *tag) {
         /* Before 1.34, kubeadm's default arguments include this flag. */
         if (!tmpl_version_has(c->kubernetes_version, NULL, 0, TMPL_ETCD_36) &&
             tmpl_removed_etcd_arg(tag, "experimental-initial-corrupt-check", why, sizeof why))
-                return config_blame(
-                        r, BLAME(&c->etcd_image_tag),
-                        "etcd.local.imageTag: etcd %s does not start with the flags of Kubernetes "
-                        "%s; take 3.6 at most",
-                        tag, c->kubernetes_version);
+                return config_blame(r, BLAME(&c->etcd_image_tag),
+                                    "etcd.local.imageTag: etcd %s does not start with the default flags of "
+                                    "Kubernetes %s. Use etcd 3.6 or earlier",
+                                    tag, c->kubernetes_version);
         for (size_t i = 0; i < args->n; i++)
                 if (tmpl_etcd_arg_too_new(tag, args->items[i].name, why, sizeof why))
                         return config_blame(r, BLAME(&args->items[i].name), "etcd.local.extraArgs: %s", why);

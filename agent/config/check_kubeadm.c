@@ -1,25 +1,27 @@
-/* What must hold between the values of kubeadm's kinds: feature gates, external etcd, validity periods,
- * bootstrap tokens, registries. */
+/* Validation of the constraints between the fields of kubeadm's kinds: feature gates, external etcd,
+ * validity periods, bootstrap tokens and registries. */
 #include "agent/base/paths.h"
 #include "agent/config/fields.h"
 #include "templates/versions.h"
 
 /* ---- feature gates ---- */
 
-/* What triarch always does, whatever kubeadm's gate would say; templates/versions.c has who knows which. */
+/* The kubeadm gates for which triarch's behavior is fixed. templates/versions.c lists the gates of each
+ * version. */
 static const struct {
         const char *name;
         bool on;
         const char *reason;
 } always[] = {
-        { "EtcdLearnerMode", true, "a member of etcd always joins as a learner" },
-        { "RootlessControlPlane", false, "the control plane's pods run as root" },
-        { "UpgradeAddonsBeforeControlPlane", false, "triarch makes no such upgrades" },
-        { "WaitForAllControlPlaneComponents", true, "init always waits for all of them" },
+        { "EtcdLearnerMode", true, "an etcd member always joins as a learner" },
+        { "RootlessControlPlane", false, "the control plane pods run as root" },
+        { "UpgradeAddonsBeforeControlPlane", false,
+          "triarch does not upgrade add-ons before the control plane" },
+        { "WaitForAllControlPlaneComponents", true, "init always waits for all control plane components" },
 };
 
-/* The machine's own file may name a gate of an older release's table: it changes nothing, and the agent has
- * to start with it. */
+/* Recognizes the machine's own configuration file. It may contain a gate that an older release accepted.
+ * Such a gate has no effect, and the agent must still start. */
 static bool is_own_file(const struct config_reader *r) {
         size_t n = strlen(r->file), m = strlen(TRIARCH_CONFIG_FILE);
 
@@ -31,9 +33,10 @@ static int check_known(struct config_reader *r, const struct feature_gate *given
         if (g && minor >= g->first && (minor <= g->last || is_own_file(r)))
                 return 0;
         return config_blame(
-                r, BLAME(&given->name), "featureGates: kubeadm 1.%u has no gate \"%s\"%s", minor, given->name,
-                !strcmp(given->name, "PublicKeysECDSA") ? "; encryptionAlgorithm: ECDSA-P256 says the same"
-                : g && minor > g->last                  ? " any more; leave it out"
+                r, BLAME(&given->name), "featureGates: kubeadm 1.%u does not have the feature gate \"%s\"%s",
+                minor, given->name,
+                !strcmp(given->name, "PublicKeysECDSA") ? ". Use encryptionAlgorithm: ECDSA-P256 instead"
+                : g && minor > g->last                  ? " anymore. Remove it"
                                                         : "");
 }
 
@@ -49,8 +52,8 @@ static int check_gate(struct config_reader *r, const struct feature_gate *given)
                         return config_blame(r, BLAME(&given->on), "featureGates: %s cannot be %s: %s",
                                             given->name, given->on ? "true" : "false", always[i].reason);
         if (g->locked && minor >= g->locked && !given->on)
-                return config_blame(r, BLAME(&given->on), "featureGates: %s cannot be false in 1.%u", g->name,
-                                    minor);
+                return config_blame(r, BLAME(&given->on),
+                                    "featureGates: %s cannot be false in Kubernetes 1.%u", g->name, minor);
         return 0;
 }
 
@@ -63,10 +66,9 @@ static int check_gates(struct config_reader *r) {
                         return k;
         if (config_place(r, &c->alg) && config_gate(c, "PublicKeysECDSA", false) &&
             c->alg != ALG_ECDSA_P256 && c->alg != ALG_ECDSA_P384)
-                return config_blame(
-                        r, BLAME(&c->alg),
-                        "encryptionAlgorithm: the gate PublicKeysECDSA asks for the other kind of "
-                        "keys; leave the gate out");
+                return config_blame(r, BLAME(&c->alg),
+                                    "encryptionAlgorithm: RSA conflicts with the feature gate "
+                                    "PublicKeysECDSA. Remove the gate");
         return 0;
 }
 
@@ -79,15 +81,15 @@ static bool has(const struct str_list *list, const char *word) {
         return false;
 }
 
-/* Preflight asks the endpoints themselves for version and health. */
+/* Requires httpEndpoints to be among the endpoints, because preflight queries those for version and
+ * health. */
 static int check_http_endpoints(struct config_reader *r, const struct external_etcd *x) {
         for (size_t i = 0; i < x->http_endpoints.n; i++)
                 if (!has(&x->endpoints, x->http_endpoints.items[i]))
-                        return config_blame(
-                                r, BLAME(&x->http_endpoints),
-                                "etcd.external.httpEndpoints: \"%s\" is none of the endpoints, and "
-                                "these alone are asked; leave it out",
-                                x->http_endpoints.items[i]);
+                        return config_blame(r, BLAME(&x->http_endpoints),
+                                            "etcd.external.httpEndpoints: \"%s\" is not listed in endpoints, "
+                                            "and triarch queries only those. Remove it",
+                                            x->http_endpoints.items[i]);
         return 0;
 }
 
@@ -98,20 +100,21 @@ static int check_external_etcd(struct config_reader *r) {
                 return 0;
         if (!x->cert_file != !x->key_file)
                 return config_blame(r, BLAME(&x->cert_file, &x->key_file),
-                                    "etcd.external: certFile and keyFile go together");
+                                    "etcd.external: certFile and keyFile must be set together");
         if (x->cert_file && !x->ca_file)
-                return config_blame(r, BLAME(&x->cert_file),
-                                    "etcd.external: certFile and keyFile need caFile, to know the server");
+                return config_blame(
+                        r, BLAME(&x->cert_file),
+                        "etcd.external: certFile and keyFile require caFile, to verify the server");
         for (size_t i = 0; x->ca_file && i < x->endpoints.n; i++)
                 if (strncmp(x->endpoints.items[i], "https://", 8) != 0)
                         return config_blame(r, BLAME(&x->endpoints),
-                                            "etcd.external.endpoints: \"%s\" must begin with https://, for "
-                                            "caFile is given",
+                                            "etcd.external.endpoints: \"%s\" must begin with https:// "
+                                            "because caFile is set",
                                             x->endpoints.items[i]);
         return check_http_endpoints(r, x);
 }
 
-/* ---- the rest ---- */
+/* ---- other fields ---- */
 
 static int check_validity(struct config_reader *r) {
         const struct config *c = r->c;
@@ -119,8 +122,8 @@ static int check_validity(struct config_reader *r) {
         if (c->certificate_validity_s <= c->ca_certificate_validity_s)
                 return 0;
         return config_blame(r, BLAME(&c->certificate_validity_s, &c->ca_certificate_validity_s),
-                            "certificateValidityPeriod: is longer than caCertificateValidityPeriod; no "
-                            "certificate is good for longer than its CA's");
+                            "certificateValidityPeriod: must not be longer than caCertificateValidityPeriod, "
+                            "because a certificate cannot outlive its CA");
 }
 
 static int check_tokens(struct config_reader *r) {
@@ -131,18 +134,19 @@ static int check_tokens(struct config_reader *r) {
 
                 if (a->expires && config_place(r, &a->ttl_s))
                         return config_blame(r, BLAME(&a->expires),
-                                            "bootstrapTokens[%zu]: ttl and expires exclude each other", i);
+                                            "bootstrapTokens[%zu]: ttl and expires are mutually exclusive",
+                                            i);
                 if (config_place(r, &a->groups) && !has(&a->usages, "authentication"))
                         return config_blame(r, BLAME(&a->groups),
-                                            "bootstrapTokens[%zu]: groups are for tokens with the usage "
+                                            "bootstrapTokens[%zu]: groups can be set only if usages includes "
                                             "authentication",
                                             i);
                 for (size_t j = 0; a->token && j < i; j++)
                         if (t->items[j].token &&
                             !strncmp(t->items[j].token, a->token, strcspn(a->token, ".")))
                                 return config_blame(r, BLAME(&a->token),
-                                                    "bootstrapTokens[%zu]: has the same six letters as "
-                                                    "another; they name the token",
+                                                    "bootstrapTokens[%zu]: duplicate token ID. The first six "
+                                                    "characters must differ from those of all other tokens",
                                                     i);
         }
         return 0;
@@ -153,9 +157,10 @@ static int check_registries(struct config_reader *r) {
 
         for (size_t i = 0; i < t->n; i++)
                 if (!t->items[i].username != !t->items[i].password_file)
-                        return config_blame(r, BLAME(&t->items[i].username, &t->items[i].password_file),
-                                            "registries: \"%s\": username and passwordFile go together",
-                                            t->items[i].host);
+                        return config_blame(
+                                r, BLAME(&t->items[i].username, &t->items[i].password_file),
+                                "registries: \"%s\": username and passwordFile must be set together",
+                                t->items[i].host);
         return 0;
 }
 
@@ -169,16 +174,15 @@ int config_check_kubeadm(struct config_reader *r) {
                 return k;
         if (!c->snapshot_copies != !c->snapshot_seal_to)
                 return config_blame(r, BLAME(&c->snapshot_copies, &c->snapshot_seal_to),
-                                    "snapshotCopies: directory and sealTo go together; `triarch snapshot "
-                                    "new-key` makes a key");
+                                    "snapshotCopies: directory and sealTo must be set together. Run `triarch "
+                                    "snapshot new-key` to create a key");
         if (c->api_load_balancing && !c->vips.n)
-                return config_blame(
-                        r, BLAME(&c->api_load_balancing),
-                        "apiServerLoadBalancing: needs a VIP, whose owner spreads the connections");
+                return config_blame(r, BLAME(&c->api_load_balancing),
+                                    "apiServerLoadBalancing: requires a VIP, because the VIP owner "
+                                    "distributes the connections");
         if (c->api_load_balancing && config_vip(c) && config_vip(c)->transport == VIP_TRANSPORT_IP)
-                return config_blame(
-                        r, BLAME(&c->api_load_balancing),
-                        "apiServerLoadBalancing: needs vip.transport sealed, by which the masters tell "
-                        "one another how they are");
+                return config_blame(r, BLAME(&c->api_load_balancing),
+                                    "apiServerLoadBalancing: requires vip.transport: sealed, which the "
+                                    "masters use to exchange their health status");
         return 0;
 }

@@ -1,4 +1,4 @@
-/* Networks of services, pods and hosts: their sizes, that they are apart, and that their families fit. */
+/* Validation of the service, pod and host networks: their sizes, overlaps and address families. */
 #include "agent/base/decimal.h"
 #include "agent/config/fields.h"
 #include "templates/command.h"
@@ -6,7 +6,7 @@
 
 struct networks {
         const void *target;
-        const char *name, *text; /* text NULL: none given */
+        const char *name, *text; /* text is NULL if not set */
         struct network v[NETWORKS_MAX];
         size_t n;
 };
@@ -15,21 +15,21 @@ static const char *family_name(const struct vrrp_ip *a) {
         return a->family == AF_INET ? "IPv4" : "IPv6";
 }
 
-/* As kube-apiserver has it: at most 20 bits; and as kubeadm: at least ten addresses. */
+/* Allows at most 20 host bits, like kube-apiserver, and requires at least ten addresses, like kubeadm. */
 static int check_service_size(struct config_reader *r, const struct networks *s) {
         for (size_t i = 0; i < s->n; i++) {
                 unsigned bits = vrrp_ip_bits(&s->v[i].address), min = bits - 20, max = bits - 4;
 
                 if (s->v[i].prefix < min || s->v[i].prefix > max)
                         return config_blame(r, BLAME(s->target),
-                                            "%s: the %s network must have a prefix of %u to %u (at least ten "
-                                            "addresses)",
+                                            "%s: the %s network must have a prefix length from %u to %u (at "
+                                            "least ten addresses)",
                                             s->name, family_name(&s->v[i].address), min, max);
         }
         return 0;
 }
 
-/* What kube-controller-manager gives to each node. */
+/* Returns the prefix length of the pod CIDR that kube-controller-manager assigns to each node. */
 static unsigned node_mask(const struct config *c, const struct vrrp_ip *a) {
         const struct name_values *args = &c->controller_manager.extra_args;
         bool v6 = a->family == AF_INET6;
@@ -71,40 +71,41 @@ static int check_pod_size(struct config_reader *r, const struct networks *p) {
 
                 if (p->v[i].prefix < min || p->v[i].prefix > mask)
                         return config_blame(r, BLAME(p->target),
-                                            "%s: the %s network must have a prefix of %u to %u (each node "
-                                            "gets a /%u of it)",
+                                            "%s: the %s network must have a prefix length from %u to %u "
+                                            "(each node gets a /%u of it)",
                                             p->name, family_name(&p->v[i].address), min, mask, mask);
         }
         return 0;
 }
 
-static int check_holds(struct config_reader *r, const struct networks *s, const void *other, const char *what,
-                       const struct vrrp_ip *a) {
+static int check_excludes(struct config_reader *r, const struct networks *s, const void *other,
+                          const char *what, const struct vrrp_ip *a) {
         for (size_t i = 0; i < s->n; i++)
                 if (network_holds(&s->v[i], a))
-                        return config_blame(r, BLAME(s->target, other),
-                                            "%s: %s holds the %s %s; they must be apart", s->name, s->text,
-                                            what, vrrp_ip_text(a).v);
+                        return config_blame(
+                                r, BLAME(s->target, other),
+                                "%s: %s contains the %s %s. Choose a network that does not contain it",
+                                s->name, s->text, what, vrrp_ip_text(a).v);
         return 0;
 }
 
-static int check_apart(struct config_reader *r, const struct networks *s) {
+static int check_excludes_hosts(struct config_reader *r, const struct networks *s) {
         const struct config *c = r->c;
         struct vrrp_ip self;
         int k;
 
         for (size_t i = 0; i < c->vips.n; i++)
                 for (size_t j = 0; j < c->vips.items[i].n_addresses; j++)
-                        if ((k = check_holds(r, s, &c->vips.items[i].addresses, "VIP",
-                                             &c->vips.items[i].addresses[j].ip)) < 0)
+                        if ((k = check_excludes(r, s, &c->vips.items[i].addresses, "VIP",
+                                                &c->vips.items[i].addresses[j].ip)) < 0)
                                 return k;
         if (!c->advertise_address || vrrp_ip_parse(c->advertise_address, &self) < 0)
                 return 0;
-        return check_holds(r, s, &c->advertise_address, "advertise address", &self);
+        return check_excludes(r, s, &c->advertise_address, "advertise address", &self);
 }
 
-/* kube-controller-manager gives no node what the services have of the pods' network, as in the example of
- * Kubernetes' own pages; the other way round nothing would be left. */
+/* Allows a service network inside the pod network, as in an example of the Kubernetes documentation:
+ * kube-controller-manager assigns that range to no node. The reverse would leave no addresses for pods. */
 static int check_overlap(struct config_reader *r, const struct networks *s, const struct networks *p) {
         for (size_t i = 0; i < s->n; i++)
                 for (size_t j = 0; j < p->n; j++)
@@ -119,10 +120,13 @@ static int check_overlap(struct config_reader *r, const struct networks *s, cons
 static int check_disjoint(struct config_reader *r, const struct networks *s, const struct networks *p) {
         int k;
 
-        return (k = check_overlap(r, s, p)) < 0 || (k = check_apart(r, s)) < 0 ? k : check_apart(r, p);
+        return (k = check_overlap(r, s, p)) < 0 || (k = check_excludes_hosts(r, s)) < 0
+                       ? k
+                       : check_excludes_hosts(r, p);
 }
 
-/* kube-apiserver wants its own address in the first family of the services. */
+/* Checks that the advertise address has the family of the first service network, as kube-apiserver
+ * requires. */
 static int check_family(struct config_reader *r, const struct networks *s) {
         const struct config *c = r->c;
         const struct vip_config *v = config_vip(c);
@@ -132,18 +136,19 @@ static int check_family(struct config_reader *r, const struct networks *s) {
         if (!c->advertise_address || vrrp_ip_parse(c->advertise_address, &self) < 0) {
                 if (!v)
                         return 0;
-                self = v->addresses[0].ip; /* the advertise address will be of its network */
+                self = v->addresses[0].ip; /* the advertise address will be in the VIP's network */
                 what = "VIP";
         }
         if (self.family == s->v[0].address.family)
                 return 0;
         return config_blame(r, BLAME(s->target, &c->advertise_address, v ? &v->addresses : NULL),
-                            "%s: the first network, of %s, is of the other family than the %s %s; put the %s "
-                            "network first",
+                            "%s: the first network in %s has a different address family than the %s %s. Put "
+                            "the %s network first",
                             s->name, s->text, what, vrrp_ip_text(&self).v, family_name(&self));
 }
 
-/* Behind a service are pods of its own family. */
+/* Checks that there is a pod network in the services' primary family, because a service needs pods of its
+ * own family. */
 static int check_pod_family(struct config_reader *r, const struct networks *s, const struct networks *p) {
         const struct vrrp_ip *first = &s->v[0].address;
 
@@ -153,8 +158,8 @@ static int check_pod_family(struct config_reader *r, const struct networks *s, c
         if (!p->n)
                 return 0;
         return config_blame(r, BLAME(p->target, s->target),
-                            "%s: %s has no %s network, but the services, %s, have: their pods need one of "
-                            "that family",
+                            "%s: %s has no %s network, but the service network %s requires pods of that "
+                            "family. Add such a network",
                             p->name, p->text, family_name(first), s->text);
 }
 
@@ -173,8 +178,8 @@ int config_check_networks(struct config_reader *r) {
                 return k;
         if (!p.n && c->cni == CNI_FLANNEL)
                 return config_blame(r, BLAME(s.target, &c->cni),
-                                    "networking.podSubnet is missing: flannel needs a network for the pods, "
-                                    "and with IPv6 services there is no default; give it, or `cni: none`");
+                                    "networking.podSubnet is missing: flannel needs a pod network, and there "
+                                    "is no default with IPv6 services. Set it, or set `cni: none`");
         if ((k = check_family(r, &s)) < 0)
                 return k;
         return check_pod_family(r, &s, &p);

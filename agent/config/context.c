@@ -58,10 +58,9 @@ int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e) {
                 if (missing && phase_is_dry(ctx))
                         return 0;
                 if (missing)
-                        return error_set(
-                                e, EXIT_FAILED,
-                                "there is no group \"triarch\", as which the agent runs; install the "
-                                "package, or run systemd-sysusers");
+                        return error_set(e, EXIT_FAILED,
+                                         "the agent's group \"triarch\" does not exist. Install the package, "
+                                         "or run systemd-sysusers");
                 *ret = found->gr_gid;
                 return 0;
         }
@@ -72,7 +71,7 @@ int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e) {
         return 0;
 }
 
-/* Under a root the tree itself is the lock, so that nothing is written for it. */
+/* With --root, locks the root directory itself, so that no lock file is written into the tree. */
 int phase_lock_try(const char *root, int *ret_fd, struct error *e) {
         const char *path = *root ? root : "/run/triarch.lock";
         int flags = *root ? O_RDONLY | O_DIRECTORY : O_RDONLY | O_CREAT | O_NOFOLLOW;
@@ -80,16 +79,16 @@ int phase_lock_try(const char *root, int *ret_fd, struct error *e) {
 
         if (fd < 0) {
                 r = -errno;
-                error_set(e, *root ? EXIT_INPUT : EXIT_FAILED, "cannot open %s: %s%s", path, strerror(-r),
-                          r == -EACCES ? "; run this as root" : "");
+                error_set(e, *root ? EXIT_INPUT : EXIT_FAILED, "failed to open %s: %s%s", path, strerror(-r),
+                          r == -EACCES ? ". Run this command as root" : "");
                 return r;
         }
         if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
                 r = errno == EWOULDBLOCK ? -EBUSY : -errno;
                 error_set(e, EXIT_FAILED,
-                          r == -EBUSY ? "another triarch init, join or reset is at work here (%s is locked: "
-                                        "%s); wait for its end"
-                                      : "cannot lock %s: %s",
+                          r == -EBUSY ? "another triarch init, join or reset is running on this machine (%s "
+                                        "is locked: %s). Wait for it to finish"
+                                      : "failed to lock %s: %s",
                           path, strerror(-r));
                 close(fd);
                 return r;
@@ -105,7 +104,9 @@ int phase_lock(const char *root, int *ret_fd, struct error *e) {
 
         while ((r = phase_lock_try(root, ret_fd, &why)) == -EBUSY && wait_more(&w))
                 if (wait_seconds(&w) > 1 && wait_tells(&w))
-                        fprintf(stderr, "triarch: another triarch is at work here: waiting %u s at most\n",
+                        fprintf(stderr,
+                                "triarch: another triarch process is running on this machine; waiting up to "
+                                "%u s\n",
                                 wait_left_s(&w));
         if (r < 0)
                 *e = why;

@@ -1,5 +1,5 @@
-/* What a phase is run with, and what all that write to this machine share: where, for whom, how it is told,
- * and that one alone is at work. */
+/* The context of a phase, shared by all commands that write to this machine: the root directory, the
+ * node's role, progress output, and the lock that admits one such command at a time. */
 #ifndef AGENT_CONFIG_CONTEXT_H
 #define AGENT_CONFIG_CONTEXT_H
 
@@ -10,43 +10,46 @@ struct file_set;
 struct phase_ctx {
         const struct config *config;
         const struct file_set *files; /* the shared files until init has stored them; may be NULL */
-        const char *root; /* "" or DIR: under a root no service is started, nothing is asked of the network */
-        const char *initial_cluster; /* NULL on init; the members' list on join */
+        const char *root; /* "" or DIR; with DIR, no service is started and the network is not used */
+        const char *initial_cluster; /* NULL on init; the etcd member list on join */
         bool join;                   /* no super-admin.conf; etcd.yaml is for an existing cluster */
-        bool worker;                 /* with join: nothing of a control plane */
-        bool skip_token;             /* show-join-command makes no token */
-        bool placeless;              /* phase_placeless(): no address of this machine need be known */
-        bool one_phase;              /* it may be made here for another machine, as certificates are */
-        bool guess;                  /* not of this machine: its addresses say nothing (config validate) */
-        /* `kubeadm upgrade` was here since: what is there is its work and stays, what is missing is made
-         * (agent/render/live_config.h). */
+        bool worker;                 /* with join: no control plane components */
+        bool skip_token;             /* show-join-command creates no token */
+        bool placeless;              /* phase_placeless(): the node IP need not be known */
+        bool one_phase;              /* one phase, possibly for another machine (certificates) */
+        bool guess;                  /* not for this machine: ignore its addresses (config validate) */
+        /* `kubeadm upgrade` has run on this machine since init. Existing files are kept, and missing files
+         * are created (agent/render/live_config.h). */
         bool upgraded;
         unsigned verbose;
         unsigned made, kept;   /* files, counted by the phases */
         unsigned unit_changes; /* units enabled, started or restarted */
-        unsigned refused;      /* of a dry run: files that are there and differ */
+        unsigned refused;      /* in a dry run: existing files that differ */
 };
 
-/* What would be done is printed, nothing is. */
+/* Tells whether this is a dry run, which prints the actions without performing them. */
 static inline bool phase_is_dry(const struct phase_ctx *ctx) {
         return ctx->config->dry_run;
 }
 
-/* Root and path into out; false when too long. */
+/* Joins the root and the path into out. Returns false if the result is too long. */
 bool phase_path(const struct phase_ctx *ctx, const char *path, char out[PATH_MAX]);
-/* One line per file: "[certs] made /etc/kubernetes/pki/ca.crt" (kept: only when verbose). */
+/* Counts a file and prints one line: "[certs] made /etc/kubernetes/pki/ca.crt". Kept files are printed
+ * only in verbose mode. */
 void phase_report(struct phase_ctx *ctx, const char *phase, bool made, const char *file);
-/* "[kubelet-start] would have started kubelet.service". */
+/* Prints an action of a dry run: "[kubelet-start] would have started kubelet.service". */
 void phase_would(const struct phase_ctx *ctx, const char *phase, const char *fmt, ...) PRINTF_LIKE(3, 4);
-/* Is `name` in --ignore-preflight-errors (or "all")? Case does not matter. */
+/* Tells whether --ignore-preflight-errors contains `name` or "all", ignoring case. */
 bool phase_ignored(const struct config *c, const char *name);
-/* The agent's group, by which it reads its keys; under a root the tree's own. (gid_t)-1: without privilege
- * nothing can be given to a group, or the tree has no such group. */
+/* Finds the group through which the agent reads its keys. With --root, it uses the tree's /etc/group. *ret
+ * is (gid_t)-1 if this process lacks the privilege to change a file's group, or if the tree has no such
+ * group. */
 int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e);
-/* One init, join or reset at a time: an flock, held until the descriptor is closed. On -EBUSY *e says so.
- * The services take it for moments, too, and come again when it is taken. */
+/* Takes the flock that admits one init, join or reset at a time. It is held until the descriptor is
+ * closed. Returns -EBUSY with *e if the lock is taken. The services also take it briefly, and retry later
+ * if it is busy. */
 int phase_lock_try(const char *root, int *ret_fd, struct error *e);
-/* For a person's command: it waits as long as a service may need. */
+/* Does the same for an operator's command, but waits for as long as a service may hold the lock. */
 int phase_lock(const char *root, int *ret_fd, struct error *e);
 
 #endif

@@ -1,4 +1,4 @@
-/* Values that follow from others. */
+/* Defaults that are derived from other fields. */
 #include "agent/base/paths.h"
 #include "agent/config/effective.h"
 #include "agent/config/fields.h"
@@ -7,8 +7,8 @@
 #include <errno.h>
 #include <stdarg.h>
 
-/* 20 apart is 4 ms of skew at an interval of 100 ms (8 with the RFC's election), 0.8 ms at 10 ms: two backups
- * do not elect themselves at once. */
+/* A priority step of 20 gives 4 ms of skew at an interval of 100 ms (8 ms with the RFC's election), and
+ * 0.8 ms at 10 ms. This keeps two backups from electing themselves at the same time. */
 enum { PRIORITY_FIRST = 250, PRIORITY_STEP = 20, PRIORITY_LEAST = 130 };
 
 static int set(char **target, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -39,12 +39,12 @@ static int derive_name(struct config_reader *r) {
         if (syntax_node_name(name))
                 return config_blame(
                         r, BLAME(NULL),
-                        "the host name \"%s\" cannot name the node: it %s; give --node-name or nodeName",
+                        "the host name \"%s\" is not a valid node name: it %s. Set --node-name or nodeName",
                         name, syntax_node_name(name));
         return set(&r->c->node_name, "%s", name);
 }
 
-/* Position in the list; its end when this node is not in it. */
+/* Returns this node's index in the member list, or the list's length if the node is not listed. */
 static size_t own_position(const struct config *c, const struct vip_config *v) {
         size_t i = 0;
 
@@ -53,8 +53,8 @@ static size_t own_position(const struct config *c, const struct vip_config *v) {
         return i;
 }
 
-/* Two clusters on one network have different addresses, so seldom the same number; and it can be told from
- * the address. */
+/* Uses the last byte of the VIP. Two clusters on one network have different VIPs, so their IDs rarely
+ * collide, and the ID is easy to predict. */
 static uint8_t default_router_id(const struct vip_config *v) {
         const struct vrrp_ip *ip = &v->addresses[0].ip;
         uint8_t last = ip->b[vrrp_ip_size(ip) - 1];
@@ -77,7 +77,7 @@ static int copy_members(const struct vip_config *from, struct vip_config *to) {
         return 0;
 }
 
-/* Who takes part and with which key is said once, in the first group. */
+/* Copies the port, members and key file from the first group, so that they need to be set only once. */
 static int inherit(const struct config *c, const struct vip_config *first, struct vip_config *v) {
         bool sealed = v->transport == VIP_TRANSPORT_SEALED;
 
@@ -99,7 +99,7 @@ static int derive_group(struct config_reader *r, struct vip_config *v) {
 
         if (!v->n_addresses && only_flags)
                 return config_blame(r, BLAME(&v->interface),
-                                    "an interface is given, but no VIP; give --vip or vip.address");
+                                    "an interface is set, but no VIP. Set --vip or vip.address");
         if (!v->n_addresses)
                 return config_blame(r, BLAME(v), "vip.address is missing");
         if (!v->election)
@@ -131,7 +131,8 @@ static int derive_vips(struct config_reader *r) {
         return set(&c->advertise_address, "%s", vrrp_ip_text(&c->vips.items[0].self).v);
 }
 
-/* Several agents on one machine have several sockets: what they keep is told apart by that, too. */
+/* Derives the state directory. Several agents on one machine have different sockets, so their state is
+ * separated in the same way. */
 static int derive_state_dir(struct config *c) {
         const char *slash = strrchr(c->socket_path, '/');
 
@@ -142,7 +143,7 @@ static int derive_state_dir(struct config *c) {
         return set(&c->state_dir, "%.*s", (int)(slash - c->socket_path), c->socket_path);
 }
 
-/* The n-th address of the first network. */
+/* Stores the n-th address of the first network. */
 static int nth_address(const char *networks, unsigned n, char **target) {
         struct network net[NETWORKS_MAX];
         struct vrrp_ip a;
@@ -169,7 +170,7 @@ static int add_string(struct str_list *list, const char *value) {
         return 0;
 }
 
-/* kubeadm prints an empty text where there is no file. */
+/* Treats an empty string as unset, because kubeadm prints one for an unset path. */
 static void drop_empty(char **text) {
         if (*text && !**text) {
                 free(*text);
@@ -186,7 +187,7 @@ static int derive_external_etcd(struct config_reader *r) {
         if (!x->endpoints.n)
                 return 0;
         if (!config_place(r, &r->c->health.etcd))
-                r->c->health.etcd.enabled = false; /* it does not run here */
+                r->c->health.etcd.enabled = false; /* etcd does not run on this machine */
         for (size_t i = x->http_endpoints.n ? x->endpoints.n : 0; i < x->endpoints.n; i++)
                 if (add_string(&x->http_endpoints, x->endpoints.items[i]) < 0)
                         return -ENOMEM;
@@ -207,7 +208,7 @@ static int derive_tokens(struct config *c) {
         return 0;
 }
 
-/* What v1beta3 has in place of encryptionAlgorithm. */
+/* Applies the gate that v1beta3 has instead of encryptionAlgorithm. */
 static void derive_algorithm(struct config_reader *r) {
         struct config *c = r->c;
 
@@ -215,7 +216,7 @@ static void derive_algorithm(struct config_reader *r) {
                 c->alg = ALG_RSA_2048;
 }
 
-/* flannel's own default; where the services are IPv6 there is none. */
+/* Applies flannel's default pod network. There is no default with IPv6 services. */
 static int derive_pods(struct config *c) {
         if (c->pod_subnet || c->cni != CNI_FLANNEL || strchr(c->service_subnet, ':'))
                 return 0;

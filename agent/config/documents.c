@@ -1,4 +1,4 @@
-/* The documents of a file: which kinds they are, and each read into its place. */
+/* The documents of a configuration file: detection of their kinds, and reading of each one. */
 #include "agent/config/fields.h"
 #include "templates/types.h"
 #include <errno.h>
@@ -13,7 +13,7 @@ static int text_of(struct config_reader *r, const struct ynode *root, const char
         const struct ynode *n = ynode_get(root, key);
 
         if (!n)
-                return config_fail(r, root, "the document has no \"%s\"", key);
+                return config_fail(r, root, "the document is missing \"%s\"", key);
         if (n->kind != YNODE_SCALAR || n->type != YTYPE_STRING)
                 return config_fail(r, n, "%s: must be a string, not %s", key, ynode_describe(n));
         *ret = n->value;
@@ -29,10 +29,12 @@ static int unknown_kind(struct config_reader *r, const struct ynode *root, const
                 kind_known |= !strcmp(k->kind, kind);
         }
         if (api_known || !kind_known)
-                return config_fail(r, ynode_get(root, "kind"), "unknown kind \"%s\" of %s", kind, api);
-        return config_fail(
-                r, ynode_get(root, "apiVersion"), "unknown apiVersion \"%s\" of %s%s", api, kind,
-                strncmp(api, "kubeadm.k8s.io/", 15) != 0 ? "" : "; kubeadm's v1beta3 and v1beta4 are read");
+                return config_fail(r, ynode_get(root, "kind"), "unknown kind \"%s\" for apiVersion %s", kind,
+                                   api);
+        return config_fail(r, ynode_get(root, "apiVersion"), "unknown apiVersion \"%s\" for %s%s", api, kind,
+                           strncmp(api, "kubeadm.k8s.io/", 15) != 0
+                                   ? ""
+                                   : ". The supported kubeadm versions are v1beta3 and v1beta4");
 }
 
 static int find_kind(struct config_reader *r, const struct ynode *root, const struct config_kind **ret) {
@@ -49,12 +51,12 @@ static int find_kind(struct config_reader *r, const struct ynode *root, const st
         if (!(*ret)->kind)
                 return unknown_kind(r, root, api, kind);
         if ((*ret)->refused)
-                return config_fail(r, ynode_get(root, "kind"), "%s of %s is not taken: %s", kind, api,
+                return config_fail(r, ynode_get(root, "kind"), "%s (%s) is not supported: %s", kind, api,
                                    (*ret)->refused);
         return 0;
 }
 
-/* Know every document before any is read: whether this is a cluster decides the defaults. */
+/* Identifies all documents before any is read, because the defaults depend on whether there is a cluster. */
 int config_survey(struct config_reader *r, const struct ydocs *docs, const struct config_kind **kinds) {
         bool found = false;
         int k;
@@ -67,13 +69,15 @@ int config_survey(struct config_reader *r, const struct ydocs *docs, const struc
                         return k;
                 for (size_t j = 0; j < i; j++)
                         if (kinds[j] && !strcmp(kinds[j]->kind, kinds[i]->kind))
-                                return config_fail(r, docs->items[i], "a second %s; the first is in line %u",
+                                return config_fail(r, docs->items[i],
+                                                   "duplicate %s document: the first one is on line %u",
                                                    kinds[i]->kind, docs->items[j]->line);
                 r->c->cluster |= kinds[i]->cluster;
         }
         if (!found && *r->file)
                 return error_at(r->e, r->file, 0, 0,
-                                "there is no document in it; `triarch config print-defaults` shows one");
+                                "the file contains no YAML document. Run `triarch config print-defaults` for "
+                                "an example");
         return 0;
 }
 
@@ -94,9 +98,9 @@ static const struct ynode *find_path(const struct ynode *root, const char *group
         return map ? ynode_get(map, key) : NULL;
 }
 
-/* What a file may say in two places must be the same in both. */
-static int check_twice(struct config_reader *r, const struct ydocs *docs,
-                       const struct config_kind *const *kinds) {
+/* Checks that a name that can be set in two documents is the same in both. */
+static int check_names_match(struct config_reader *r, const struct ydocs *docs,
+                             const struct config_kind *const *kinds) {
         static const struct {
                 const char *group, *key, *other, *what;
         } t[] = {
@@ -117,7 +121,7 @@ static int check_twice(struct config_reader *r, const struct ydocs *docs,
                         if (!*n->value)
                                 continue;
                         if (first && strcmp(first->value, n->value) != 0)
-                                return config_fail(r, n, "the %s is named \"%s\" here and \"%s\" in line %u",
+                                return config_fail(r, n, "the %s is named \"%s\" here, but \"%s\" on line %u",
                                                    t[k].what, n->value, first->value, first->line);
                         first = n;
                 }
@@ -133,20 +137,20 @@ static int check_etcd(struct config_reader *r, const struct ynode *root) {
         const struct ynode *external = find_path(root, "etcd", "external");
 
         if (is_given(external) && is_given(find_path(root, "etcd", "local")))
-                return config_fail(r, external, "etcd: local and external exclude each other");
+                return config_fail(r, external, "etcd: local and external are mutually exclusive");
         if (is_given(external) && r->c->etcd_external.endpoints.n == 0)
                 return config_fail(r, external, "etcd.external: \"endpoints\" is missing");
         return 0;
 }
 
-/* One token proves both; kubeadm lets them differ. */
+/* Requires one token for both discovery and TLS bootstrap. kubeadm allows two different tokens. */
 static int check_join(struct config_reader *r, const struct ynode *root) {
         const struct join_config *j = &r->c->join;
 
         if (j->tls_token && j->token && strcmp(j->tls_token, j->token) != 0)
                 return config_fail(r, find_path(root, "discovery", "tlsBootstrapToken"),
-                                   "discovery.tlsBootstrapToken: is another than bootstrapToken.token; "
-                                   "triarch joins with one");
+                                   "discovery.tlsBootstrapToken: must equal bootstrapToken.token, because "
+                                   "triarch uses a single token to join");
         return 0;
 }
 
@@ -172,8 +176,8 @@ static int read_document(struct config_reader *r, const struct config_kind *kind
         return gates ? config_remember(r, (char *)r->c + kind->text, gates) : 0;
 }
 
-/* Wrong is wrong, also where it has no effect. */
-static int only_check(struct config_reader *r, const struct config_kind *kind, const struct ynode *root) {
+/* Validates a document without applying it. Errors are reported even if the document has no effect. */
+static int validate_only(struct config_reader *r, const struct config_kind *kind, const struct ynode *root) {
         CLEANUP(config_freep) struct config *scratch = calloc(1, sizeof *scratch);
         struct config *real = r->c;
         size_t n_places = r->n_places;
@@ -185,11 +189,11 @@ static int only_check(struct config_reader *r, const struct config_kind *kind, c
         r->c = scratch;
         k = read_document(r, kind, root);
         r->c = real;
-        r->n_places = n_places; /* they point into what is freed now */
+        r->n_places = n_places; /* the new positions point into the scratch copy */
         return k;
 }
 
-static void forget_master(struct config *c) {
+static void drop_master_settings(struct config *c) {
         op_taints.done(config_find(fields_init, "nodeRegistration.taints"), &c->taints);
         op_list.done(config_find(fields_init, "nodeRegistration.kubeletExtraArgs"), &c->kubelet_extra_args);
         c->taints_given = false;
@@ -204,10 +208,10 @@ int config_read_documents(struct config_reader *r, const struct ydocs *docs,
                 if (kinds[i] && !kinds[i]->join && (k = read_document(r, kinds[i], docs->items[i])) < 0)
                         return k;
         if (flags && flags->worker)
-                forget_master(r->c);
+                drop_master_settings(r->c);
         for (size_t i = 0; i < docs->n; i++)
                 if (kinds[i] && kinds[i]->join &&
-                    (k = (join ? read_document : only_check)(r, kinds[i], docs->items[i])) < 0)
+                    (k = (join ? read_document : validate_only)(r, kinds[i], docs->items[i])) < 0)
                         return k;
-        return check_twice(r, docs, kinds);
+        return check_names_match(r, docs, kinds);
 }

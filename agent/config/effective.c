@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <strings.h>
 
-/* ---- values that are compared ---- */
+/* ---- comparing values ---- */
 
 static bool is_text(const char *value, const char *wanted) {
         return !wanted || !strcmp(value, wanted);
@@ -19,7 +19,7 @@ static bool is_number(const char *value, unsigned wanted) {
         return decimal_parse(value, 0, UINT32_MAX, &n) && n == wanted;
 }
 
-static bool is_everywhere(const char *address) {
+static bool is_wildcard(const char *address) {
         return !*address || !strcmp(address, "0.0.0.0") || !strcmp(address, "::") || !strcmp(address, "[::]");
 }
 
@@ -69,7 +69,7 @@ static bool same_networks(const char *a, const char *b) {
         return n == m;
 }
 
-/* Does one of "https://HOST:PORT,..." listen at host:port? */
+/* Tells whether one of the URLs in "https://HOST:PORT,..." listens on host:port. */
 static bool listens(const char *urls, const char *host, unsigned port) {
         for (const char *s = urls; *s; s += *s == ',') {
                 size_t n = strcspn(s, ",");
@@ -86,7 +86,7 @@ static bool listens(const char *urls, const char *host, unsigned port) {
                 *colon = '\0';
                 authority += *authority == '[';
                 authority[strcspn(authority, "]")] = '\0';
-                if (is_everywhere(authority) || same_host(authority, host))
+                if (is_wildcard(authority) || same_host(authority, host))
                         return true;
         }
         return false;
@@ -96,7 +96,7 @@ static const char *loopback(const struct config *c) {
         return c->advertise_address && strchr(c->advertise_address, ':') ? "::1" : "127.0.0.1";
 }
 
-/* What the document KubeletConfiguration says for a key; `out` stays as it is where that is nothing. */
+/* Copies the value of a KubeletConfiguration key. Leaves `out` unchanged if the key is not set. */
 static void kubelet_value(const struct config *c, const char *key, char *out, size_t size) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = c->kubelet_config_text;
@@ -108,7 +108,7 @@ static void kubelet_value(const struct config *c, const char *key, char *out, si
                 snprintf(out, size, "%s", n->value);
 }
 
-/* ---- the rules: true when the value is fine ---- */
+/* ---- the rules: each returns true if the value is acceptable ---- */
 
 static bool api_port(const struct config *c, const char *value) {
         return is_number(value, c->bind_port);
@@ -116,8 +116,8 @@ static bool api_port(const struct config *c, const char *value) {
 static bool api_address(const struct config *c, const char *value) {
         return !c->advertise_address || same_host(value, c->advertise_address);
 }
-static bool api_everywhere(const struct config *c, const char *value) {
-        return is_everywhere(value) || !c->vips.n || c->api_load_balancing;
+static bool api_bind_address(const struct config *c, const char *value) {
+        return is_wildcard(value) || !c->vips.n || c->api_load_balancing;
 }
 static bool service_networks(const struct config *c, const char *value) {
         return same_networks(value, c->service_subnet);
@@ -130,7 +130,7 @@ static bool nodes_have_networks(const struct config *c, const char *value) {
 }
 static bool manager_port(const struct config *c, const char *value) {
         return c->patches_dir ||
-               is_number(value, PORT_CONTROLLER_MANAGER); /* patches may move the probes along */
+               is_number(value, PORT_CONTROLLER_MANAGER); /* patches may also move the probes */
 }
 static bool scheduler_port(const struct config *c, const char *value) {
         return c->patches_dir || is_number(value, PORT_SCHEDULER);
@@ -149,7 +149,7 @@ static bool etcd_data(const struct config *c, const char *value) {
 }
 static bool etcd_clients(const struct config *c, const char *value) {
         bool local = !config_argument(&c->etcd.extra_args,
-                                      "advertise-client-urls"); /* else kube-apiserver asks there */
+                                      "advertise-client-urls"); /* otherwise kube-apiserver uses those URLs */
 
         return (!local || listens(value, loopback(c), PORT_ETCD_CLIENTS)) &&
                (!c->advertise_address || listens(value, c->advertise_address, PORT_ETCD_CLIENTS));
@@ -176,7 +176,7 @@ static bool cri_socket(const struct config *c, const char *value) {
         return !c->cri_socket || same_path(socket_path(value), socket_path(c->cri_socket));
 }
 
-/* containerd is set up by what the document says, or by kubeadm's default. */
+/* containerd is configured with the driver in the KubeletConfiguration, or with kubeadm's default. */
 static bool cgroup_driver(const struct config *c, const char *value) {
         char driver[32] = "systemd";
 
@@ -195,66 +195,62 @@ static const struct rule {
         const char *but; /* "FLAG is VALUE, but ..." */
 } rules[] = {
         { PART_API_SERVER, "secure-port", api_port,
-          "kubeconfigs, probes and the agent go by localAPIEndpoint.bindPort (--apiserver-bind-port); give "
-          "the "
+          "kubeconfigs, probes and the agent use localAPIEndpoint.bindPort (--apiserver-bind-port). Set the "
           "port there" },
         { PART_API_SERVER, "advertise-address", api_address,
-          "certificates, etcd and the agent go by localAPIEndpoint.advertiseAddress "
-          "(--apiserver-advertise-address); give the address there" },
-        { PART_API_SERVER, "bind-address", api_everywhere,
-          "then nothing listens on the virtual address; leave it out, and the API server listens on all" },
+          "certificates, etcd and the agent use localAPIEndpoint.advertiseAddress "
+          "(--apiserver-advertise-address). Set the address there" },
+        { PART_API_SERVER, "bind-address", api_bind_address,
+          "the API server must also listen on the VIP. Remove the flag, so that it listens on all "
+          "addresses" },
         { PART_API_SERVER, "anonymous-auth", anonymous,
-          "the kubelet's probes of /livez and /readyz are anonymous: it would restart the API server for "
-          "ever; "
-          "leave it out, or allow these paths alone by --authentication-config" },
+          "the kubelet's probes of /livez and /readyz are anonymous, so the kubelet would keep restarting "
+          "the API server. Remove the flag, or use --authentication-config to allow anonymous access to "
+          "these paths only" },
         { PART_API_SERVER, "service-cluster-ip-range", service_networks,
-          "certificates, DNS and kube-controller-manager go by networking.serviceSubnet (--service-cidr); "
-          "give "
+          "certificates, DNS and kube-controller-manager use networking.serviceSubnet (--service-cidr). Set "
           "the network there" },
         { PART_CONTROLLER_MANAGER, "service-cluster-ip-range", service_networks,
-          "kube-apiserver goes by networking.serviceSubnet (--service-cidr); give the network there" },
+          "kube-apiserver uses networking.serviceSubnet (--service-cidr). Set the network there" },
         { PART_CONTROLLER_MANAGER, "cluster-cidr", pod_networks,
-          "kube-proxy and flannel go by networking.podSubnet (--pod-network-cidr); give the network there" },
+          "kube-proxy and flannel use networking.podSubnet (--pod-network-cidr). Set the network there" },
         { PART_CONTROLLER_MANAGER, "allocate-node-cidrs", nodes_have_networks,
-          "flannel takes each node's network from there; leave it out, or set `cni: none`" },
+          "flannel needs the pod CIDR that is allocated to each node. Remove the flag, or set `cni: none`" },
         { PART_CONTROLLER_MANAGER, "secure-port", manager_port,
-          "the kubelet's probes ask port " PORT_TEXT(PORT_CONTROLLER_MANAGER) "; leave it out" },
+          "the kubelet's probes use port " PORT_TEXT(PORT_CONTROLLER_MANAGER) ". Remove the flag" },
         { PART_SCHEDULER, "secure-port", scheduler_port,
-          "the kubelet's probes ask port " PORT_TEXT(PORT_SCHEDULER) "; leave it out" },
+          "the kubelet's probes use port " PORT_TEXT(PORT_SCHEDULER) ". Remove the flag" },
         { PART_ETCD, "name", node_name,
-          "members are known by the names of their nodes (nodeRegistration.name); leave it out" },
+          "etcd members are named after their nodes (nodeRegistration.name). Remove the flag" },
         { PART_ETCD, "data-dir", etcd_data,
-          "the folder of the host that is mounted is etcd.local.dataDir; give it there, or the data is gone "
-          "with "
-          "the container" },
+          "the pod mounts only etcd.local.dataDir from the host, so the data would be lost with the "
+          "container. Set the directory there" },
         { PART_ETCD, "listen-client-urls", etcd_clients,
-          "kube-apiserver and the other masters ask port " PORT_TEXT(
-                  PORT_ETCD_CLIENTS) " of the loopback and of this machine's address; "
-                                     "add "
-                                     "them, or leave it out" },
+          "kube-apiserver and the other masters connect to port " PORT_TEXT(
+                  PORT_ETCD_CLIENTS) " on the loopback address and the node IP. Add both, or remove the "
+                                     "flag" },
         { PART_ETCD, "listen-peer-urls", etcd_peers,
-          "the other members ask port " PORT_TEXT(
-                  PORT_ETCD_MEMBERS) " of this machine's address; add it, or leave it out" },
+          "the other etcd members connect to port " PORT_TEXT(
+                  PORT_ETCD_MEMBERS) " on the node IP. Add it, or remove the flag" },
         { PART_ETCD, "listen-metrics-urls", etcd_metrics,
-          "the agent asks etcd over plain HTTP; add http://127.0.0.1:" PORT_TEXT(
-                  PORT_ETCD_METRICS) ", or set health.etcd.enabled: "
-                                     "false" },
-        { PART_ETCD, "initial-cluster", never, "triarch writes it as masters join; leave it out" },
-        { PART_ETCD, "initial-cluster-state", never, "triarch writes it as masters join; leave it out" },
+          "the agent probes etcd over plain HTTP. Add http://127.0.0.1:" PORT_TEXT(
+                  PORT_ETCD_METRICS) ", or set health.etcd.enabled: false" },
+        { PART_ETCD, "initial-cluster", never, "triarch sets this flag as masters join. Remove it" },
+        { PART_ETCD, "initial-cluster-state", never, "triarch sets this flag as masters join. Remove it" },
         { PART_ETCD, "force-new-cluster", never_true,
-          "at each start it would cut off all other members; leave it out" },
+          "this would remove all other etcd members at every start. Remove the flag" },
         { PART_KUBELET, "hostname-override", kubelet_name,
-          "certificates and etcd go by nodeRegistration.name (--node-name); give the name there" },
+          "certificates and etcd use nodeRegistration.name (--node-name). Set the name there" },
         { PART_KUBELET, "container-runtime-endpoint", cri_socket,
-          "images and the runtime's configuration go by nodeRegistration.criSocket (--cri-socket); give the "
-          "socket "
-          "there" },
+          "image pulls and the runtime's configuration use nodeRegistration.criSocket (--cri-socket). Set "
+          "the socket there" },
         { PART_KUBELET, "cgroup-driver", cgroup_driver,
-          "the runtime is set up by cgroupDriver of a KubeletConfiguration; give it there" },
+          "the container runtime is configured from cgroupDriver in the KubeletConfiguration. Set the driver "
+          "there" },
         { PART_KUBELET, "pod-manifest-path", manifests,
-          "the control plane's pods are in " KUBE_MANIFESTS_DIR "; leave it out" },
+          "the control plane manifests are in " KUBE_MANIFESTS_DIR ". Remove the flag" },
         { PART_KUBELET, "staticPodPath", manifests,
-          "the control plane's pods are in " KUBE_MANIFESTS_DIR "; leave it out" },
+          "the control plane manifests are in " KUBE_MANIFESTS_DIR ". Remove the field" },
 };
 
 bool config_contradicts(const struct config *c, enum config_part part, const char *flag, const char *value,
@@ -272,7 +268,7 @@ bool config_contradicts(const struct config *c, enum config_part part, const cha
         return false;
 }
 
-/* ---- what the agent asks ---- */
+/* ---- the endpoints of the agent's health checks ---- */
 
 void config_metrics_url(const struct config *c, const char *urls, char out[METRICS_URL_SIZE]) {
         const char *s = strstr(urls, "http://");
@@ -289,7 +285,7 @@ void config_metrics_url(const struct config *c, const char *urls, char out[METRI
         if (!strcmp(host, "localhost")) /* the agent resolves no names; Go listens on the IPv4 address */
                 snprintf(host, sizeof host, "127.0.0.1");
         snprintf(out, METRICS_URL_SIZE, "http://%s:%s",
-                 !is_everywhere(host)       ? host
+                 !is_wildcard(host)         ? host
                  : strchr(loopback(c), ':') ? "[::1]"
                                             : loopback(c),
                  colon + 1);
@@ -299,11 +295,11 @@ void config_healthz_url(const char *host, unsigned port, char out[HEALTHZ_URL_SI
         char at[CONFIG_HOST_PORT_SIZE];
 
         snprintf(out, HEALTHZ_URL_SIZE, "http://%.100s/healthz",
-                 config_host_port(is_everywhere(host) ? "127.0.0.1" : host, port, at));
+                 config_host_port(is_wildcard(host) ? "127.0.0.1" : host, port, at));
 }
 
-/* The agent derives again when an address comes, and its checks hold the text: it stays where it is the same.
- */
+/* Keeps the old string if it is equal. The agent derives the endpoints again when an address appears, and
+ * its health checks hold pointers to the string. */
 static int set(char **target, const char *value) {
         char *copy;
 
@@ -323,7 +319,7 @@ static int follow_etcd(struct config *c) {
 
         if (strcmp(now, "http://127.0.0.1:" PORT_TEXT(PORT_ETCD_METRICS)) != 0 &&
             strcmp(now, "http://[::1]:" PORT_TEXT(PORT_ETCD_METRICS)) != 0)
-                return 0; /* another place was given */
+                return 0; /* the endpoint was set explicitly */
         snprintf(url, sizeof url, "http://%s:" PORT_TEXT(PORT_ETCD_METRICS),
                  strchr(loopback(c), ':') ? "[::1]" : "127.0.0.1");
         if (urls)
@@ -338,18 +334,18 @@ static int follow_kubelet(struct config *c) {
         uint64_t number;
 
         if (strcmp(k->endpoint, "http://127.0.0.1:" PORT_TEXT(PORT_KUBELET_HEALTHZ) "/healthz") != 0)
-                return 0; /* another place was given */
+                return 0; /* the endpoint was set explicitly */
         kubelet_value(c, "healthzBindAddress", host, sizeof host);
         kubelet_value(c, "healthzPort", port, sizeof port);
         if ((flag = config_argument(&c->kubelet_extra_args,
-                                    "healthz-bind-address"))) /* a flag goes over the document */
+                                    "healthz-bind-address"))) /* a flag overrides the document */
                 snprintf(host, sizeof host, "%s", flag);
         if ((flag = config_argument(&c->kubelet_extra_args, "healthz-port")))
                 snprintf(port, sizeof port, "%s", flag);
         if (!decimal_parse(port, 0, UINT16_MAX, &number))
-                return 0; /* the kubelet says so */
+                return 0; /* the kubelet reports the invalid port */
         if (number == 0) {
-                k->enabled = false; /* it was told to answer nobody */
+                k->enabled = false; /* port 0 disables the endpoint */
                 return 0;
         }
         config_healthz_url(host, (unsigned)number, url);

@@ -1,4 +1,4 @@
-/* The configuration as YAML, by the same tables that read it. */
+/* The YAML writer for the configuration. It uses the same tables as the reader. */
 #include "agent/base/duration.h"
 #include "agent/config/fields.h"
 #include "templates/yaml_out.h"
@@ -11,12 +11,13 @@ struct config_writer {
         struct yaml_out out;
         const struct config *c;
         bool shared;
-        /* Groups that are open; those from n_begun on have had nothing to say yet. */
+        /* The open groups. Those from index n_begun on have not been written yet, because they are still
+         * empty. */
         const char *groups[GROUPS_MAX];
         size_t n_groups, n_begun;
 };
 
-/* A key, and before it the groups that it is the first of. */
+/* Writes a key, preceded by any open groups that have not been written yet. */
 static void key(struct config_writer *w, const char *name) {
         for (; w->n_begun < w->n_groups; w->n_begun++) {
                 yaml_out_plain(&w->out, w->groups[w->n_begun]);
@@ -168,7 +169,7 @@ void config_write_taints(struct config_writer *w, const struct field *f, const v
         }
 }
 
-/* What a key of the user's leads to: a truth value, a list, or text. */
+/* Writes the value of a user-defined key: a boolean, a list or a string. */
 static void value_alone(struct config_writer *w, const struct field *f, const char *item) {
         const void *target = item + f->offset;
 
@@ -180,7 +181,7 @@ static void value_alone(struct config_writer *w, const struct field *f, const ch
                 yaml_out_text(&w->out, *(char *const *)target);
 }
 
-/* Keys are the user's text; a value that is there is written even where it is empty. */
+/* Writes a map with user-defined keys. Empty values are written too. */
 void config_write_keyed(struct config_writer *w, const struct field *f, const void *target) {
         const struct any_list *list = target;
 
@@ -211,7 +212,8 @@ void config_write_local_etcd(struct config_writer *w, const struct field *f, con
                 group(w, f, target);
 }
 
-/* A check that is off is left out where checks are off by default, and said to be off in a cluster. */
+/* Writes a health check. A disabled check is omitted for a standalone agent, where that is the default,
+ * and written as disabled in a cluster. */
 void config_write_check(struct config_writer *w, const struct field *f, const void *target) {
         const struct field enabled[] = { f->sub[0], { 0 } };
         struct field off = *f;
@@ -302,7 +304,7 @@ static bool is_written(const struct config *c, const struct config_kind *k) {
         return k->fields && !k->old && !k->join && (c->cluster || !k->cluster);
 }
 
-/* The documents that are taken as they are, after the others. */
+/* Appends the documents that are passed through unchanged. */
 static int append_texts(const struct config *c, char **text, size_t *size) {
         for (const struct config_kind *k = config_kinds; k->kind; k++) {
                 const char *more = k->text ? *(char *const *)((const char *)c + k->text) : NULL;
@@ -338,7 +340,7 @@ int config_render(const struct config *c, bool shared, char **ret, size_t *ret_s
 }
 
 int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
-        struct config less = *c; /* borrows all that is left */
+        struct config less = *c; /* a shallow copy */
 
         less.api_server = less.controller_manager = less.scheduler = less.etcd = (struct component){ 0 };
         less.cert_sans = less.etcd_server_sans = less.etcd_peer_sans = (struct str_list){ 0 };

@@ -1,5 +1,5 @@
-/* The configuration's fields as tables: one line each, read, written, defaulted and freed by the
- * same loops. Private to this folder and its tests. */
+/* The tables of configuration fields. Each field is one row, and generic loops read, write, default and
+ * free all of them. Private to this folder and its tests. */
 #ifndef AGENT_CONFIG_FIELDS_H
 #define AGENT_CONFIG_FIELDS_H
 
@@ -10,13 +10,13 @@ struct field;
 struct config_reader;
 struct config_writer;
 
-/* How a kind of value is read, written and freed; `target` is the member itself. */
+/* The operations that read, write and free one type of value. `target` points to the struct member. */
 struct field_ops {
-        /* 0 or negative errno with the reader's error filled. */
+        /* Returns 0, or a negative errno with the reader's error filled. */
         int (*read)(struct config_reader *r, const struct field *f, const struct ynode *n, void *target);
-        /* Emits key and value, or nothing when there is none. Errors stick in the writer. */
+        /* Emits the key and value, or nothing if the value is unset. Errors are recorded in the writer. */
         void (*write)(struct config_writer *w, const struct field *f, const void *target);
-        void (*done)(const struct field *f, void *target); /* NULL: owns nothing */
+        void (*done)(const struct field *f, void *target); /* NULL if the value owns no memory */
 };
 
 struct choice {
@@ -26,48 +26,48 @@ struct choice {
 
 struct field {
         const char *key;
-        const struct field_ops *ops; /* NULL: known and refused */
+        const struct field_ops *ops; /* NULL: a known but unsupported field */
         size_t offset;               /* of the member in the enclosing struct */
-        size_t size;                 /* of an op_int's member; of one item of a list */
-        const struct field *sub;     /* of a map, of a list's items */
+        size_t size;                 /* of an op_int member, or of one list item */
+        const struct field *sub;     /* the fields of a map or of a list's items */
         const struct choice *choices;
-        const char *def; /* as it would be written; NULL: none, or derived from others */
+        const char *def; /* the default as YAML text; NULL: none, or derived */
         uint64_t min, max;
-        const char *(*check)(const char *value); /* of a string: NULL, or "must be ..." */
-        bool required;                           /* in a list's item */
-        bool own;                                /* this node's own: left out of what is shared */
-        bool cluster;                            /* taken, defaulted and written in a cluster only */
+        const char *(*check)(const char *value); /* validates a string: returns NULL or "must be ..." */
+        bool required;                           /* in a list item */
+        bool own;                                /* node-specific: omitted from the shared configuration */
+        bool cluster;                            /* accepted, defaulted and written only in a cluster */
         bool once;                               /* for one run, or a secret: never written */
-        bool if_true;        /* an op_bool that older releases refuse: false is not written */
-        const char *refused; /* without ops: why, and what to do instead */
+        bool if_true;        /* an op_bool that older releases reject: false is not written */
+        const char *refused; /* without ops: the reason and the alternative */
 };
 
-extern const struct field_ops op_ignore;   /* apiVersion, kind: dealt with before */
+extern const struct field_ops op_ignore;   /* apiVersion, kind: handled earlier */
 extern const struct field_ops op_string;   /* char * */
-extern const struct field_ops op_secret;   /* char *, in no message, wiped when freed */
+extern const struct field_ops op_secret;   /* char *, never shown in messages, wiped when freed */
 extern const struct field_ops op_bool;     /* bool */
-extern const struct field_ops op_int;      /* unsigned of 1, 2 or 4 bytes, 0: not given */
+extern const struct field_ops op_int;      /* unsigned of 1, 2 or 4 bytes; 0: not set */
 extern const struct field_ops op_duration; /* uint32_t, microseconds; min and max too */
 extern const struct field_ops op_seconds;  /* double, seconds; min and max in microseconds */
 extern const struct field_ops op_choice;   /* an enum */
 extern const struct field_ops op_strings;  /* struct str_list */
 extern const struct field_ops op_list;     /* { T *items; size_t n; } of maps */
-extern const struct field_ops op_map;      /* a group; offset moves the base of its fields */
+extern const struct field_ops op_map;      /* a group; offset is the base of its fields */
 extern const struct field_ops op_period;   /* uint32_t, seconds; min and max too */
-extern const struct field_ops op_time;     /* int64_t, Unix time of RFC 3339 */
-/* { T *items; size_t n; } of a YAML map: its keys are sub[0], a char * that T begins with; its values are
- * maps by sub[1..], or what sub[1] reads when that has the key "". */
+extern const struct field_ops op_time;     /* int64_t, Unix time, read as RFC 3339 */
+/* { T *items; size_t n; } for a YAML map. sub[0] reads each key into the char * at the start of T. Each
+ * value is a map with the fields sub[1..], or is read by sub[1] alone if that field has the key "". */
 extern const struct field_ops op_keyed;
-extern const struct field_ops op_only;          /* nothing but the default; no member */
-extern const struct field_ops op_taints;        /* op_list, that notes whether it is given */
-extern const struct field_ops op_local_etcd;    /* op_map, not written beside an external etcd */
-extern const struct field_ops op_control_plane; /* op_map, that notes whether it is given */
+extern const struct field_ops op_only;          /* accepts only the default; no member */
+extern const struct field_ops op_taints;        /* an op_list that records whether it is set */
+extern const struct field_ops op_local_etcd;    /* an op_map that is not written with an external etcd */
+extern const struct field_ops op_control_plane; /* an op_map that records whether it is set */
 extern const struct field_ops op_check;         /* a health check: a map that begins with `bool enabled` */
-extern const struct field_ops op_one_or_list;   /* as op_list; one map alone is a list of one */
+extern const struct field_ops op_one_or_list;   /* an op_list that also accepts a single map */
 extern const struct field_ops op_addresses; /* { struct vip_address *; size_t n; }: "ADDR/PREFIX" or a list */
-extern const struct field_ops op_ip;        /* struct vrrp_ip, of a host */
-extern const struct field_ops op_id;        /* uint64_t of 16 hexadecimal digits; 0: not given */
-extern const struct field_ops op_endpoint;  /* endpoint_host, "HOST[:PORT]": sets endpoint_port too */
+extern const struct field_ops op_ip;        /* struct vrrp_ip, a host address */
+extern const struct field_ops op_id;        /* uint64_t, 16 hexadecimal digits; 0: not set */
+extern const struct field_ops op_endpoint;  /* endpoint_host, "HOST[:PORT]"; also sets endpoint_port */
 extern const struct field_ops op_join_endpoint; /* join.endpoint_host, "HOST:PORT" */
 extern const struct field_ops op_node_name;     /* char *, in lower case */
 extern const struct field_ops op_networks;      /* char *, "NET/PREFIX[,NET/PREFIX]" without host bits */
@@ -75,21 +75,21 @@ extern const struct field_ops op_cri_socket;    /* char *, "unix:///PATH" */
 extern const struct field_ops op_version;       /* char *, "v1.36.2" */
 extern const struct field_ops op_local_port;    /* uint16_t of "127.0.0.1:PORT" */
 
-/* The kinds of documents; ended by a NULL kind. */
+/* A document kind. The table of kinds is terminated by a NULL kind. */
 struct config_kind {
         const char *api_version, *kind;
-        const struct field *fields; /* NULL: taken as text, or refused */
-        bool cluster;               /* its presence means a cluster */
-        bool old;                   /* read, and written as the kind of the same name that is not old */
-        bool join;                  /* of the way into a cluster: applied when joining, else only checked */
-        size_t text;                /* offset of the char * that the whole document goes to; 0: none */
-        const char *refused;        /* why, and what to do instead */
+        const struct field *fields; /* NULL: passed through as text, or unsupported */
+        bool cluster;               /* its presence implies a cluster */
+        bool old;                   /* an old API version: read, but written as the current one */
+        bool join;                  /* applied when joining, otherwise only validated */
+        size_t text;                /* offset of the char * that receives the whole document; 0: none */
+        const char *refused;        /* if unsupported: the reason and the alternative */
 };
 extern const struct config_kind config_kinds[];
 extern const struct field fields_cluster[], fields_init[], fields_join[], fields_agent[], fields_vip[];
 extern const struct field fields_cluster3[], fields_init3[], fields_join3[]; /* v1beta3 */
 
-/* Where a value was given, to blame it later. */
+/* The position at which a value was set, for later error messages. */
 struct config_place {
         const void *target;
         const char *file; /* the file, or a flag's name */
@@ -99,15 +99,16 @@ struct config_reader {
         struct config *c;
         struct error *e;
         const char *file;
-        char path[192];   /* "vip.members[1].name" of what is being read */
-        bool any_address; /* config_flags */
+        char path[192];   /* the field being read, such as "vip.members[1].name" */
+        bool any_address; /* from config_flags */
         bool judge, join;
         bool empty_is_default; /* in kubeadm's kinds, an empty string is the same as an omitted field */
         struct config_place *places;
         size_t n_places;
 };
 
-/* Behind the ops: value.c and read.c; emit.c. */
+/* Declares the functions behind the ops. value*.c and read.c implement the readers, and emit.c the
+ * writers. */
 #define FIELD_OPS(name)                                                                                      \
         int config_read_##name(struct config_reader *r, const struct field *f, const struct ynode *n,        \
                                void *target);                                                                \
@@ -147,78 +148,83 @@ FIELD_OPS(taints);
 FIELD_OPS(control_plane);
 FIELD_OPS(join_endpoint);
 
-/* How { T *items; size_t n; } looks for every T. */
+/* The layout of { T *items; size_t n; } for any T. */
 struct any_list {
         char *items;
         size_t n;
 };
 
 int config_fail(struct config_reader *r, const struct ynode *n, const char *fmt, ...) PRINTF_LIKE(3, 4);
-/* The same with the value in front: "VALUE" must be ... */
+/* Works like config_fail(), with the value in front: "VALUE" must be ... */
 int config_bad_value(struct config_reader *r, const struct ynode *n, const char *what);
-/* Refuse what is no string to YAML. */
+/* Rejects a value that YAML does not read as a string. */
 int config_want_string(struct config_reader *r, const struct ynode *n);
-/* A duration within f's min and max, microseconds. */
-/* No network was given with the address: config_resolve() finds it. */
+/* Tells whether the address was given without its network, which config_resolve() then finds. */
 bool config_prefix_unknown(const struct vip_address *a);
+/* Reads a duration within f's min and max, in microseconds. */
 int config_take_duration(struct config_reader *r, const struct field *f, const struct ynode *n,
                          uint64_t *ret_us);
 int config_no_memory(struct config_reader *r);
-/* Read a map by a table into the struct at `base`. */
+/* Reads a map into the struct at `base`, using the table. */
 int config_read_fields(struct config_reader *r, const struct field *table, const struct ynode *map,
                        void *base);
-/* Read one value and remember its place. */
+/* Reads one value and records its position. */
 int config_read_value(struct config_reader *r, const struct field *f, const struct ynode *n, void *base);
 int config_read_defaults(struct config_reader *r, const struct field *table, void *base);
-/* What each document is (NULL: empty), and whether there is a cluster. */
+/* Determines the kind of each document (NULL if it is empty), and whether there is a cluster. */
 int config_survey(struct config_reader *r, const struct ydocs *docs, const struct config_kind **kinds);
-/* Nothing but a JoinConfiguration. */
+/* Tells whether a JoinConfiguration is the only document. */
 bool config_only_join(const struct ydocs *docs, const struct config_kind *const *kinds);
-/* All of them into r->c; a JoinConfiguration last when flags->join, else it is only checked. */
+/* Reads all documents into r->c. A JoinConfiguration is applied last if flags->join is set; otherwise it
+ * is only validated. */
 int config_read_documents(struct config_reader *r, const struct ydocs *docs,
                           const struct config_kind *const *kinds, const struct config_flags *flags);
 
 int config_read_flags(struct config_reader *r, const struct config_flags *flags);
-/* What follows from other values: addresses, priority, endpoints. Then what must hold between values. */
+/* config_derive() fills the derived values: addresses, priority and endpoints. The config_check functions
+ * then validate the constraints between fields. */
 int config_derive(struct config_reader *r);
 int config_check(struct config_reader *r);
 int config_check_vips(struct config_reader *r);
 int config_check_networks(struct config_reader *r);
 int config_check_kubeadm(struct config_reader *r);
 int config_check_arguments(struct config_reader *r);
-/* Refuses the flags and feature gates that would stop a component. Stored configurations are exempt. */
+/* Rejects the flags and feature gates that would stop a component. Stored configurations are exempt. */
 int config_check_components(struct config_reader *r);
-/* How many nodes get a network of each family for their pods (at most UINT_MAX). */
+/* Returns how many nodes can get a pod CIDR in every family, at most UINT_MAX. */
 unsigned config_node_networks(const struct config *c);
-/* Why two groups cannot be on one interface, where they are or both are still to be found: what must be
- * done. NULL: they can. */
+/* Returns the reason and remedy if two groups conflict on the same interface, or NULL. Two interfaces that
+ * are both unresolved count as the same. */
 const char *config_conflict(const struct vip_config *a, const struct vip_config *b);
-/* As far as the advertise address decides them; again after config_resolve(). */
+/* Derives the values that depend on the advertise address. Call it again after config_resolve(). */
 int config_derive_local(struct config *c);
-/* Blame the first of the targets that was given; NULL-ended. */
+/* Reports an error at the position of the first target that was set explicitly. `targets` is
+ * NULL-terminated. */
 int config_blame(struct config_reader *r, const void *const *targets, const char *fmt, ...) PRINTF_LIKE(3, 4);
 const struct config_place *config_place(const struct config_reader *r, const void *target);
 int config_remember(struct config_reader *r, const void *target, const struct ynode *n);
 void config_fields_done(const struct field *table, void *base);
-/* The field at "networking.podSubnet"; it counts from struct config. NULL: no such field. */
+/* Finds a field by a path such as "networking.podSubnet". Its offset is relative to struct config. Returns
+ * NULL if there is no such field. */
 const struct field *config_find(const struct field *table, const char *path);
 void config_write_fields(struct config_writer *w, const struct field *table, const void *base);
 struct ifaddrs;
-/* config_resolve() with the host's addresses given. */
+/* Works like config_resolve(), with the given host addresses. */
 int config_resolve_from(struct config *c, const struct ifaddrs *addresses, struct error *e);
 
 #define BLAME(...) ((const void *const[]){ __VA_ARGS__, NULL })
 
-/* "HOST", "HOST:PORT", "[IPv6]:PORT", "IPv6": *ret_port is 0 without one. NULL, or "must be ...". */
+/* Parses "HOST", "HOST:PORT", "[IPv6]:PORT" or "IPv6". *ret_port is 0 if there is no port. Returns NULL,
+ * or "must be ...". */
 const char *config_parse_host_port(const char *text, char host[256], uint16_t *ret_port);
 
-/* Syntax of single values (syntax.c): NULL, or "must be ...". */
+/* The validators for single values (syntax*.c). Each returns NULL, or "must be ...". */
 const char *syntax_node_name(const char *s);
 const char *syntax_dns_name(const char *s);
 const char *syntax_label(const char *s);
 const char *syntax_ip_or_dns(const char *s);
 const char *syntax_path(const char *s);
-const char *syntax_directory(const char *s); /* a path with room for those of its files */
+const char *syntax_directory(const char *s); /* a path that leaves room for file names */
 const char *syntax_socket_path(const char *s);
 const char *syntax_cri_socket(const char *s);
 const char *syntax_interface(const char *s);
@@ -247,15 +253,17 @@ const char *syntax_https_url(const char *s);
 const char *syntax_http_url(const char *s);
 const char *syntax_http_base(const char *s);
 const char *syntax_not_empty(const char *s);
-const char *syntax_seal_key(const char *s); /* a public one, of pki/seal.h */
+const char *syntax_seal_key(const char *s); /* a public key of pki/seal.h */
 
 struct network {
         struct vrrp_ip address;
         unsigned prefix;
 };
-/* "10.96.0.0/12", "fd00:96::/112"; false when it is none. Host bits may be set. */
+/* Parses "10.96.0.0/12" or "fd00:96::/112". Host bits may be set. Returns false if the text is not a
+ * network. */
 bool network_parse(const char *s, struct network *ret);
-/* "A" or "A,B": how many, 0 when any is none or there are more. */
+/* networks_parse() parses "A" or "A,B". It returns the number of networks, or 0 if one is invalid or there
+ * are more than two. */
 enum { NETWORKS_MAX = 2 };
 size_t networks_parse(const char *s, struct network ret[NETWORKS_MAX]);
 bool network_holds(const struct network *n, const struct vrrp_ip *address);

@@ -1,4 +1,5 @@
-/* Flags are read by the same fields as the file, after it: a flag wins, and is blamed by its name. */
+/* Command line flags. They are read after the file, with the same field tables, so a flag overrides the
+ * file. An error names the flag. */
 #include "agent/base/duration.h"
 #include "agent/config/context.h"
 #include "agent/config/fields.h"
@@ -36,7 +37,7 @@ static const struct config_flag {
 #undef FLAG
 };
 
-/* Without the blanks around it, which come along when it is copied. */
+/* Removes surrounding whitespace, which is often copied along with a value. */
 static char *trim(char *value) {
         size_t n;
 
@@ -48,7 +49,7 @@ static char *trim(char *value) {
         return value;
 }
 
-/* "a,b,c" as the list that the field reads. */
+/* Reads "a,b,c" as a list for the field. */
 static int read_list(struct config_reader *r, const struct field *f, const char *value, void *base) {
         size_t n = 1, i = 0;
         int k = -ENOMEM;
@@ -72,7 +73,7 @@ static int read_list(struct config_reader *r, const struct field *f, const char 
         return k;
 }
 
-/* A flag about the address means the first group, which there may be only by it. */
+/* Creates the first VIP group if the file has none. The VIP flags apply to that group. */
 static int make_group(struct config_reader *r) {
         struct vip_list *vips = &r->c->vips;
 
@@ -104,7 +105,7 @@ static int read_flag(struct config_reader *r, const struct config_flag *flag, co
         return config_read_value(r, f, &n, r->c);
 }
 
-/* Not in the file: it is for one run of init. */
+/* Reads --token-ttl. It has no field in the file, because it applies to one run of init. */
 static int read_token_ttl(struct config_reader *r, const char *value) {
         uint64_t us;
         int k = duration_parse(value, &us);
@@ -113,8 +114,7 @@ static int read_token_ttl(struct config_reader *r, const char *value) {
                 return error_at(r->e, "--token-ttl", 0, 0,
                                 "\"%s\" must be a duration with its unit, such as 30m or 2h", value);
         if (k < 0 || us < 1000000 || us > CONFIG_TOKEN_TTL_MAX_S * UINT64_C(1000000))
-                return error_at(r->e, "--token-ttl", 0, 0, "%s is out of range; it must be from 1s to 168h",
-                                value);
+                return error_at(r->e, "--token-ttl", 0, 0, "%s is out of range: expected 1s to 168h", value);
         r->c->token_ttl_s = (uint32_t)(us / 1000000);
         return 0;
 }

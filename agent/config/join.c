@@ -15,17 +15,16 @@ static int refuse_others(struct config_reader *r, const struct ydocs *docs,
                          const struct config_kind *const *kinds) {
         for (size_t i = 0; i < docs->n; i++)
                 if (kinds[i] && !kinds[i]->join)
-                        return config_fail(
-                                r, ynode_get(docs->items[i], "kind"),
-                                "%s is not taken by join: whatever is the cluster's comes from its "
-                                "master; leave the document out",
-                                kinds[i]->kind);
+                        return config_fail(r, ynode_get(docs->items[i], "kind"),
+                                           "join does not accept a document of kind %s, because cluster-wide "
+                                           "settings come from a master. Remove the document",
+                                           kinds[i]->kind);
         if (!config_only_join(docs, kinds))
-                return error_at(r->e, r->file, 0, 0, "there is no JoinConfiguration in it");
+                return error_at(r->e, r->file, 0, 0, "the file contains no JoinConfiguration");
         return 0;
 }
 
-static int read_said(struct config_reader *r, const struct ydocs *docs) {
+static int read_join(struct config_reader *r, const struct ydocs *docs) {
         CLEANUP(freep) const struct config_kind **kinds = calloc(docs->n + 1, sizeof(*kinds));
         const struct config_flags flags = { .join = true };
         int k;
@@ -38,7 +37,7 @@ static int read_said(struct config_reader *r, const struct ydocs *docs) {
         return config_read_documents(r, docs, kinds, &flags);
 }
 
-/* The way in stays out: a token is no part of a configuration. */
+/* Builds the overlay without `discovery`, because a token must not become part of the configuration. */
 static int make_overlay(struct ydocs *docs, char **ret, struct error *e) {
         size_t size;
 
@@ -50,7 +49,7 @@ static int make_overlay(struct ydocs *docs, char **ret, struct error *e) {
                 ynode_free(ynode_take(docs->items[i], "discovery"));
                 return ynode_render(docs->items[i], ret, &size) < 0 ? error_memory(e) : 0;
         }
-        return -EINVAL; /* cannot be: there is one document */
+        return -EINVAL; /* unreachable: there is exactly one document */
 }
 
 int config_join_parse(const char *text, size_t size, const char *name, struct config_join *ret,
@@ -63,7 +62,7 @@ int config_join_parse(const char *text, size_t size, const char *name, struct co
         if (k < 0)
                 return k;
         r.c = ret->said = calloc(1, sizeof *r.c);
-        k = r.c ? read_said(&r, &docs) : config_no_memory(&r);
+        k = r.c ? read_join(&r, &docs) : config_no_memory(&r);
         free(r.places);
         if (k == 0)
                 k = make_overlay(&docs, &ret->overlay, e);

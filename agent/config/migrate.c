@@ -23,7 +23,7 @@ static int push_pair(struct ynode *list, const struct ynode *key, const struct y
         return ynode_append(list, NULL, TAKE_PTR(pair));
 }
 
-/* In the order of the names, as kubeadm has it. */
+/* Converts the map to a list that is sorted by name, as kubeadm does. */
 static int list_of(struct ynode *args, struct ynode **ret) {
         CLEANUP(ynode_freep) struct ynode *list = ynode_new(YNODE_LIST);
         CLEANUP(freep) size_t *order = ynode_order(args);
@@ -47,7 +47,7 @@ static int migrate_args(struct ynode *component, const char *key) {
         return list_of(args, &list) < 0 ? -ENOMEM : ynode_put(component, key, list);
 }
 
-/* ---- what moves ---- */
+/* ---- fields that move ---- */
 
 static struct ynode *find_init(struct ydocs *docs) {
         for (size_t i = 0; i < docs->n; i++)
@@ -66,7 +66,7 @@ static struct ynode *make_init(struct ydocs *docs) {
         return docs->items[docs->n - 1];
 }
 
-/* What the new place says already is newer. */
+/* Moves a timeout. A value that is already in the new location takes precedence. */
 static int move_timeout(struct ynode *from, const char *key, struct ynode *to, const char *name) {
         CLEANUP(ynode_freep) struct ynode *value = ynode_take(from, key);
         struct ynode *timeouts = to ? ynode_map_below(to, "timeouts") : NULL;
@@ -122,7 +122,7 @@ static int migrate_node(struct ynode *doc) {
 }
 
 int config_migrate_docs(struct ydocs *docs) {
-        size_t n = docs->n; /* one that is made is new already */
+        size_t n = docs->n; /* a document that is added below is already v1beta4 */
         int r = 0;
 
         for (size_t i = 0; i < n && r == 0; i++) {
@@ -142,7 +142,7 @@ static int write_docs(const struct ydocs *docs, char **ret, size_t *ret_size) {
 
         yaml_out_begin(&o);
         for (size_t i = 0; i < docs->n; i++)
-                if (docs->items[i]->kind == YNODE_MAP) /* not the empty ones */
+                if (docs->items[i]->kind == YNODE_MAP) /* skip empty documents */
                         ynode_write(&o, docs->items[i]);
         return yaml_out_end(&o, ret, ret_size);
 }

@@ -1,4 +1,4 @@
-/* Each kind of value: how it is read, written and freed. */
+/* The read, write and free operations of each value type. */
 #include "agent/config/fields.h"
 
 const struct field_ops op_ignore = { config_read_ignore, config_write_ignore, NULL };

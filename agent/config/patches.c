@@ -20,7 +20,7 @@ static int ignore(struct patches *p, const char *name, const char *why, struct e
         return 0;
 }
 
-/* Takes the text. */
+/* Takes ownership of the text. */
 static int add(struct patches *p, const char *path, const struct tmpl_patch *patch, char *text, size_t size,
                struct error *e) {
         CLEANUP(freep) char *owned = text;
@@ -49,17 +49,17 @@ static int load_file(struct patches *p, const char *path, const char *name, stru
         if (r < 0)
                 return error_set(e, EXIT_INPUT, "patches: %s", why.what);
         if (p->n == PATCH_MAX_FILES)
-                return error_set(e, EXIT_INPUT, "patches: more than %d files", PATCH_MAX_FILES);
+                return error_set(e, EXIT_INPUT, "patches: too many files; the limit is %d", PATCH_MAX_FILES);
         if ((r = pki_text_read(path, PATCH_MAX_SIZE, &text, &size)) < 0)
-                return error_set(e, EXIT_INPUT, "patches: %s cannot be read: %s", path, pki_text_why(r));
+                return error_set(e, EXIT_INPUT, "patches: failed to read %s: %s", path, pki_text_why(r));
         if (!size) {
                 free(text);
-                return ignore(p, path, "is empty", e);
+                return ignore(p, path, "the patch is empty", e);
         }
         return add(p, path, &patch, text, size, e);
 }
 
-/* By bytes, whatever the locale. */
+/* Compares bytes, regardless of the locale. */
 static int compare_names(const struct dirent **a, const struct dirent **b) {
         return strcmp((*a)->d_name, (*b)->d_name);
 }
@@ -84,12 +84,13 @@ static int load_dir(struct patches *p, const char *dir, unsigned depth, struct e
         int n, r = 0;
 
         if (depth > PATCH_MAX_DEPTH)
-                return error_set(e, EXIT_INPUT, "patches: %s is nested too deep", dir);
+                return error_set(e, EXIT_INPUT, "patches: the directory %s is nested too deeply", dir);
         n = scandir(dir, &names, NULL, compare_names);
         if (n < 0)
-                return error_set(e, EXIT_INPUT,
-                                 "patches.directory (--patches): %s cannot be read: %s; give a directory",
-                                 dir, strerror(errno));
+                return error_set(
+                        e, EXIT_INPUT,
+                        "patches.directory (--patches): failed to read %s: %s. Specify a readable directory",
+                        dir, strerror(errno));
         for (int i = 0; i < n && r == 0; i++)
                 r = load_entry(p, dir, names[i]->d_name, depth, e);
         for (int i = 0; i < n; i++)

@@ -1,4 +1,5 @@
-/* The directory of patches (patches.directory, --patches): read, named and sorted as kubeadm does. */
+/* The loader for the patches directory (patches.directory, --patches). Files are read, named and sorted as
+ * in kubeadm. */
 #ifndef AGENT_CONFIG_PATCHES_H
 #define AGENT_CONFIG_PATCHES_H
 
@@ -6,15 +7,15 @@
 #include "templates/patch.h"
 
 struct patches {
-        struct tmpl_patch *v; /* in the order of their paths; owned, and their texts */
+        struct tmpl_patch *v; /* sorted by path; owned, including their texts */
         size_t n;
-        char **ignored; /* "NAME: why": files that are no patches, and empty ones */
+        char **ignored; /* "NAME: reason" for files that are empty or not patches */
         size_t n_ignored;
 };
 
-/* All files below `dir`, which may be NULL: none. patches_done() is due in every case. Nothing but the
- * directory is read. -EINVAL with *e (EXIT_INPUT): it is no directory, cannot be read, or a name ends in
- * an unknown type; -ENOMEM. */
+/* Loads all files below `dir`, or none if it is NULL, and reads nothing else. Call patches_done() in every
+ * case. Returns 0; -ENOMEM; or -EINVAL with *e (EXIT_INPUT) if `dir` is not a readable directory or a file
+ * name has an unknown patch type. */
 int patches_load(const char *dir, struct patches *ret, struct error *e);
 void patches_done(struct patches *p);
 

@@ -1,4 +1,5 @@
-/* The loops over the tables: read a map, remember where values came from, fill in defaults, free. */
+/* The generic loops over the field tables. They read maps, record the positions of values, apply defaults
+ * and free memory. */
 #include "agent/base/suggest.h"
 #include "agent/config/fields.h"
 #include <errno.h>
@@ -30,7 +31,7 @@ int config_no_memory(struct config_reader *r) {
 int config_remember(struct config_reader *r, const void *target, const struct ynode *n) {
         struct config_place *grown = r->places;
 
-        if ((r->n_places & (r->n_places - 1)) == 0) { /* full at every power of two */
+        if ((r->n_places & (r->n_places - 1)) == 0) { /* the array is full at every power of two */
                 size_t room = r->n_places ? 2 * r->n_places : 1;
 
                 grown = reallocarray(grown, room, sizeof *grown);
@@ -43,7 +44,7 @@ int config_remember(struct config_reader *r, const void *target, const struct yn
 }
 
 const struct config_place *config_place(const struct config_reader *r, const void *target) {
-        for (size_t i = r->n_places; i > 0; i--) /* the last one is in force */
+        for (size_t i = r->n_places; i > 0; i--) /* the last one wins */
                 if (r->places[i - 1].target == target)
                         return &r->places[i - 1];
         return NULL;
@@ -85,11 +86,11 @@ static int unknown_key(struct config_reader *r, const struct field *table, const
                 }
         }
         if (best)
-                return config_fail(r, key, "unknown key \"%s\"; did you mean \"%s\"?", key->value, best->key);
+                return config_fail(r, key, "unknown key \"%s\". Did you mean \"%s\"?", key->value, best->key);
         return config_fail(r, key, "unknown key \"%s\"", key->value);
 }
 
-/* Append ".name" or "[i]" to the path; what is cut off there is only text for a message. */
+/* Appends ".name" or "[i]" to the path. Truncation is harmless, because the path is used only in messages. */
 static size_t path_push(struct config_reader *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
 static size_t path_push(struct config_reader *r, const char *fmt, ...) {
         size_t len = strlen(r->path);
@@ -101,7 +102,7 @@ static size_t path_push(struct config_reader *r, const char *fmt, ...) {
         return len;
 }
 
-/* Its fields are its parent's: it has no member of its own. */
+/* Tells whether the field is a group, which has no struct of its own: its fields belong to the parent. */
 static bool is_group(const struct field *f) {
         return f->ops == &op_map || f->ops == &op_local_etcd || f->ops == &op_control_plane;
 }
@@ -119,7 +120,7 @@ int config_read_value(struct config_reader *r, const struct field *f, const stru
 static bool is_omitted(const struct config_reader *r, const struct field *f, const struct ynode *value) {
         static const struct field_ops *const strings[] = {
                 &op_string,    &op_secret,   &op_choice,     &op_version, &op_endpoint, &op_join_endpoint,
-                &op_node_name, &op_networks, &op_cri_socket, &op_only,    NULL, /* a refused field */
+                &op_node_name, &op_networks, &op_cri_socket, &op_only,    NULL, /* an unsupported field */
         };
 
         if (!r->empty_is_default || f->required || value->kind != YNODE_SCALAR ||
@@ -143,9 +144,10 @@ static int read_key(struct config_reader *r, const struct field *table, const st
                 return 0;
         len = path_push(r, "%s%s", *r->path ? "." : "", f->key);
         if (!f->ops)
-                return config_fail(r, key, "is not taken: %s", f->refused);
+                return config_fail(r, key, "this field is not supported: %s", f->refused);
         if (f->cluster && !r->c->cluster)
-                return config_fail(r, key, "belongs to a cluster, and there is no ClusterConfiguration here");
+                return config_fail(
+                        r, key, "this field applies only to a cluster, but there is no ClusterConfiguration");
         k = config_read_value(r, f, value, base);
         if (k == 0)
                 r->path[len] = 0;
@@ -157,7 +159,7 @@ int config_read_fields(struct config_reader *r, const struct field *table, const
         int k;
 
         if (map->kind == YNODE_SCALAR && map->type == YTYPE_NULL)
-                return 0; /* a key with nothing below it */
+                return 0; /* a key without a value */
         if (map->kind != YNODE_MAP)
                 return config_fail(r, map, "must be a map, not %s", ynode_describe(map));
         for (size_t i = 0; i < map->n; i++)
@@ -180,7 +182,7 @@ void config_done_map(const struct field *f, void *target) {
 }
 
 int config_read_check(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
-        *(bool *)target = true; /* a check that is given is made, unless it says enabled: false */
+        *(bool *)target = true; /* a listed check is enabled unless it sets enabled: false */
         return config_read_fields(r, f->sub, n, target);
 }
 
@@ -222,10 +224,10 @@ int config_read_list(struct config_reader *r, const struct field *f, const struc
         if (n->kind == YNODE_SCALAR && n->type == YTYPE_NULL)
                 return 0;
         if (n->kind == YNODE_MAP && !strcmp(f->sub->key, "name") && !strcmp(f->sub[1].key, "value"))
-                return config_fail(r, n,
-                                   "must be a list in v1beta4, not a map (`triarch config migrate` makes "
-                                   "one); write \"- name: NAME\" and below it "
-                                   "\"value: VALUE\" for each");
+                return config_fail(
+                        r, n,
+                        "must be a list in v1beta4, not a map. Write \"- name: NAME\" with \"value: VALUE\" "
+                        "below it for each entry, or convert a v1beta3 file with `triarch config migrate`");
         if (n->kind != YNODE_LIST)
                 return config_fail(r, n, "must be a list, not %s", ynode_describe(n));
         if (!n->n)
@@ -236,7 +238,7 @@ int config_read_list(struct config_reader *r, const struct field *f, const struc
         return read_items(r, f, n, list);
 }
 
-/* One map, or nothing below the key: a list of one. */
+/* Reads a single map, or a key without a value, as a list of one item. */
 static int read_one(struct config_reader *r, const struct field *f, const struct ynode *n,
                     struct any_list *list) {
         int k;
@@ -257,11 +259,11 @@ int config_read_one_or_list(struct config_reader *r, const struct field *f, cons
         if (n->kind != YNODE_LIST)
                 return read_one(r, f, n, target);
         if (n->n == 0 || n->n > CONFIG_MAX_VIPS)
-                return config_fail(r, n, "must be one map or a list of up to %d", CONFIG_MAX_VIPS);
+                return config_fail(r, n, "must be one map or a list of 1 to %d maps", CONFIG_MAX_VIPS);
         return config_read_list(r, f, n, target);
 }
 
-/* ---- maps with the user's keys ---- */
+/* ---- maps with user-defined keys ---- */
 
 static int by_key(const void *a, const void *b, void *map) {
         const struct ynode *m = map;
@@ -274,7 +276,7 @@ static int read_keyed_item(struct config_reader *r, const struct field *sub, con
         struct ynode name = *key;
         int k;
 
-        name.type = YTYPE_STRING; /* a key is text, whatever it looks like */
+        name.type = YTYPE_STRING; /* a key is always a string */
         if ((k = config_read_value(r, sub, &name, item)) < 0)
                 return k;
         if (!*sub[1].key)
@@ -282,7 +284,7 @@ static int read_keyed_item(struct config_reader *r, const struct field *sub, con
         return config_read_fields(r, sub + 1, value, item);
 }
 
-/* In the order of the keys: what a map means does not depend on how it is written. */
+/* Reads the entries sorted by key, so that the result does not depend on their order in the file. */
 int config_read_keyed(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         CLEANUP(freep) size_t *order = calloc(n->n + 1, sizeof *order);
         struct any_list *list = target;
@@ -319,7 +321,7 @@ int config_read_ignore(struct config_reader *r, const struct field *f, const str
         return 0;
 }
 
-/* ---- over whole tables ---- */
+/* ---- whole tables ---- */
 
 int config_read_defaults(struct config_reader *r, const struct field *table, void *base) {
         for (const struct field *f = table; f->key; f++) {

@@ -1,10 +1,11 @@
-/* What only this host knows: the interface that carries the VIP's network, and its address there. */
+/* Resolution of the values that depend on this host: the interface in the VIP's network, and the node IP
+ * on it. */
 #include "agent/config/fields.h"
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 
-struct names { /* "eth0, eth1", each once */
+struct names { /* "eth0, eth1", without duplicates */
         char text[256];
         unsigned n;
         const char *first;
@@ -24,8 +25,8 @@ static bool is_ipv4(const struct ifaddrs *a) {
         return a->ifa_addr && a->ifa_addr->sa_family == AF_INET && !(a->ifa_flags & IFF_LOOPBACK);
 }
 
-/* Carries the network of the group's first address: an address in it that is no VIP, which may be left
- * from before. */
+/* Tells whether the address is in the network of the group's first VIP. A VIP itself does not count,
+ * because it may be left over from an earlier run. */
 static bool carries(const struct ifaddrs *a, const struct vip_config *vip) {
         const struct vip_address *first = &vip->addresses[0];
         struct vrrp_ip ip = ip_of(a);
@@ -92,18 +93,17 @@ static int resolve_interface(struct vip_config *vip, const struct ifaddrs *all, 
         if (vip->interface)
                 return 0;
         if (!names.n)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "no interface has an address in the VIP's network %s/%u%s (there are: %s); give the "
-                        "machine one, or correct the VIP",
-                        vrrp_ip_text(&first->ip).v, first->prefix,
-                        has_vip(all, vip) ? " besides the VIP itself" : "", every_interface(all).text);
+                return error_set(e, EXIT_INPUT,
+                                 "no interface has an address in the VIP's network %s/%u%s (interfaces: %s). "
+                                 "Give this machine an address in that network, or correct the VIP",
+                                 vrrp_ip_text(&first->ip).v, first->prefix,
+                                 has_vip(all, vip) ? " besides the VIP itself" : "",
+                                 every_interface(all).text);
         if (names.n > 1)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "several interfaces have an address in the VIP's network %s/%u: %s; choose with "
-                        "--interface or vip.interface",
-                        vrrp_ip_text(&first->ip).v, first->prefix, names.text);
+                return error_set(e, EXIT_INPUT,
+                                 "several interfaces have an address in the VIP's network %s/%u: %s. Choose "
+                                 "one with --interface or vip.interface",
+                                 vrrp_ip_text(&first->ip).v, first->prefix, names.text);
         return set(&vip->interface, names.first, e);
 }
 
@@ -119,12 +119,11 @@ static int check_interface(const struct vip_config *vip, const struct ifaddrs *a
                 exists = true;
         }
         if (!exists)
-                return error_set(e, EXIT_INPUT, "there is no interface \"%s\"; there are: %s", vip->interface,
-                                 every_interface(all).text);
+                return error_set(e, EXIT_INPUT, "interface \"%s\" does not exist. Available interfaces: %s",
+                                 vip->interface, every_interface(all).text);
         return error_set(
                 e, EXIT_INPUT,
-                "interface \"%s\" has no address of its own in the VIP's network %s/%u; those that have: "
-                "%s",
+                "interface \"%s\" has no node IP in the VIP's network %s/%u. Interfaces that have one: %s",
                 vip->interface, vrrp_ip_text(&first->ip).v, first->prefix,
                 carriers(all, vip).n ? carriers(all, vip).text : "none");
 }
@@ -135,8 +134,8 @@ static void resolve_self(struct vip_config *vip, const struct ifaddrs *all) {
                         vip->self = ip_of(a);
 }
 
-/* Only now is known which groups share an interface. */
-static int check_neighbours(const struct config *c, const struct vip_config *v, struct error *e) {
+/* Checks for conflicts between groups that share an interface, which is known only after resolution. */
+static int check_shared_interface(const struct config *c, const struct vip_config *v, struct error *e) {
         for (size_t i = 0; i < c->vips.n; i++) {
                 const struct vip_config *o = &c->vips.items[i];
                 const char *conflict = o != v && o->interface ? config_conflict(o, v) : NULL;
@@ -162,7 +161,8 @@ static uint8_t prefix_of(const struct sockaddr *mask) {
         return n;
 }
 
-/* The network of an address that was given without one: that of the machine's own address beside it. */
+/* Finds the prefix of a VIP that was given without one. It uses the prefix of a local address whose
+ * network contains the VIP. */
 static void resolve_prefix(const struct vip_config *vip, struct vip_address *a, const struct ifaddrs *all) {
         for (const struct ifaddrs *i = all; i && config_prefix_unknown(a); i = i->ifa_next) {
                 struct vrrp_ip ip = ip_of(i);
@@ -184,7 +184,7 @@ int config_resolve_vip(struct config *c, struct vip_config *v, const struct ifad
         for (size_t i = 0; i < v->n_addresses; i++)
                 resolve_prefix(v, &v->addresses[i], all);
         if ((k = resolve_interface(v, all, e)) < 0 || (k = check_interface(v, all, e)) < 0 ||
-            (k = check_neighbours(c, v, e)) < 0)
+            (k = check_shared_interface(c, v, e)) < 0)
                 return k;
         if (v == config_vip(c) && c->advertise_address)
                 (void)vrrp_ip_parse(c->advertise_address, &v->self);
@@ -205,7 +205,7 @@ static int resolve_groups(struct config *c, const struct ifaddrs *all, struct er
         return k;
 }
 
-/* Without a VIP: the host's one address. */
+/* Without a VIP, uses the host's only IPv4 address as the advertise address. */
 static int resolve_only_address(struct config *c, const struct ifaddrs *all, struct error *e) {
         struct names names = { 0 };
         char address[INET6_ADDRSTRLEN] = "";
@@ -223,7 +223,7 @@ static int resolve_only_address(struct config *c, const struct ifaddrs *all, str
                 return set(&c->advertise_address, address, e);
         return error_set(
                 e, EXIT_INPUT,
-                "which address is this machine's? Give --apiserver-advertise-address (there are: %s)",
+                "failed to determine the node IP (candidates: %s). Set --apiserver-advertise-address",
                 names.n ? names.text : "none");
 }
 
@@ -241,7 +241,7 @@ int config_resolve(struct config *c, struct error *e) {
         int k;
 
         if (getifaddrs(&all) < 0)
-                return error_set(e, EXIT_FAILED, "the host's addresses cannot be read: %s", strerror(errno));
+                return error_set(e, EXIT_FAILED, "failed to list the host's addresses: %s", strerror(errno));
         k = config_resolve_from(c, all, e);
         freeifaddrs(all);
         return k;

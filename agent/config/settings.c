@@ -1,4 +1,4 @@
-/* From text and flags to one constant struct. */
+/* Loading of the configuration struct from text and flags. */
 #include "agent/base/paths.h"
 #include "agent/config/fields.h"
 #include "agent/util/file.h"
@@ -38,8 +38,8 @@ static int read_defaults(struct config_reader *r) {
         return config_read_defaults(r, fields_init, r->c);
 }
 
-/* Beside a cluster's documents it is passed over, as by kubeadm. Alone it is for a machine that joins, of
- * which a second cluster must not be made. */
+/* Rejects a JoinConfiguration without cluster documents: it is meant for a joining machine, which must not
+ * become a second cluster. Next to cluster documents, it is ignored, as in kubeadm. */
 static int refuse_join(struct config_reader *r, const struct ydocs *docs,
                        const struct config_kind *const *kinds) {
         const struct ynode *join = NULL;
@@ -51,10 +51,9 @@ static int refuse_join(struct config_reader *r, const struct ydocs *docs,
                         join = ynode_get(docs->items[i], "kind");
         }
         return !join ? 0
-                     : config_fail(
-                               r, join,
-                               "a JoinConfiguration is for `triarch join --config`; a new cluster needs a "
-                               "ClusterConfiguration or an InitConfiguration");
+                     : config_fail(r, join,
+                                   "a JoinConfiguration is only for `triarch join --config`. To create a "
+                                   "cluster, use a ClusterConfiguration or an InitConfiguration");
 }
 
 static int read_all(struct config_reader *r, const struct ydocs *docs, const struct config_flags *flags) {
@@ -95,7 +94,7 @@ int config_parse(const char *text, size_t size, const char *name, const struct c
         return 0;
 }
 
-/* The machine's own, also of a tree that --root names. */
+/* Recognizes the machine's own configuration file, also in a tree under --root. */
 static bool is_standard(const char *file) {
         size_t n = strlen(file), m = strlen(TRIARCH_CONFIG_FILE);
 
@@ -111,14 +110,14 @@ int config_read_file(const char *file, char **ret, size_t *ret_size, struct erro
 
         file = config_file_name(file);
         if (k == -EFBIG)
-                return error_at(e, file, 0, 0, "more than %d bytes are too many for a configuration",
+                return error_at(e, file, 0, 0, "the configuration is too large: the limit is %d bytes",
                                 YAML_MAX_SIZE);
         if (k < 0)
-                return error_at(e, file, 0, 0, "cannot be read: %s%s", pki_text_why(k),
+                return error_at(e, file, 0, 0, "failed to read: %s%s", pki_text_why(k),
                                 k != -ENOENT ? ""
                                 : is_standard(file)
-                                        ? "; `triarch init` and `triarch join` write it"
-                                        : "; `triarch config print-defaults` prints one to begin with");
+                                        ? ". `triarch init` and `triarch join` create this file"
+                                        : ". Run `triarch config print-defaults` for a file to start from");
         return 0;
 }
 
@@ -132,6 +131,6 @@ int config_load(const char *file, const struct config_flags *flags, struct confi
         if ((k = config_read_file(file, &text, &size, e)) < 0)
                 return k;
         k = config_parse(text, size, config_file_name(file), flags, ret, e);
-        secret_free(text); /* it may hold tokens */
+        secret_free(text); /* it may contain tokens */
         return k;
 }

@@ -1,10 +1,11 @@
-/* The configuration as one constant struct: parsed, defaulted and validated before anything is done.
+/* The configuration as one constant struct. It is parsed, defaulted and validated before any action is
+ * taken.
  *
- * Sources: a multi-document YAML file (AgentConfiguration of triarch.dev/v1alpha1; ClusterConfiguration,
- * InitConfiguration and JoinConfiguration of kubeadm.k8s.io v1beta3 and v1beta4; KubeletConfiguration and
- * KubeProxyConfiguration as they are), overridden by flags. Unknown keys are refused as unknown, known
- * ones that are not acted on by their name with the reason, each with file, line and column. Parsing has
- * no side effect. docs/configuration.md lists the fields. */
+ * The source is a multi-document YAML file, which flags override. The documents are AgentConfiguration
+ * (triarch.dev/v1alpha1); ClusterConfiguration, InitConfiguration and JoinConfiguration (kubeadm.k8s.io
+ * v1beta3 and v1beta4); and KubeletConfiguration and KubeProxyConfiguration, which are passed through.
+ * Unknown keys are rejected, and known but unsupported keys are rejected with the reason. Each error has a
+ * file, line and column. Parsing has no side effects. docs/configuration.md lists the fields. */
 #ifndef AGENT_CONFIG_SETTINGS_H
 #define AGENT_CONFIG_SETTINGS_H
 
@@ -15,7 +16,7 @@
 #include <stdint.h>
 
 struct str_list {
-        char **items; /* NULL-ended when not NULL; owned */
+        char **items; /* owned; NULL, or NULL-terminated */
         size_t n;
 };
 struct name_value {
@@ -34,12 +35,12 @@ struct extra_volumes {
         size_t n;
 };
 struct component {
-        struct name_values extra_args; /* order kept, repeated names allowed */
+        struct name_values extra_args; /* in the given order; names may repeat */
         struct extra_volumes extra_volumes;
         struct name_values extra_envs;
 };
 
-struct taint { /* of a node; effect: NoSchedule, PreferNoSchedule or NoExecute */
+struct taint { /* a node taint; effect: NoSchedule, PreferNoSchedule or NoExecute */
         char *key, *value /* "" */, *effect;
 };
 struct taints {
@@ -55,21 +56,21 @@ struct feature_gates {
         size_t n;
 };
 struct external_etcd {                        /* endpoints.n == 0: etcd runs on the masters */
-        struct str_list endpoints;            /* URLs, as --etcd-servers takes them */
+        struct str_list endpoints;            /* URLs, as for --etcd-servers */
         struct str_list http_endpoints;       /* for /health and the version; default: endpoints */
         char *ca_file, *cert_file, *key_file; /* NULL: http, or no client certificate */
 };
-struct bootstrap_token { /* a token of Kubernetes' API, not of enrolment; a secret */
+struct bootstrap_token { /* a Kubernetes bootstrap token, not an enrollment token; a secret */
         char *token /* NULL: none is created */, *description /* NULL */;
         uint32_t ttl_s;  /* 0: never expires; default 24 h */
-        int64_t expires; /* Unix time; 0: by ttl_s */
+        int64_t expires; /* Unix time; 0: use ttl_s */
         struct str_list usages, groups;
 };
 struct bootstrap_tokens {
         struct bootstrap_token *items;
         size_t n;
 };
-struct registry_mirror { /* images of `registry` ("registry.k8s.io", "*": any) are had from these, in order */
+struct registry_mirror { /* mirrors to try in order for `registry` ("registry.k8s.io"; "*": any) */
         char *registry;
         struct str_list mirrors; /* URLs: http(s)://HOST[:PORT][/PATH] */
 };
@@ -77,22 +78,22 @@ struct registry_mirrors {
         struct registry_mirror *items;
         size_t n;
 };
-struct registry { /* how HOST[:PORT], of an image or of a mirror, is spoken to */
-        char *host, *ca_file, *username, *password_file; /* NULL: as usual; no credentials */
+struct registry { /* the connection settings for the HOST[:PORT] of an image or a mirror */
+        char *host, *ca_file, *username, *password_file; /* NULL: default CAs, no credentials */
 };
 struct registries {
         struct registry *items;
         size_t n;
 };
-struct timeouts { /* kubeadm's, microseconds */
+struct timeouts { /* kubeadm's timeouts, in microseconds */
         uint32_t control_plane_us, kubelet_us, api_call_us, etcd_call_us, tls_bootstrap_us, discovery_us;
 };
 
 struct member {
         char *name;
         struct vrrp_ip address;
-        uint64_t id;  /* 0: not given; see config_member_id() */
-        bool witness; /* votes, never owns; without a vote to give: just never owns */
+        uint64_t id;  /* 0: not set; see config_member_id() */
+        bool witness; /* never holds the VIP; votes if the election is by majority */
 };
 
 enum vip_transport { VIP_TRANSPORT_IP, VIP_TRANSPORT_SEALED };
@@ -104,13 +105,13 @@ enum { CONFIG_MAX_VIPS = 255, CONFIG_MAX_ADDRESSES = 32, CONFIG_MAX_MEMBERS = 16
 
 struct vip_address {
         struct vrrp_ip ip;
-        uint8_t prefix; /* of its network, 32 or 128 until that is resolved where none was given; the address
+        uint8_t prefix; /* the prefix of its network; if none was given, 32 or 128 until resolved. The VIP
                            itself is installed as /32 or /128 */
 };
-struct vip_config { /* one group: the addresses that move together */
+struct vip_config { /* one group: the VIPs that fail over together */
         struct vip_address *addresses;
-        size_t n_addresses;   /* 1 .. CONFIG_MAX_ADDRESSES; the first one finds the interface */
-        char *interface;      /* NULL until resolved: the one whose network holds the first address */
+        size_t n_addresses;   /* 1 .. CONFIG_MAX_ADDRESSES; the first one selects the interface */
+        char *interface;      /* NULL until resolved; default: the one in the first VIP's network */
         uint8_t vrid;         /* default: derived from the first address, 1..255 */
         uint32_t interval_us; /* advertisementInterval, 10 ms .. 40.95 s; ip: in 10 ms steps */
         enum vip_transport transport;
@@ -119,18 +120,18 @@ struct vip_config { /* one group: the addresses that move together */
         uint32_t preempt_delay_us;
         uint8_t version;            /* ip: 3, or 2 */
         enum vip_checksum checksum; /* ip, version 3 over IPv4: the form that is sent */
-        bool unicast;               /* ip: to the listed members instead of the multicast group */
+        bool unicast;               /* ip: send to the listed members instead of the multicast group */
         bool virtual_mac, accept, standby;
         uint32_t removal_us;    /* removalBudget: R of the lease */
         uint8_t priority;       /* 1..254; default 250 - 20 * position in members, at least 130 */
-        uint16_t balancer_port; /* where another load balancer listens on every master, as the endpoint may
-                                   have it; 0: there is none */
+        uint16_t balancer_port; /* the port of another load balancer on every master, which the endpoint may
+                                   use; 0: none */
         uint16_t port;          /* sealed: UDP; default: the first group's, 7644 */
         char *key_file;         /* sealed; default: the first group's, in a cluster TRIARCH_VIP_KEY */
-        struct member *members; /* default: the first group's. In a cluster the list that the root services
-                                   keep counts, not this one (agent/members/list.h) */
+        struct member *members; /* default: the first group's. In a cluster, the member list that the root
+                                   services maintain overrides it (agent/members/list.h) */
         size_t n_members;
-        struct vrrp_ip self; /* this node's own address there; none until resolved, or the router's choice */
+        struct vrrp_ip self; /* the node IP in this group; unset until resolved, or chosen by the router */
 };
 struct vip_list {
         struct vip_config *items;
@@ -163,27 +164,28 @@ enum config_cni { CNI_FLANNEL, CNI_NONE };
 enum flannel_backend { FLANNEL_VXLAN, FLANNEL_HOST_GW, FLANNEL_WIREGUARD };
 enum image_pull { IMAGE_PULL_IF_NOT_PRESENT, IMAGE_PULL_ALWAYS, IMAGE_PULL_NEVER };
 
-/* What a JoinConfiguration says about the way into the cluster; for one run, never written. */
+/* The discovery settings of a JoinConfiguration. They apply to one run and are never written. */
 struct join_config {
-        char *endpoint_host; /* discovery.bootstrapToken.apiServerEndpoint; NULL: not given */
+        char *endpoint_host; /* discovery.bootstrapToken.apiServerEndpoint; NULL: not set */
         uint16_t endpoint_port;
         char *token;          /* a secret */
-        char *tls_token;      /* NULL, or the same */
+        char *tls_token;      /* NULL, or equal to token */
         struct str_list pins; /* caCertHashes */
-        bool control_plane;   /* a master; otherwise a worker, as kubeadm has it */
+        bool control_plane;   /* join as a master; otherwise as a worker, as in kubeadm */
 };
 
 struct config {
-        char *node_name; /* lower case host name by default */
+        char *node_name; /* default: the host name in lower case */
         /* ClusterConfiguration */
-        bool cluster;       /* false: an agent alone, no Kubernetes */
-        char *cluster_name; /* "kubernetes"; of an agent alone: "triarch" */
+        bool cluster;       /* false: a standalone agent without Kubernetes */
+        char *cluster_name; /* default: "kubernetes"; for a standalone agent: "triarch" */
         char *kubernetes_version, *image_repository;
         bool version_from_kubelet; /* config_flags.kubelet_version replaced the default; never written */
         char *endpoint_host;       /* controlPlaneEndpoint; default: the VIP and bindPort */
         uint16_t endpoint_port;
-        /* One network, or one of each family ("10.96.0.0/12,fd00:96::/112"): the first is the primary. As
-         * flags take them. pod_subnet NULL: none; with flannel 10.244.0.0/16 by default. */
+        /* One network, or one of each family ("10.96.0.0/12,fd00:96::/112"), in the format of the flags.
+         * The first is the primary. pod_subnet is NULL if there is none; with flannel, it defaults to
+         * 10.244.0.0/16. */
         char *service_subnet, *pod_subnet, *dns_domain;
         char *service_ip, *cluster_dns; /* first and tenth address of the primary service network */
         char *cert_dir;
@@ -194,36 +196,37 @@ struct config {
         struct external_etcd etcd_external;
         enum config_alg alg;
         uint32_t certificate_validity_s, ca_certificate_validity_s; /* 8760 h, 87600 h */
-        struct feature_gates feature_gates;                         /* as given; known to this version */
+        struct feature_gates feature_gates;                         /* as given; all known to this version */
         bool proxy_disabled, dns_disabled;
-        char *dns_image_repository, *dns_image_tag; /* NULL: image_repository, by kubernetes_version */
-        /* Whole documents as YAML text with keys in the order given; NULL: none given. */
+        char *dns_image_repository,
+                *dns_image_tag; /* NULL: derived from image_repository and kubernetes_version */
+        /* Whole documents as YAML text, with the keys in their original order. NULL if absent. */
         char *kubelet_config_text, *kube_proxy_config_text;
         /* InitConfiguration */
-        char *advertise_address; /* default: the address of vip.interface in the VIP's network,
-                                  * never the VIP itself; NULL until resolved */
+        char *advertise_address; /* default: the address of vip.interface in the VIP's network, never the VIP
+                                    itself; NULL until resolved */
         uint16_t bind_port;
         char *cri_socket;
         struct name_values kubelet_extra_args;
         struct str_list ignore_preflight_errors, skip_phases;
-        struct taints taints; /* config_taints() */
-        bool taints_given;    /* an empty list means none */
+        struct taints taints; /* see config_taints() */
+        bool taints_given;    /* if true, an empty list means no taints */
         enum image_pull image_pull_policy;
-        bool image_pull_serial; /* true: one image after the other */
-        char *patches_dir;      /* NULL: none; of this node alone */
+        bool image_pull_serial; /* pull one image at a time */
+        char *patches_dir;      /* NULL: none; applies to this node only */
         struct timeouts timeouts;
-        struct bootstrap_tokens bootstrap_tokens; /* none given: none made. Never written */
+        struct bootstrap_tokens bootstrap_tokens; /* empty: none is created; never written */
         bool dry_run;                             /* never written */
         uint32_t token_ttl_s;                     /* 2 h for the token that init prints */
         struct join_config join;                  /* JoinConfiguration */
         /* AgentConfiguration */
-        bool witness;         /* this machine votes, in etcd and on the address, and has no control plane */
-        struct vip_list vips; /* none: a cluster whose address another load balancer has */
-        uint32_t members_generation; /* membersGeneration: of the list in the file; 1 */
+        bool witness;         /* this machine votes in etcd and for the VIP, and has no control plane */
+        struct vip_list vips; /* empty: the cluster uses an external load balancer */
+        uint32_t members_generation; /* membersGeneration of the list in the file; default 1 */
         struct health_config health;
         double time_max_offset_s; /* timeSync.maxOffset, 0.1 */
         struct str_list
-                time_servers; /* timeSync.servers: names or addresses; none: chrony is left as it is */
+                time_servers; /* timeSync.servers: names or addresses; empty: chrony is left unchanged */
         struct registry_mirrors registry_mirrors;
         struct registries registries;
         enum config_cni cni; /* flannel by default in a cluster */
@@ -232,101 +235,108 @@ struct config {
         bool allow_network_overlap;     /* pod and service networks may overlap each other and the LAN */
         bool api_load_balancing;        /* apiServerLoadBalancing */
         char *snapshot_copies;          /* snapshotCopies: a directory, or NULL: no copies are made */
-        char *snapshot_seal_to;         /* the public key that they are sealed to */
+        char *snapshot_seal_to;         /* the public key that encrypts the copies */
         char *files_dir;                /* files.directory: agent/render/file_set.h; NULL: none */
         uint16_t enroll_port;           /* 7644 */
         uint16_t metrics_port;          /* 7645, on 127.0.0.1 */
         char *socket_path;              /* /run/triarch/agent.sock */
-        char *state_dir; /* stateDir: the agent's own files; default TRIARCH_AGENT_DIR, or where the socket is
-                            when that was given to an agent alone */
+        char *state_dir; /* stateDir: the agent's own files; default TRIARCH_AGENT_DIR, or the socket's
+                            directory if a standalone agent sets the socket */
 };
 
 #define CONFIG_DEFAULT_VERSION "v1.36.2" /* of Kubernetes */
 
-enum { CONFIG_TOKEN_TTL_MAX_S = 7 * 24 * 3600 }; /* of every token */
+enum { CONFIG_TOKEN_TTL_MAX_S = 7 * 24 * 3600 }; /* applies to every token */
 
-/* Values given by flags: NULL or 0 means not given. Borrowed. `place` in errors is the flag's name. */
+/* The values of command line flags, borrowed. NULL or 0 means not set. Errors name the flag instead of a
+ * file. */
 struct config_flags {
         const char *node_name, *vip, *interface, *advertise_address, *control_plane_endpoint;
         const char *kubernetes_version, *image_repository, *pod_subnet, *service_subnet, *dns_domain;
         const char *cert_dir, *cri_socket, *cert_sans, *ignore_preflight_errors, *skip_phases, *token_ttl;
         const char *bind_port, *patches;
         const char *kubelet_version;       /* replaces the default kubernetesVersion if no version is given */
-        const char *cni;                   /* of a cluster that runs: no command has such a flag */
+        const char *cni;                   /* for adopting a running cluster; no command has this flag */
         const char *allow_network_overlap; /* likewise */
         bool dry_run;
-        bool cluster; /* a cluster is wanted, whatever documents the file has (init) */
-        bool join;    /* a JoinConfiguration is applied over the rest; otherwise it is only checked */
-        bool worker;  /* taints and kubeletExtraArgs of an InitConfiguration are a master's: not for this node
-                       */
+        bool cluster; /* require a cluster, whatever documents the file has (init) */
+        bool join;    /* apply a JoinConfiguration over the rest; otherwise only validate it */
+        bool worker;  /* ignore the InitConfiguration's taints and kubeletExtraArgs, which are for masters */
         bool witness; /* join --witness */
-        bool judge;   /* refuse what contradicts itself, as `cluster` does: not of a cluster that runs */
-        bool runs;    /* of a cluster that runs as it is */
-        bool any_address; /* a cluster without VIP and controlPlaneEndpoint will do, which a flag may give */
-        bool join_alone;  /* a JoinConfiguration without any other document is enough: it is only checked */
+        bool judge;   /* reject conflicting settings, as `cluster` does; not for a running cluster */
+        bool runs;    /* the configuration of a running cluster: accept it as it is */
+        bool any_address; /* accept a cluster without VIP or controlPlaneEndpoint; a flag may set them */
+        bool join_alone;  /* accept a JoinConfiguration as the only document, and only validate it */
 };
 
-/* Parse and validate `file` (NULL: flags and defaults alone). Nothing outside is read but the file
- * and the host name. *ret is owned by the caller. 0, or -EINVAL with *e filled (EXIT_INPUT). */
+/* Parses and validates `file`; if it is NULL, uses only the flags and defaults. Reads nothing but the file
+ * and the host name. The caller owns *ret. Returns 0, or -EINVAL with *e filled (EXIT_INPUT). */
 int config_load(const char *file, const struct config_flags *flags, struct config **ret, struct error *e);
-/* The same from memory; `name` stands for the file in messages, "" for none (then the text may be empty). */
+/* Does the same for a text in memory. `name` identifies the file in messages; if it is "", the text may be
+ * empty. */
 int config_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
                  struct config **ret, struct error *e);
-/* The taints that a node gets: those given; otherwise a master's is kubeadm's, a worker has none.
- * A witness has its own alone: those given may be there to let pods onto the masters. */
+/* config_taints() returns a node's taints: the configured ones, or else kubeadm's default for a master and
+ * none for a worker. A witness gets only its own taint, because the configured ones may be meant to allow
+ * pods on the masters. */
 #define CONFIG_WITNESS_ROLE "node-role.kubernetes.io/witness" /* label and taint */
 const struct taints *config_taints(const struct config *c, bool worker);
-/* "6443 of a host" in a URL: brackets around an IPv6 address. */
+/* config_host_port() formats "HOST:PORT" for a URL, with brackets around an IPv6 address. */
 enum { CONFIG_HOST_PORT_SIZE = 272 };
 const char *config_host_port(const char *host, unsigned port, char out[CONFIG_HOST_PORT_SIZE]);
-/* "https://HOST:PORT" of the API server that this machine asks: its own; of a witness, the cluster's
- * endpoint. */
+/* config_api_url() formats "https://HOST:PORT" for the API server that this machine uses: the local one
+ * or, on a witness, the control plane endpoint. */
 enum { CONFIG_URL_SIZE = CONFIG_HOST_PORT_SIZE + 8 };
 const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]);
-/* An argument's value: the last one given is in force. NULL: none is. */
+/* Returns the value of the last argument with this name, or NULL. */
 const char *config_argument(const struct name_values *args, const char *name);
-/* Is the gate on: as given, else `otherwise`. */
+/* Returns the configured value of a feature gate, or `otherwise` if it is not set. */
 bool config_gate(const struct config *c, const char *name, bool otherwise);
-/* What messages call it: "-" is standard input. */
+/* Returns the file's name for messages. "-" is standard input. */
 const char *config_file_name(const char *file);
-/* The text of a configuration file, a pipe or standard input as it is; a secret. -EINVAL with *e filled. */
+/* Reads a configuration file, a pipe or standard input without parsing it. The text may contain secrets.
+ * Returns 0, or -EINVAL with *e filled. */
 int config_read_file(const char *file, char **ret, size_t *ret_size, struct error *e);
-/* What is allowed, but worth a word: one call per warning. */
+/* Calls `warn` once for each setting that is valid but questionable. */
 void config_warnings(const struct config *c, void (*warn)(void *userdata, const char *text), void *userdata);
-/* What deaths do to the address, where the number of members (witnesses among them) is not a good one. False:
- * nothing to say. 256 bytes are enough. */
+/* Describes how failures affect the VIP if the number of members, including witnesses, is a poor choice.
+ * Returns false if there is no warning. 256 bytes are enough for `out`. */
 bool config_size_warning(enum vip_election election, size_t n, size_t witnesses, char *out, size_t size);
-/* Fill interface and advertise_address from this host's interfaces (netlink/getifaddrs), where not given. */
+/* Fills interface and advertise_address from this host's interfaces (getifaddrs), unless they are set. */
 int config_resolve(struct config *c, struct error *e);
-/* One group of it, with the host's addresses given: what the group lacks of interface and own address. A
- * group that cannot share its interface with another that is resolved is refused here, too. */
+/* Resolves the missing interface and node IP of one group from the given host addresses. Also rejects a
+ * group that conflicts with an already resolved group on the same interface. */
 struct ifaddrs;
 int config_resolve_vip(struct config *c, struct vip_config *v, const struct ifaddrs *addresses,
                        struct error *e);
-/* The configuration as YAML that config_parse() reads back to the same struct (token_ttl_s alone is for
- * one run and not written), without this node's own values when `shared`: what join carries. Own are:
- * node name, interface, advertise address, priority, health.apiServer.endpoint, skipPhases,
- * ignorePreflightErrors. malloc'ed, NUL-terminated beyond *ret_size. -ENOMEM. */
+/* Renders the configuration as YAML that config_parse() reads back into the same struct, except for
+ * token_ttl_s, which applies to one run. If `shared` is set, as for the copy that join transfers, the
+ * node-specific values are omitted: node name, interface, advertise address, priority,
+ * health.apiServer.endpoint, skipPhases and ignorePreflightErrors. *ret is malloc'ed and NUL-terminated at
+ * *ret_size. Returns 0 or -ENOMEM. */
 int config_render(const struct config *c, bool shared, char **ret, size_t *ret_size);
-/* What a worker has use for of what is shared: nothing of the control plane's components, etcd and
- * kube-proxy. */
+/* Renders the shared configuration for a worker, without the settings of the control plane components,
+ * etcd and kube-proxy. */
 int config_render_worker(const struct config *c, char **ret, size_t *ret_size);
-/* The ClusterConfiguration alone, of kubeadm's newest version: what the ConfigMap kubeadm-config is made
- * from. malloc'ed. -ENOMEM. Written by the tables that read it: a field that is known is in it. */
+/* Renders only the ClusterConfiguration, in kubeadm's newest API version, as the source of the ConfigMap
+ * kubeadm-config. It uses the reader's tables, so it includes every known field. *ret is malloc'ed.
+ * Returns 0 or -ENOMEM. */
 int config_render_cluster(const struct config *c, char **ret, size_t *ret_size);
-/* The group that is the control plane's, NULL when there is none; and its address (0.0.0.0: none). */
+/* Returns the control plane's VIP group, or NULL if there is none. */
 const struct vip_config *config_vip(const struct config *c);
 bool config_is_vip(const struct vip_config *v, const struct vrrp_ip *ip);
-/* Is the owner of any group elected by majority? */
+/* Tells whether any group elects its VIP owner by majority. */
 bool config_by_majority(const struct config *c);
-/* As given, or the first 8 bytes of the SHA-256 of its name, big-endian; never 0 nor UINT64_MAX. */
+/* Returns the configured ID, or else the first 8 bytes of the SHA-256 of the name, big-endian. The result
+ * is never 0 or UINT64_MAX. */
 uint64_t config_member_id(const struct member *m);
 const struct member *config_member(const struct vip_config *v, const char *name);
-/* What sealed datagrams carry for the cluster: the beginning of the SHA-256 of its name. Not of its CA: it
- * only tells clusters apart, the key authenticates, and a new CA must not part the members. */
+/* The cluster tag in authenticated datagrams: the beginning of the SHA-256 of the cluster's name. It is
+ * not derived from the CA, because a new CA must not partition the members. The tag only distinguishes
+ * clusters; the VIP key authenticates. */
 enum { CONFIG_CLUSTER_TAG = 16 };
 void config_cluster_tag(const struct config *c, uint8_t ret[CONFIG_CLUSTER_TAG]);
-/* The commented file of `triarch config print-defaults`. */
+/* Returns the commented configuration that `triarch config print-defaults` prints. */
 const char *config_defaults_text(void);
 
 void config_free(struct config *c);

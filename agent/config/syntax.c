@@ -1,4 +1,4 @@
-/* What a single value must look like. Each check says what is wanted, as a verb phrase. */
+/* The validators for single values. Each returns the requirement as a verb phrase, or NULL. */
 #include "agent/base/decimal.h"
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
@@ -11,7 +11,7 @@ static bool is_alnum_lower(char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
 }
 
-/* One RFC 1123 label of `len` bytes. */
+/* Tells whether the `len` bytes are one RFC 1123 label. */
 static bool is_label(const char *s, size_t len) {
         if (!len || len > 63 || s[0] == '-' || s[len - 1] == '-')
                 return false;
@@ -41,7 +41,7 @@ static bool is_ip(const char *s) {
         return inet_pton(AF_INET, s, &a) == 1 || inet_pton(AF_INET6, s, &a) == 1;
 }
 
-/* Digits and dots alone: an address with a mistake in it, not a name. */
+/* Recognizes text of only digits and dots, which is a mistyped address rather than a name. */
 static bool looks_like_address(const char *s) {
         return s[strspn(s, "0123456789.")] == 0;
 }
@@ -55,21 +55,23 @@ const char *syntax_seal_key(const char *s) {
 
         return pki_seal_key_parse(s, true, unused) == 0
                        ? NULL
-                       : "must be the line seal-... that `triarch snapshot new-key` prints";
+                       : "must be the public key (seal-...) that `triarch snapshot new-key` prints";
 }
 
 const char *syntax_node_name(const char *s) {
-        return is_subdomain(s) ? NULL : "must be lower case letters, digits, \"-\" and \".\" (RFC 1123)";
+        return is_subdomain(s) ? NULL
+                               : "must consist of lowercase letters, digits, \"-\" and \".\" (RFC 1123)";
 }
 
 const char *syntax_dns_name(const char *s) {
         return is_subdomain(s) && !looks_like_address(s)
                        ? NULL
-                       : "must be a DNS name in lower case, such as cluster.local";
+                       : "must be a lowercase DNS name, such as cluster.local";
 }
 
 const char *syntax_label(const char *s) {
-        return is_label(s, strlen(s)) ? NULL : "must be at most 63 lower case letters, digits and \"-\"";
+        return is_label(s, strlen(s)) ? NULL
+                                      : "must consist of at most 63 lowercase letters, digits and \"-\"";
 }
 
 const char *syntax_ip_or_dns(const char *s) {
@@ -77,7 +79,7 @@ const char *syntax_ip_or_dns(const char *s) {
 
         if (is_ip(s) || (is_subdomain(name) && !looks_like_address(name)))
                 return NULL;
-        return "must be an IP address or a DNS name in lower case";
+        return "must be an IP address or a lowercase DNS name";
 }
 
 const char *syntax_path(const char *s) {
@@ -98,7 +100,7 @@ const char *syntax_socket_path(const char *s) {
 }
 
 const char *syntax_cri_socket(const char *s) {
-        return !strncmp(s, "unix:///", 8) ? NULL : "must be unix:// and an absolute path";
+        return !strncmp(s, "unix:///", 8) ? NULL : "must be unix:// followed by an absolute path";
 }
 
 const char *syntax_interface(const char *s) {
@@ -108,7 +110,7 @@ const char *syntax_interface(const char *s) {
                 return "must be the name of a network interface (1 to 15 bytes)";
         for (; *s; s++)
                 if (*s == '/' || (unsigned char)*s <= ' ')
-                        return "must be the name of a network interface (no \"/\", no white space)";
+                        return "must be the name of a network interface (no \"/\", no whitespace)";
         return NULL;
 }
 
@@ -119,7 +121,7 @@ const char *syntax_repository(const char *s) {
                 if (!is_alnum_lower(s[i]) && !strchr("ABCDEFGHIJKLMNOPQRSTUVWXYZ._-:/[]", s[i]))
                         return "must be an image repository such as registry.k8s.io";
         if (!len || s[0] == '/' || s[len - 1] == '/' || strstr(s, "://"))
-                return "must be an image repository such as registry.k8s.io (no scheme, no final \"/\")";
+                return "must be an image repository such as registry.k8s.io (no scheme, no trailing \"/\")";
         return NULL;
 }
 
@@ -136,7 +138,7 @@ const char *syntax_image_tag(const char *s) {
 
 /* ---- addresses and networks ---- */
 
-/* 0/8, 127/8, 224/4 and 240/4 are nobody's; nor are ::, ::1, IPv4 in IPv6 clothes, and multicast. */
+/* Excludes 0/8, 127/8, 224/4 and 240/4, and in IPv6 ::, ::1, embedded IPv4 addresses and multicast. */
 static bool is_host(const struct vrrp_ip *a) {
         static const uint8_t zero[10];
 
@@ -201,11 +203,10 @@ const char *syntax_networks(const char *s) {
                        "(\"10.96.0.0/12,fd00:96::/112\")";
         for (size_t i = 0; i < count; i++) {
                 if (!is_host(&n[i].address))
-                        return "must be a network of hosts, not one of loopback, multicast or reserved "
-                               "addresses";
+                        return "must not be a loopback, multicast or reserved network";
         }
         if (count == 2 && n[0].address.family == n[1].address.family)
-                return "must be one IPv4 and one IPv6 network, where there are two";
+                return "must not contain two networks of the same family: use one IPv4 and one IPv6 network";
         return NULL;
 }
 
@@ -222,7 +223,7 @@ const char *syntax_arg_name(const char *s) {
                 return "must be the name of a command line flag without \"--\"";
         for (; *s; s++)
                 if (*s == '=' || (unsigned char)*s <= ' ' || *s == 0x7f)
-                        return "must be the name of a command line flag alone (no \"=\", no white space)";
+                        return "must be only the name of a command line flag (no \"=\", no whitespace)";
         return NULL;
 }
 
@@ -247,7 +248,8 @@ const char *syntax_path_type(const char *s) {
         return "must be DirectoryOrCreate, Directory, FileOrCreate, File, Socket, CharDevice or BlockDevice";
 }
 
-/* scheme ADDRESS:PORT path. Names are refused: resolving one could block the agent. */
+/* Validates scheme, ADDRESS:PORT and path. Rejects host names, because resolving one could block the
+ * agent. */
 static const char *check_url(const char *s, const char *scheme, bool path, const char *wanted) {
         char host[INET6_ADDRSTRLEN];
         size_t len = strlen(scheme), host_len;
@@ -280,18 +282,18 @@ static const char *check_url(const char *s, const char *scheme, bool path, const
 
 const char *syntax_https_url(const char *s) {
         return check_url(s, "https://", true,
-                         "must be https://ADDRESS:PORT/PATH with an address, no name, such as "
-                         "https://172.18.0.154:" PORT_TEXT(PORT_API_SERVER) "/livez");
+                         "must be https://ADDRESS:PORT/PATH with an IP address instead of a host name, such "
+                         "as https://172.18.0.154:" PORT_TEXT(PORT_API_SERVER) "/livez");
 }
 
 const char *syntax_http_url(const char *s) {
         return check_url(s, "http://", true,
-                         "must be http://ADDRESS:PORT/PATH with an address, no name, such as "
-                         "http://127.0.0.1:" PORT_TEXT(PORT_KUBELET_HEALTHZ) "/healthz");
+                         "must be http://ADDRESS:PORT/PATH with an IP address instead of a host name, such "
+                         "as http://127.0.0.1:" PORT_TEXT(PORT_KUBELET_HEALTHZ) "/healthz");
 }
 
 const char *syntax_http_base(const char *s) {
         return check_url(s, "http://", false,
-                         "must be http://ADDRESS:PORT with an address, no name, and no path, such as "
-                         "http://127.0.0.1:" PORT_TEXT(PORT_ETCD_METRICS));
+                         "must be http://ADDRESS:PORT with an IP address instead of a host name and without "
+                         "a path, such as http://127.0.0.1:" PORT_TEXT(PORT_ETCD_METRICS));
 }

@@ -1,4 +1,4 @@
-/* What single values of kubeadm's kinds and of registries must look like. */
+/* The validators for single values of kubeadm's kinds and of registries. */
 #include "agent/base/decimal.h"
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
@@ -8,7 +8,7 @@ static bool is_alnum(char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-/* Letters, digits and "-_.", an alphanumeric at both ends. */
+/* Accepts letters, digits and "-_.", with an alphanumeric character at both ends. */
 static bool is_qualified(const char *s, size_t len) {
         if (!len || len > 63 || !is_alnum(s[0]) || !is_alnum(s[len - 1]))
                 return false;
@@ -24,7 +24,7 @@ const char *syntax_label_key(const char *s) {
 
         if (slash) {
                 if (slash - s >= (ptrdiff_t)sizeof prefix)
-                        return "has too long a prefix";
+                        return "has a prefix that is too long";
                 snprintf(prefix, sizeof prefix, "%.*s", (int)(slash - s), s);
         }
         if ((slash && syntax_node_name(prefix)) || !is_qualified(name, strlen(name)))
@@ -33,10 +33,9 @@ const char *syntax_label_key(const char *s) {
 }
 
 const char *syntax_label_value(const char *s) {
-        return !*s || is_qualified(s, strlen(s))
-                       ? NULL
-                       : "must be at most 63 letters, digits, \"-\", \"_\" and \".\", a letter or digit at "
-                         "both ends";
+        return !*s || is_qualified(s, strlen(s)) ? NULL
+                                                 : "must consist of at most 63 letters, digits, \"-\", \"_\" "
+                                                   "and \".\", and must begin and end with a letter or digit";
 }
 
 static const char *one_of(const char *s, const char *const *words, const char *wanted) {
@@ -53,9 +52,9 @@ const char *syntax_taint_effect(const char *s) {
 }
 
 const char *syntax_token(const char *s) {
-        return pki_token_check(s) == 0 ? NULL
-                                       : "must be six letters and digits, a dot, and sixteen more, all lower "
-                                         "case";
+        return pki_token_check(s) == 0
+                       ? NULL
+                       : "must be 6 lowercase letters or digits, a dot, and 16 lowercase letters or digits";
 }
 
 const char *syntax_token_usage(const char *s) {
@@ -65,10 +64,9 @@ const char *syntax_token_usage(const char *s) {
 }
 
 const char *syntax_token_group(const char *s) {
-        static const char prefix
-                [] = "system:bootstrappers:",
-          wanted[] =
-                  "must be system:bootstrappers: and a name of lower case letters, digits, \":\" and \"-\"";
+        static const char prefix[] = "system:bootstrappers:",
+                          wanted[] = "must be \"system:bootstrappers:\" followed by a name of lowercase "
+                                     "letters, digits, \":\" and \"-\"";
         size_t n;
 
         if (strncmp(s, prefix, sizeof prefix - 1) != 0)
@@ -85,19 +83,20 @@ const char *syntax_pin(const char *s) {
         return !strncmp(s, "sha256:", 7) && strlen(s) == 7 + 64 &&
                                strspn(s + 7, "0123456789abcdefABCDEF") == 64
                        ? NULL
-                       : "must be sha256: and 64 hexadecimal digits";
+                       : "must be \"sha256:\" followed by 64 hexadecimal digits";
 }
 
 const char *syntax_join_phase(const char *s) {
         return !strcmp(s, "preflight") ? NULL
-                                       : "must be preflight: each other step of join needs the one before";
+                                       : "must be preflight: no other phase of join can be skipped, because "
+                                         "each depends on the previous one";
 }
 
 const char *syntax_path_or_empty(const char *s) {
         return *s ? syntax_path(s) : NULL;
 }
 
-/* A host, or each node itself: a mirror or a proxy may run on all of them. */
+/* Accepts a host address or a loopback address, because a mirror or a proxy may run on every node. */
 static bool is_server_address(const char *s) {
         static const uint8_t one[16] = { [15] = 1 };
         struct vrrp_ip a;
@@ -109,8 +108,8 @@ static bool is_server_address(const char *s) {
         return a.family == AF_INET ? a.b[0] == 127 : !memcmp(a.b, one, sizeof one);
 }
 
-/* "NAME", "ADDRESS", "[IPv6]", with ":PORT" where `port`, to the end or to `stop`. Returns what is after it,
- * or NULL. */
+/* Skips "NAME", "ADDRESS" or "[IPv6]" and a ":PORT", which is required if `port` is set, up to the end or
+ * to a character in `stop`. Returns the rest of the text, or NULL if the host is invalid. */
 static const char *skip_host(const char *s, const char *stop, bool port) {
         size_t n = strcspn(s, stop), host;
         char text[256];
@@ -163,8 +162,9 @@ const char *syntax_mirror_url(const char *s) {
 }
 
 const char *syntax_registry(const char *s) {
-        return skip_host(s, "", false) ? NULL
-                                       : "must be HOST or HOST:PORT of a registry, such as registry.k8s.io";
+        return skip_host(s, "", false)
+                       ? NULL
+                       : "must be the HOST or HOST:PORT of a registry, such as registry.k8s.io";
 }
 
 const char *syntax_mirrored(const char *s) {

@@ -1,4 +1,4 @@
-/* How a line of the fields' tables is written. Private to tables*.c. */
+/* The macros for the rows of the field tables. Private to tables*.c. */
 #ifndef AGENT_CONFIG_TABLE_H
 #define AGENT_CONFIG_TABLE_H
 
@@ -7,10 +7,10 @@
 #define AT(member)       .offset = offsetof(struct config, member), .size = sizeof(((struct config *)0)->member)
 #define IN(type, member) .offset = offsetof(struct type, member), .size = sizeof(((struct type *)0)->member)
 #define FROM(member)     .offset = offsetof(struct config, member)
-/* Known, and refused with what to do instead. */
+/* A known field that is rejected, with the reason or the alternative. */
 #define REFUSED(name, why)                                                                                   \
         { .key = (name), .refused = (why) }
-/* Taken only as it is by default. */
+/* A field that accepts only its default value. */
 #define ONLY(name, value, why)                                                                               \
         { .key = (name), .ops = &op_only, .def = (value), .refused = (why) }
 #define GROUP(name, ...) SUBTABLE(name, op_map, __VA_ARGS__)
@@ -23,7 +23,7 @@
                         }                                                                                    \
                 }                                                                                            \
         }
-/* List of maps; `type` is the item. */
+/* A list of maps. `type` is the item's type. */
 #define LIST(type, table)  .size = sizeof(struct type), .ops = &op_list, .sub = (table)
 #define KEYED(type, table) .size = sizeof(struct type), .ops = &op_keyed, .sub = (table)
 #define MS(n)              (UINT64_C(1000) * (n))

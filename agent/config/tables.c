@@ -1,4 +1,4 @@
-/* Every field of triarch's own kind, one line each, and the list of kinds. */
+/* The fields of triarch's AgentConfiguration, one per row, and the list of document kinds. */
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/config/table.h"
@@ -129,8 +129,8 @@ const struct field fields_agent[] = {
               { "etcd", &op_check, AT(health.etcd), .sub = etcd_check_fields },
               { "kubelet", &op_check, AT(health.kubelet), .sub = kubelet_check_fields },
               { "clock", &op_check, AT(health.clock), .sub = clock_check_fields },
-              REFUSED("link", "the link is always watched"),
-              REFUSED("custom", "no programs of the operator's are run")),
+              REFUSED("link", "the link is always monitored"),
+              REFUSED("custom", "triarch does not run custom health check programs")),
         GROUP("timeSync",
               { "maxOffset", &op_seconds, AT(time_max_offset_s), .def = "100ms", .min = MS(1),
                 .max = SEC(10) },
@@ -169,7 +169,8 @@ const struct config_kind config_kinds[] = {
         { KUBEADM "v1beta3", "JoinConfiguration", fields_join3, .join = true, .old = true },
         { "kubelet.config.k8s.io/v1beta1", "KubeletConfiguration", PASSED(kubelet_config_text) },
         { "kubeproxy.config.k8s.io/v1alpha1", "KubeProxyConfiguration", PASSED(kube_proxy_config_text) },
-        { KUBEADM "v1beta4", "ResetConfiguration", .refused = "`triarch reset` takes flags" },
-        { KUBEADM "v1beta4", "UpgradeConfiguration", .refused = "triarch makes no upgrades from a file" },
+        { KUBEADM "v1beta4", "ResetConfiguration", .refused = "`triarch reset` is configured with flags" },
+        { KUBEADM "v1beta4", "UpgradeConfiguration",
+          .refused = "triarch does not configure upgrades from a file" },
         { 0 },
 };

@@ -1,5 +1,6 @@
-/* Every field of kubeadm's kinds, v1beta4 and v1beta3, one line each. What both versions have alike is a
- * macro. Ours: encryptionAlgorithm ECDSA-P256 by default; the versions that templates/ renders. */
+/* The fields of kubeadm's kinds in v1beta4 and v1beta3, one per row. Macros hold the rows that both
+ * versions share. Unlike in kubeadm, encryptionAlgorithm defaults to ECDSA-P256, and the Kubernetes
+ * versions are those that templates/ can render. */
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/config/table.h"
@@ -20,7 +21,7 @@ static const struct field arg3_fields[] = {
 static const struct field env_fields[] = {
         { "name", &op_string, IN(name_value, name), .check = syntax_env_name, .required = true },
         { "value", &op_secret, IN(name_value, value), .def = "" },
-        REFUSED("valueFrom", "write the value itself"),
+        REFUSED("valueFrom", "specify the value directly"),
         { 0 },
 };
 
@@ -37,7 +38,7 @@ static const struct field taint_fields[] = {
         { "key", &op_string, IN(taint, key), .check = syntax_label_key, .required = true },
         { "value", &op_string, IN(taint, value), .check = syntax_label_value, .def = "" },
         { "effect", &op_string, IN(taint, effect), .check = syntax_taint_effect, .required = true },
-        REFUSED("timeAdded", "the node's controller notes it by itself"),
+        REFUSED("timeAdded", "the node controller sets it automatically"),
         { 0 },
 };
 
@@ -57,7 +58,7 @@ static const struct field gate_fields[] = {
         { 0 },
 };
 
-/* kubeadm's ControlPlaneComponent. NOLINTBEGIN(bugprone-macro-parentheses): a member takes none. */
+/* kubeadm's ControlPlaneComponent. NOLINTBEGIN(bugprone-macro-parentheses): not possible for a member. */
 #define ARGS(name, member)                                                                                   \
         { name, FROM(member), LIST(name_value, arg_fields) }
 #define ARGS3(name, member)                                                                                  \
@@ -122,7 +123,7 @@ static const struct choice image_pulls[] = { { "IfNotPresent", IMAGE_PULL_IF_NOT
         { "imageRepository", &op_string, AT(dns_image_repository), .check = syntax_repository }, {           \
                 "imageTag", &op_string, AT(dns_image_tag), .check = syntax_image_tag                         \
         }
-/* Up to what the date of expiry can say: 100 years. */
+/* The limit of 100 years keeps the expiry date representable. */
 #define PERIOD .min = 60, .max = UINT64_C(100) * 8760 * 3600
 
 const struct field fields_cluster[] = {
@@ -182,9 +183,8 @@ const struct field fields_cluster3[] = {
               { "bindPort", &op_int, AT(bind_port), .def = PORT_TEXT(PORT_API_SERVER), .min = 1,             \
                 .max = 65535 })
 #define CERTIFICATE_KEY                                                                                      \
-        REFUSED("certificateKey",                                                                            \
-                "join carries the keys itself, sealed for the machine that joins; none is stored in the "    \
-                "cluster")
+        REFUSED("certificateKey", "join transfers the keys itself, encrypted for the joining machine, and "  \
+                                  "stores none in the cluster")
 #define SKIP_PHASES                                                                                          \
         { "skipPhases", &op_strings, AT(skip_phases), .own = true, .check = syntax_not_empty }
 #define PATCHES                                                                                              \
@@ -198,7 +198,7 @@ const struct field fields_cluster3[] = {
               { "etcdAPICall", &op_duration, AT(timeouts.etcd_call_us), .def = "2m", TIMEOUT },              \
               { "tlsBootstrap", &op_duration, AT(timeouts.tls_bootstrap_us), .def = "5m", TIMEOUT },         \
               { "discovery", &op_duration, AT(timeouts.discovery_us), .def = "5m", TIMEOUT },                \
-              ONLY("upgradeManifests", "5m", "an upgrade goes by --settle"))
+              ONLY("upgradeManifests", "5m", "use --settle to set the wait time of an upgrade"))
 #define BOOTSTRAP_TOKENS                                                                                     \
         { "bootstrapTokens", FROM(bootstrap_tokens), LIST(bootstrap_token, token_fields), .once = true }
 
@@ -225,13 +225,12 @@ const struct field fields_init3[] = {
               { "apiServerEndpoint", &op_join_endpoint, AT(join.endpoint_host) },                            \
               { "caCertHashes", &op_strings, AT(join.pins), .check = syntax_pin },                           \
               ONLY("unsafeSkipCAVerification", "false",                                                      \
-                   "without the CA's hash anyone could answer as the master; give caCertHashes")),           \
+                   "without the CA hash, anyone could impersonate the master. Set caCertHashes")),           \
                 { "tlsBootstrapToken", &op_secret, AT(join.tls_token), .check = syntax_token },              \
-                REFUSED("file",                                                                              \
-                        "give discovery.bootstrapToken; `triarch token create --print-join-command` "        \
-                        "prints its values")
+                REFUSED("file", "use discovery.bootstrapToken instead. `triarch token create "               \
+                                "--print-join-command` prints its values")
 #define JOIN_GENERAL                                                                                         \
-        ONLY("caCertPath", KUBE_CA_CRT, "the cluster's certificatesDir says where the CA is"),               \
+        ONLY("caCertPath", KUBE_CA_CRT, "the cluster's certificatesDir determines the location of the CA"),  \
                 { "skipPhases", &op_strings, AT(skip_phases), .own = true, .check = syntax_join_phase },     \
                 PATCHES, {                                                                                   \
                 "controlPlane", &op_control_plane, .sub = control_plane_fields                               \

@@ -1,4 +1,5 @@
-/* How single values are read from YAML: kubeadm's strictness about types, ranges, choices. */
+/* The YAML readers for single values. They check types as strictly as kubeadm, as well as ranges and
+ * choices. */
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
 #include "agent/base/duration.h"
@@ -10,19 +11,19 @@ static int want_scalar(struct config_reader *r, const struct ynode *n, const cha
         if (n->kind != YNODE_SCALAR)
                 return config_fail(r, n, "must be %s, not %s", wanted, ynode_describe(n));
         if (n->type == YTYPE_NULL)
-                return config_fail(r, n, "must be %s, but is empty; give a value or leave the line out",
-                                   wanted);
+                return config_fail(r, n, "must be %s, but is empty. Set a value, or remove the line", wanted);
         return 0;
 }
 
-/* A plain 007 or yes is a number or a truth value to YAML: which text was meant is not known. */
+/* Requires quotes around values such as 007 or yes. YAML reads them as a number or a boolean, so the
+ * intended string is unknown. */
 int config_want_string(struct config_reader *r, const struct ynode *n) {
         int k = want_scalar(r, n, "a string");
 
         if (k < 0 || n->type == YTYPE_STRING || n->type == YTYPE_ANY)
                 return k;
-        return config_fail(r, n, "must be a string, but %s is %s in YAML; write it in quotes: \"%s\"",
-                           n->value, ynode_describe(n), n->value);
+        return config_fail(r, n, "must be a string, but %s is %s in YAML. Put it in quotes: \"%s\"", n->value,
+                           ynode_describe(n), n->value);
 }
 
 int config_bad_value(struct config_reader *r, const struct ynode *n, const char *what) {
@@ -41,7 +42,7 @@ void config_done_secret(const struct field *f, void *target) {
         *(char **)target = NULL;
 }
 
-/* Flags come from outside YAML, which has only UTF-8. */
+/* Validates the encoding of a flag's value. Unlike YAML, the command line may contain invalid UTF-8. */
 static bool is_utf8(const char *s) {
         unsigned unused;
         size_t n = 1;
@@ -68,7 +69,7 @@ static int check_string(struct config_reader *r, const struct field *f, const st
         if (k < 0)
                 return k;
         if (n->type == YTYPE_ANY && !is_utf8(n->value))
-                return config_fail(r, n, "the value is not UTF-8");
+                return config_fail(r, n, "the value is not valid UTF-8");
         wrong = f->check ? f->check(n->value) : NULL;
         return wrong ? config_bad_value(r, n, wrong) : 0;
 }
@@ -79,7 +80,7 @@ int config_read_string(struct config_reader *r, const struct field *f, const str
         return k < 0 ? k : set_string(r, target, n->value);
 }
 
-/* No message repeats it. */
+/* Reads a secret. Error messages never include the value. */
 int config_read_secret(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         const char *wrong;
         int k = want_scalar(r, n, "a string");
@@ -87,7 +88,7 @@ int config_read_secret(struct config_reader *r, const struct field *f, const str
         if (k < 0)
                 return k;
         if (n->type != YTYPE_STRING && n->type != YTYPE_ANY)
-                return config_fail(r, n, "must be a string, but it is %s in YAML; write it in quotes",
+                return config_fail(r, n, "must be a string, but it is %s in YAML. Put it in quotes",
                                    ynode_describe(n));
         wrong = f->check ? f->check(n->value) : NULL;
         return wrong ? config_fail(r, n, "%s", wrong) : set_string(r, target, n->value);
@@ -125,10 +126,10 @@ int config_read_int(struct config_reader *r, const struct field *f, const struct
                 return config_bad_value(r, n,
                                         n->type == YTYPE_STRING &&
                                                         decimal_parse(n->value, 0, UINT64_MAX, &value)
-                                                ? "must be a number; write it without quotes"
-                                                : "must be a whole decimal number");
+                                                ? "must be a number. Remove the quotes"
+                                                : "must be a decimal integer");
         if (value < f->min || value > f->max)
-                return config_fail(r, n, "%s is out of range; it must be from %llu to %llu", n->value,
+                return config_fail(r, n, "%s is out of range: expected %llu to %llu", n->value,
                                    (unsigned long long)f->min, (unsigned long long)f->max);
         store_int(target, f->size, value);
         return 0;
@@ -147,7 +148,7 @@ int config_take_duration(struct config_reader *r, const struct field *f, const s
         if (k < 0 || *ret_us < f->min || *ret_us > f->max) {
                 duration_format(f->min, min);
                 duration_format(f->max, max);
-                return config_fail(r, n, "%s is out of range; it must be from %s to %s", n->value, min, max);
+                return config_fail(r, n, "%s is out of range: expected %s to %s", n->value, min, max);
         }
         return 0;
 }
@@ -186,7 +187,7 @@ int config_read_choice(struct config_reader *r, const struct field *f, const str
                 }
                 snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "", c->name);
         }
-        return config_fail(r, n, "unknown value \"%s\"; it may be: %s", n->value, names);
+        return config_fail(r, n, "unknown value \"%s\": expected one of %s", n->value, names);
 }
 
 void config_done_strings(const struct field *f, void *target) {
@@ -231,7 +232,9 @@ int config_read_local_port(struct config_reader *r, const struct field *f, const
         if (k < 0)
                 return k;
         if (strncmp(n->value, "127.0.0.1:", 10) != 0 || !decimal_parse(n->value + 10, 1, UINT16_MAX, &port))
-                return config_bad_value(r, n, "must be 127.0.0.1:PORT; metrics are served on loopback only");
+                return config_bad_value(
+                        r, n,
+                        "must be 127.0.0.1:PORT, because metrics are served only on the loopback interface");
         *(uint16_t *)target = (uint16_t)port;
         return 0;
 }

@@ -1,7 +1,8 @@
-/* Values that people write in several ways: read into the one way that everything else expects. */
+/* The readers for values that have several spellings. Each normalizes its value to the form that other
+ * modules expect. */
 #include "agent/config/fields.h"
 
-/* The text with `f`'s check, owned by the target. */
+/* Validates the text with f's check and stores a copy in the target. */
 static int read_text(struct config_reader *r, const struct field *f, const struct ynode *n, char *text,
                      void *target) {
         struct ynode written = *n;
@@ -10,7 +11,7 @@ static int read_text(struct config_reader *r, const struct field *f, const struc
         return config_read_string(r, f, &written, target);
 }
 
-/* As kubeadm and the kubelet do it with the name of a node. */
+/* Converts the node name to lower case, as kubeadm and the kubelet do. */
 int config_read_node_name(struct config_reader *r, const struct field *f, const struct ynode *n,
                           void *target) {
         char text[256];
@@ -31,8 +32,8 @@ static void clear_host_bits(struct network *n) {
                 n->address.b[i / 8] &= (uint8_t) ~(0x80U >> i % 8);
 }
 
-/* "10.244.0.1/16, fd00:10::/56": kubeadm takes an address for its network, and people put blanks behind
- * commas. */
+/* Normalizes input such as "10.244.0.1/16, fd00:10::/56". kubeadm accepts host bits in a network, and
+ * users often put spaces after commas. */
 int config_read_networks(struct config_reader *r, const struct field *f, const struct ynode *n,
                          void *target) {
         char text[2 * (INET6_ADDRSTRLEN + 5)] = "", *end = text;
@@ -60,7 +61,7 @@ int config_read_networks(struct config_reader *r, const struct field *f, const s
         return read_text(r, f, n, text, target);
 }
 
-/* kubeadm puts unix:// before a path; gRPC itself takes unix:/run/... as well. */
+/* Adds unix:// before a plain path, as kubeadm does. Also accepts unix:/run/..., as gRPC does. */
 int config_read_cri_socket(struct config_reader *r, const struct field *f, const struct ynode *n,
                            void *target) {
         char text[PATH_MAX];

@@ -1,4 +1,5 @@
-/* Values of kubeadm's kinds that need more than a table's line: versions, endpoints, periods, times. */
+/* The readers for values of kubeadm's kinds that need more than a table row: versions, endpoints, periods
+ * and times. */
 #include "agent/base/decimal.h"
 #include "agent/base/duration.h"
 #include "agent/config/fields.h"
@@ -12,18 +13,18 @@ const char *config_parse_host_port(const char *text, char host[256], uint16_t *r
         uint64_t port = 0;
 
         if (!bracket && colon && strchr(colon + 1, ':'))
-                colon = NULL; /* an IPv6 address alone */
+                colon = NULL; /* an IPv6 address without a port */
         end = bracket ? strchr(text, ']') : colon ? colon : text + strlen(text);
         if (!end || end - text > 254 || (bracket && end[1] && end[1] != ':'))
-                return "must be HOST or HOST:PORT with an address (IPv6 in brackets) or a DNS name in lower "
-                       "case";
+                return "must be HOST or HOST:PORT, where HOST is an IP address (IPv6 in brackets) or a "
+                       "lowercase DNS name";
         snprintf(host, 256, "%.*s", (int)(end - text) - bracket, text + bracket);
         if (syntax_host_address(host) && (bracket || syntax_dns_name(host)))
-                return "must be HOST or HOST:PORT with an address (IPv6 in brackets) or a DNS name in lower "
-                       "case";
+                return "must be HOST or HOST:PORT, where HOST is an IP address (IPv6 in brackets) or a "
+                       "lowercase DNS name";
         end += bracket;
         if (*end && !decimal_parse(end + 1, 1, UINT16_MAX, &port))
-                return "has no valid port; it must be from 1 to 65535";
+                return "has an invalid port: expected a number from 1 to 65535";
         *ret_port = (uint16_t)port;
         return NULL;
 }
@@ -64,14 +65,17 @@ static int refuse_version(struct config_reader *r, const struct ynode *n, const 
                                         "v1.36.2, or v1.36.2+vendor.1 for a vendor's build");
         if (sscanf(version, "v%4u.%4u.%4u", &major, &minor, &patch) == 3 && major == 1 &&
             minor < tmpl_minor_first())
-                return config_fail(r, n, "\"%s\" is out of range; this triarch makes Kubernetes 1.%u to 1.%u",
-                                   n->value, tmpl_minor_first(), tmpl_minor_last());
-        return config_bad_value(r, n,
-                                "must be a version such as v1.36.2 (a label such as stable-1 would "
-                                "have to be looked up, and mean another version on every node)");
+                return config_fail(
+                        r, n,
+                        "\"%s\" is not supported: this version of triarch supports Kubernetes 1.%u to 1.%u",
+                        n->value, tmpl_minor_first(), tmpl_minor_last());
+        return config_bad_value(
+                r, n,
+                "must be a version such as v1.36.2. Labels such as stable-1 are not supported, because they "
+                "need a lookup and could resolve to a different version on each node");
 }
 
-/* Stored as "v1.36.2" or "v1.36.2+vendor.1", however it was written. */
+/* Normalizes the version to "v1.36.2" or "v1.36.2+vendor.1". */
 int config_read_version(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         static const struct field text = { .key = "" };
         char written[TMPL_VERSION_SIZE], version[TMPL_VERSION_SIZE];
@@ -98,12 +102,12 @@ int config_read_period(struct config_reader *r, const struct field *f, const str
         if ((k = config_take_duration(r, &in_us, n, &us)) < 0)
                 return k;
         if (us % 1000000)
-                return config_bad_value(r, n, "must be whole seconds");
+                return config_bad_value(r, n, "must be a whole number of seconds");
         *(uint32_t *)target = (uint32_t)(us / 1000000);
         return 0;
 }
 
-/* RFC 3339 without fractions, which Kubernetes does not keep either. */
+/* Parses RFC 3339 without fractional seconds, which Kubernetes does not store either. */
 static bool parse_time(const char *s, int64_t *ret) {
         struct tm tm = { 0 };
         const char *end = strptime(s, "%Y-%m-%dT%H:%M:%S", &tm);
@@ -136,7 +140,7 @@ int config_read_time(struct config_reader *r, const struct field *f, const struc
         return 0;
 }
 
-/* "5m0s" is as good as "5m". */
+/* Treats equal durations, such as "5m0s" and "5m", as the same value. */
 static bool same_value(const char *a, const char *b) {
         uint64_t x, y;
 
@@ -149,10 +153,11 @@ int config_read_only(struct config_reader *r, const struct field *f, const struc
                 return 0;
         if (n->kind != YNODE_SCALAR)
                 return config_fail(r, n, "must be %s, not %s", f->def, ynode_describe(n));
-        return config_fail(r, n, "%s is not taken, only %s: %s", n->value, f->def, f->refused);
+        return config_fail(r, n, "%s is not supported, only %s: %s", n->value, f->def, f->refused);
 }
 
-/* An empty list means that there are none, which is not the same as nothing said. */
+/* Records whether the list is present. An empty list means no taints, while an omitted one means the
+ * default. */
 int config_read_taints(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         r->c->taints_given = n->kind == YNODE_LIST;
         return config_read_list(r, f, n, target);

@@ -1,4 +1,4 @@
-/* What of a group of addresses follows from its configuration alone. */
+/* The properties of a VIP group that depend only on its configuration. */
 #include "agent/config/fields.h"
 #include <openssl/sha.h>
 
@@ -77,10 +77,12 @@ const char *config_conflict(const struct vip_config *a, const struct vip_config 
         if (a->transport != b->transport || !same_text(a->interface, b->interface))
                 return NULL;
         if (a->vrid == b->vrid && (sealed || share_family(a, b)))
-                return "they have the same virtualRouterID; give each its own";
+                return "they have the same virtualRouterID. Give each group a unique ID";
         if (sealed && !same_members(a, b))
-                return "they have different members; groups on one interface share one transport";
+                return "they have different members, but groups on one interface share a transport and need "
+                       "the same members";
         if (sealed && (!same_text(a->key_file, b->key_file) || a->port != b->port))
-                return "they have different keyFile or port; groups on one interface share one transport";
+                return "they have a different keyFile or port, but groups on one interface share a transport "
+                       "and need the same values";
         return NULL;
 }

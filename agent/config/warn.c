@@ -1,4 +1,4 @@
-/* What a configuration may say, but is worth a word. */
+/* Warnings about settings that are valid but questionable. */
 #include "agent/config/fields.h"
 #include "agent/config/warner.h"
 #include "vrrp/protocol/class.h"
@@ -19,25 +19,23 @@ bool config_size_warning(enum vip_election election, size_t n, size_t witnesses,
 
         if (!majority && n == 2)
                 snprintf(out, size,
-                         "two members: when they cannot hear each other, both take the address (and etcd, if "
-                         "it runs there, loses its majority with one of them)");
+                         "with two members, both take the VIP during a network partition (split brain). If "
+                         "etcd runs on them, it loses quorum when either fails");
         else if (majority && n == 1)
-                snprintf(out, size, "one member: when it dies, nobody has the address");
+                snprintf(out, size, "with one member, the VIP is unavailable if that member fails");
         else if (majority && n == 2)
                 snprintf(out, size,
-                         "two members: the death of either takes the address away, for one of two is no "
-                         "majority; add a third (it may be a witness)");
+                         "with two members, the VIP is unavailable if either fails, because one of two is "
+                         "not a majority. Add a third member; it can be a witness");
         else if (majority && n > 0 && n % 2 == 0)
-                snprintf(
-                        out, size,
-                        "%zu members: the address survives %zu death%s, as it does with %zu; %zu deaths take "
-                        "it away, for %zu of %zu are no majority; an odd number is better",
-                        n, n / 2 - 1, n == 4 ? "" : "s", n - 1, n / 2, n / 2, n);
+                snprintf(out, size,
+                         "with %zu members, the VIP tolerates %zu failure%s, the same as with %zu. After %zu "
+                         "failures, %zu of %zu are not a majority. Use an odd number of members",
+                         n, n / 2 - 1, n == 4 ? "" : "s", n - 1, n / 2, n / 2, n);
         else if (n > 1 && n - witnesses == 1)
                 snprintf(out, size,
-                         "all members but one are witnesses, which never have the address: when that one "
-                         "dies, "
-                         "nobody has it");
+                         "all members but one are witnesses, which never hold the VIP. The VIP is "
+                         "unavailable if that member fails");
         else
                 return false;
         return true;
@@ -66,7 +64,7 @@ static void warn_members(const struct warner *w, const struct vip_config *v) {
         }
 }
 
-/* RFC 9568 section 5.2.9. */
+/* Warns about an IPv6 group without a link-local address (RFC 9568 section 5.2.9). */
 static void warn_ipv6(const struct warner *w, const struct vip_config *v) {
         const struct vrrp_ip *ipv6 = NULL;
 
@@ -78,19 +76,19 @@ static void warn_ipv6(const struct warner *w, const struct vip_config *v) {
         }
         if (v->transport == VIP_TRANSPORT_IP && ipv6)
                 config_warn(w,
-                            "no address beside %s is link-local: RFC 9568 wants one in each group, and other "
-                            "makers' "
-                            "routers may insist; add one to vip.address, as fe80::%u/64",
+                            "the group of %s has no link-local address. RFC 9568 requires one in each IPv6 "
+                            "group, and routers from other vendors may enforce this. Add one to vip.address, "
+                            "such as fe80::%u/64",
                             vrrp_ip_text(ipv6).v, v->vrid);
 }
 
-/* The others would take it for a node that is not well, and its address from it. */
+/* Warns about a priority so low that the peers would consider this node unhealthy and take over its VIP. */
 static void warn_priority(const struct warner *w, const struct vip_config *v) {
         if (v->transport == VIP_TRANSPORT_IP && v->priority > 0 && v->priority <= VRRP_DEGRADED_MAX)
-                config_warn(
-                        w,
-                        "vip.priority: %u is what a node advertises that is not healthy; take more than %d",
-                        v->priority, VRRP_DEGRADED_MAX);
+                config_warn(w,
+                            "vip.priority: %u is in the range that an unhealthy node advertises. Use a value "
+                            "above %d",
+                            v->priority, VRRP_DEGRADED_MAX);
 }
 
 static bool is_listed(const struct str_list *names, const struct vrrp_ip *ip) {
@@ -102,16 +100,16 @@ static bool is_listed(const struct str_list *names, const struct vrrp_ip *ip) {
         return false;
 }
 
-/* The API server answers at every address of the group; its certificate has the endpoint's name alone. */
+/* Warns about VIPs that are missing from the API server's certificate. The server listens on all VIPs of
+ * the group, but by default its certificate covers only the endpoint. */
 static void warn_sans(const struct warner *w, const struct config *c, const struct vip_config *v) {
         for (size_t i = 1; c->cluster && i < v->n_addresses; i++) {
                 struct vrrp_ip_text address = vrrp_ip_text(&v->addresses[i].ip);
 
                 if (!is_listed(&c->cert_sans, &v->addresses[i].ip))
                         config_warn(w,
-                                    "the VIP %s is not among apiServer.certSANs: the certificate of the API "
-                                    "server "
-                                    "will not hold for it",
+                                    "the VIP %s is not listed in apiServer.certSANs, so the API server's "
+                                    "certificate will not be valid for it",
                                     address.v);
         }
 }
@@ -122,9 +120,8 @@ void config_warnings(const struct config *c, void (*warn)(void *userdata, const 
         struct vrrp_ip self;
 
         if (c->cluster && !c->endpoint_host)
-                config_warn(
-                        &w,
-                        "there is neither vip.address nor controlPlaneEndpoint: init needs --vip with it");
+                config_warn(&w,
+                            "neither vip.address nor controlPlaneEndpoint is set, so init will need --vip");
         if (c->cluster)
                 config_warn_cluster(&w, c);
         if (!v)

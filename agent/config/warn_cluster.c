@@ -1,4 +1,4 @@
-/* What a cluster's configuration may say, but is worth a word. */
+/* Warnings about cluster settings that are valid but questionable. */
 #include "agent/config/effective.h"
 #include "agent/config/fields.h"
 #include "agent/config/warner.h"
@@ -14,37 +14,34 @@ static void warn_pods(const struct warner *w, const struct config *c) {
         unsigned nodes = config_node_networks(c);
 
         if (nodes < MASTERS)
-                config_warn(
-                        w,
-                        "networking.podSubnet: %s has room for the pods of %u node%s, and three masters are "
-                        "three; give a larger network",
-                        c->pod_subnet, nodes, nodes == 1 ? "" : "s");
+                config_warn(w,
+                            "networking.podSubnet: %s has pod CIDRs for only %u node%s, which is not enough "
+                            "for three masters. Use a larger network",
+                            c->pod_subnet, nodes, nodes == 1 ? "" : "s");
         m = networks_parse(c->service_subnet, services);
         for (size_t i = 0; i < n; i++)
                 for (size_t j = 0; j < m; j++)
                         if (pods[i].address.family == services[j].address.family &&
                             network_overlap(&pods[i], &services[j]))
-                                config_warn(
-                                        w,
-                                        "networking: podSubnet %s holds serviceSubnet %s; no node gets that "
-                                        "part for its pods",
-                                        c->pod_subnet, c->service_subnet);
+                                config_warn(w,
+                                            "networking: podSubnet %s contains serviceSubnet %s. That range "
+                                            "is not assigned to any node's pods",
+                                            c->pod_subnet, c->service_subnet);
 }
 
-/* Whether the name leads to the VIP is not known here: preflight asks. */
+/* Warns about the port of a DNS endpoint. Preflight checks whether the name resolves to the VIP. */
 static void warn_endpoint(const struct warner *w, const struct config *c) {
         struct vrrp_ip ip;
 
         if (c->vips.n && c->endpoint_host && vrrp_ip_parse(c->endpoint_host, &ip) < 0 &&
             c->endpoint_port != c->bind_port && c->endpoint_port != c->vips.items[0].balancer_port)
                 config_warn(w,
-                            "controlPlaneEndpoint: %s:%u: at the virtual address the API server listens on "
-                            "port %u "
-                            "alone; leave the port out, unless something else of yours answers there",
+                            "controlPlaneEndpoint: %s:%u: the API server listens on the VIP only on port %u. "
+                            "Omit the port, unless your own load balancer listens on it",
                             c->endpoint_host, c->endpoint_port, c->bind_port);
 }
 
-/* kubeadm-config and what join brings have the arguments for all masters. */
+/* Warns about the node IP in etcd's arguments, because kubeadm-config and join pass them to all masters. */
 static void warn_own_addresses(const struct warner *w, const struct config *c) {
         const struct name_values *args = &c->etcd.extra_args;
 
@@ -52,9 +49,8 @@ static void warn_own_addresses(const struct warner *w, const struct config *c) {
                 if (!strncmp(args->items[i].name, "listen-", 7) &&
                     strstr(args->items[i].value, c->advertise_address))
                         config_warn(w,
-                                    "etcd.local.extraArgs: %s has %s, which is this machine's alone, and all "
-                                    "masters "
-                                    "get the argument; write 0.0.0.0, or give it to this one by --patches",
+                                    "etcd.local.extraArgs: %s contains the node IP %s, but all masters get "
+                                    "this argument. Use 0.0.0.0, or set it for this node only with --patches",
                                     args->items[i].name, c->advertise_address);
 }
 
@@ -69,11 +65,11 @@ static void warn_leaders(const struct warner *w, const struct config *c) {
                 for (size_t i = 0; i < parts[p].args->n; i++)
                         if (!strcmp(parts[p].args->items[i].name, "leader-elect") &&
                             tmpl_flag_is_false(parts[p].args->items[i].value))
-                                config_warn(w,
-                                            "%s.extraArgs: leader-elect is false: with a second master, two "
-                                            "would "
-                                            "act at once; leave it out",
-                                            parts[p].name);
+                                config_warn(
+                                        w,
+                                        "%s.extraArgs: leader-elect is false, so several instances would be "
+                                        "active at once after a second master joins. Remove the argument",
+                                        parts[p].name);
 }
 
 static void warn_versions(const struct warner *w, const struct config *c) {
@@ -85,8 +81,7 @@ static void warn_versions(const struct warner *w, const struct config *c) {
             tmpl_etcd_arg_too_new(c->etcd_image_tag, "feature-gates", text, sizeof text))
                 config_warn(w,
                             "etcd.local.imageTag: etcd %s does not start with the default flags of "
-                            "Kubernetes %s. Use "
-                            "etcd 3.6 or later",
+                            "Kubernetes %s. Use etcd 3.6 or later",
                             c->etcd_image_tag, c->kubernetes_version);
 }
 
@@ -94,11 +89,11 @@ static void warn_versions(const struct warner *w, const struct config *c) {
 static void warn_tokens(const struct warner *w, const struct config *c) {
         for (size_t i = 0; i < c->bootstrap_tokens.n; i++)
                 if (!c->bootstrap_tokens.items[i].token)
-                        config_warn(w,
-                                    "bootstrapTokens[%zu] has no token, so none is created. `triarch join` "
-                                    "does not "
-                                    "need one. For `kubeadm join`, run `kubeadm token create` after init",
-                                    i);
+                        config_warn(
+                                w,
+                                "bootstrapTokens[%zu] has no token, so none is created. `triarch join` does "
+                                "not need one. For `kubeadm join`, run `kubeadm token create` after init",
+                                i);
 }
 
 static bool has_variable(const struct name_values *envs, const char *name) {
@@ -110,11 +105,11 @@ static bool has_variable(const struct name_values *envs, const char *name) {
 
 static void warn_proxy(const struct warner *w, const char *component, const struct name_values *envs) {
         if (has_variable(envs, "HTTPS_PROXY") && !has_variable(envs, "NO_PROXY"))
-                config_warn(w,
-                            "%s.extraEnvs sets HTTPS_PROXY but not NO_PROXY, so connections inside the "
-                            "cluster can go "
-                            "to the proxy. Add NO_PROXY with the networks of the nodes, services and pods",
-                            component);
+                config_warn(
+                        w,
+                        "%s.extraEnvs sets HTTPS_PROXY but not NO_PROXY, so connections inside the cluster "
+                        "can go to the proxy. Add NO_PROXY with the networks of the nodes, services and pods",
+                        component);
 }
 
 void config_warn_cluster(const struct warner *w, const struct config *c) {

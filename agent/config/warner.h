@@ -1,4 +1,4 @@
-/* Who hears the warnings of a configuration. Private to this folder. */
+/* The receiver of configuration warnings. Private to this folder. */
 #ifndef AGENT_CONFIG_WARNER_H
 #define AGENT_CONFIG_WARNER_H
 

@@ -5,7 +5,8 @@
 #include "templates/objects.h"
 #include <errno.h>
 
-/* The network is last: flannel goes to the endpoint of the control plane and needs neither of the others. */
+/* The pod network comes last: flannel connects to the control plane endpoint and needs neither of the
+ * other add-ons. */
 static const struct addon_part parts[] = {
         { "coredns", "coredns", KUBE_OURS },
         { "coredns", "coredns-configmap", KUBE_SHARED },
@@ -33,11 +34,11 @@ const char *addon_unwanted(const struct config *c, const char *addon) {
         if (!strcmp(addon, "flannel") && c->cni == CNI_NONE)
                 return "cni is none";
         if (!strcmp(addon, "flannel") && !c->pod_subnet)
-                return "there is no networking.podSubnet";
+                return "networking.podSubnet is not set";
         return NULL;
 }
 
-/* What is computed for the templates; the strings are owned. */
+/* The values computed for the templates. The strings are owned. */
 struct values {
         char images[4][512];
         char api_url[CONFIG_HOST_PORT_SIZE + 8], port[8], replicas[12], dns_cache[640];
@@ -49,7 +50,7 @@ static void values_done(struct values *x) {
         free(x->proxy_config);
 }
 
-/* "A,B": the network of each family under flannel's name for it. */
+/* Adds each network of "A,B" under flannel's key for its address family. */
 static int add_networks(json_t *conf, const char *subnets) {
         for (const char *s = subnets; *s; s += *s == ',') {
                 size_t n = strcspn(s, ",");
@@ -65,7 +66,7 @@ static int add_networks(json_t *conf, const char *subnets) {
         return 0;
 }
 
-/* flannel's net-conf.json. */
+/* Builds flannel's net-conf.json. */
 static int make_net_conf(const struct config *c, char **ret) {
         static const char *const backends[] = {
                 [FLANNEL_VXLAN] = "vxlan", [FLANNEL_HOST_GW] = "host-gw", [FLANNEL_WIREGUARD] = "wireguard"
@@ -89,13 +90,14 @@ static int find_images(const struct tmpl_values *v, struct values *x, struct err
         for (size_t i = 0; i < ARRAY_SIZE(names); i++)
                 if ((r = tmpl_image_named(v, names[i], x->images[i], sizeof x->images[i])) < 0 &&
                     r != -ENOENT)
-                        return error_set(e, EXIT_INPUT, "the name of %s's image cannot be made: %s", names[i],
+                        return error_set(e, EXIT_INPUT, "failed to build the image name of %s: %s", names[i],
                                          strerror(-r));
         return 0;
 }
 
-/* What follows "cache 30" in the Corefile. kubeadm upgrades an add-on whose Corefile is the one of its own
- * version, or moves what is another's; what that version of CoreDNS' migration does not know stops it. */
+/* Writes the text that follows "cache 30" in the Corefile. kubeadm upgrades the add-on directly if the
+ * Corefile is the default of its own version, and migrates any other Corefile. An option that this version
+ * of the CoreDNS migration does not know stops the upgrade. */
 static void print_dns_cache(const struct config *c, char *out, size_t size) {
         *out = '\0';
         if (tmpl_version_has(c->kubernetes_version, NULL, 0, TMPL_DNS_UNCACHED))
@@ -124,8 +126,8 @@ static int compute(const struct addon_source *from, const struct addon_part *par
         return 0;
 }
 
-/* kubeadm patches CoreDNS' Deployment, and from 1.37 on kube-proxy's DaemonSet; here a patch that is given
- * counts for every version. */
+/* Applies the patches for this part. kubeadm patches the CoreDNS Deployment and, from 1.37, the kube-proxy
+ * DaemonSet. triarch applies both kinds of patches for every version. */
 static int patch(const struct tmpl_values *v, const struct addon_part *part, char **text, size_t *size,
                  struct tmpl_error *why) {
         static const char *const targets[][2] = { { "coredns-deployment", "corednsdeployment" },
@@ -137,8 +139,9 @@ static int patch(const struct tmpl_values *v, const struct addon_part *part, cha
         return 0;
 }
 
-/* Nodes may differ: besides where this master's runtime looks, where Debian's does, and then upstream's.
- * Returns NULL for a read-only directory, which would keep flannel's pod from starting. */
+/* Returns a second CNI directory, because nodes may differ: Debian's, or the upstream one if this master's
+ * runtime already uses Debian's. Returns NULL for a read-only directory, which would keep flannel's pod
+ * from starting. */
 static const char *other_cni_dir(const struct addon_source *from) {
         const char *dir = !strcmp(from->cni_bin_dir, CNI_BIN_DIR_DEBIAN) ? CNI_BIN_DIR : CNI_BIN_DIR_DEBIAN;
 
@@ -177,7 +180,7 @@ int addon_render(const struct addon_source *from, const struct addon_part *part,
                 return r;
         r = render(from, part, &x, ret, ret_size, &why);
         if (r < 0)
-                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "%s cannot be made: %s", part->name,
+                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "failed to render %s: %s", part->name,
                           *why.what ? why.what : strerror(-r));
         return r;
 }

@@ -1,34 +1,34 @@
-/* The add-ons of a cluster as objects: CoreDNS, kube-proxy and flannel. From a configuration to the text of
- * templates/objects; what is done with it is setup/phase_addon.c's. */
+/* The Kubernetes objects of a cluster's add-ons: CoreDNS, kube-proxy and flannel. This module renders
+ * templates/objects from a configuration; agent/init/phase_addon.c applies the result. */
 #ifndef AGENT_RENDER_ADDON_H
 #define AGENT_RENDER_ADDON_H
 
 #include "agent/clients/kube_apply.h"
 #include "agent/render/values.h"
 
-/* One text of an add-on: objects that belong together and are treated alike. */
+/* One template of an add-on: objects that belong together and are applied in the same mode. */
 struct addon_part {
         const char *addon; /* sub-phase: "coredns", "kube-proxy", "flannel" */
-        const char *name;  /* of the template */
-        /* KUBE_SHARED: what somebody else has changed in it is kept, with a warning; that is what an
-         * operator adapts. KUBE_OURS: rights and addresses, put right on every run, as kubeadm does. */
+        const char *name;  /* the template's name */
+        /* KUBE_SHARED is for objects that operators customize: drift is kept, with a warning. KUBE_OURS is
+         * for RBAC rules and addresses: every run restores them, as kubeadm does. */
         enum kube_mode mode;
 };
-/* The i-th part of an add-on, in the order in which they are applied; NULL past the end. */
+/* Returns the i-th part of an add-on in the order of application, or NULL past the end. */
 const struct addon_part *addon_part(const char *addon, size_t i);
-/* NULL, or why the configuration does not want this add-on ("dns.disabled is true"). */
+/* Returns the reason why the configuration disables this add-on ("dns.disabled is true"), or NULL. */
 const char *addon_unwanted(const struct config *c, const char *addon);
 
-enum { ADDON_DNS_REPLICAS = 2 }; /* on creation, kubeadm's */
-/* What the texts are made from. The version, images and patches are those of `values`. */
+enum { ADDON_DNS_REPLICAS = 2 }; /* on creation, as in kubeadm */
+/* The input for rendering. The version, images and patches come from `values`. */
 struct addon_source {
         const struct config *config;
         const struct phase_values *values;
-        unsigned dns_replicas;   /* of CoreDNS, as many as it has */
-        const char *cni_bin_dir; /* where the container runtime looks for CNI's programs */
-        const char *root;        /* of the machine's files; NULL: "" */
+        unsigned dns_replicas;   /* the current number of CoreDNS replicas */
+        const char *cni_bin_dir; /* where the container runtime looks for CNI plugins */
+        const char *root;        /* the --root directory; NULL means "" */
 };
-/* The part's text; malloc'ed. -EINVAL and others with *e. */
+/* Renders the part. *ret is malloc'ed. Returns 0, or -EINVAL or another errno with *e. */
 int addon_render(const struct addon_source *from, const struct addon_part *part, char **ret, size_t *ret_size,
                  struct error *e);
 

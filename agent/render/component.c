@@ -15,7 +15,7 @@ const char *component_name(unsigned component) {
         return components[component].name;
 }
 
-/* "" is every address. */
+/* Returns an address at which the component can be reached. "" means all addresses. */
 static const char *reachable(const char *bind_address) {
         if (!bind_address || !*bind_address || !strcmp(bind_address, "0.0.0.0"))
                 return "127.0.0.1";

@@ -29,7 +29,7 @@ int phase_dry_file(struct phase_ctx *ctx, const char *phase, const struct phase_
         }
         if (r == -EEXIST) {
                 ctx->refused++;
-                printf("[%s] would have stopped: %s exists and differs from what this configuration gives\n",
+                printf("[%s] would have failed: %s already exists and does not match this configuration\n",
                        phase, f->path);
         } else if (r < 0) {
                 *e = why;
@@ -42,14 +42,12 @@ int phase_dry_file(struct phase_ctx *ctx, const char *phase, const struct phase_
 
 int phase_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e) {
         if (ctx->refused)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "dry run: nothing was changed; %u files that are there differ from what this "
-                        "configuration gives, and %s would have stopped at the first",
-                        ctx->refused, command);
-        printf("Dry run: nothing was changed; %u files and objects would have been made or changed, %u are "
-               "as "
-               "they should be.\n",
+                return error_set(e, EXIT_FAILED,
+                                 "dry run: nothing was changed. %u existing files do not match this "
+                                 "configuration, and %s would have failed at the first one",
+                                 ctx->refused, command);
+        printf("Dry run: nothing was changed. %u files and objects would have been created or changed, and "
+               "%u are up to date.\n",
                ctx->made, ctx->kept);
         return 0;
 }

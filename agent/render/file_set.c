@@ -109,17 +109,18 @@ static int read_file(const char *dir, const char *name, json_t *into, struct err
 
         if (r == 0 && stat(path, &st) == 0 && !S_ISREG(st.st_mode))
                 return error_at(e, path, 0, 0,
-                                "is not a regular file. Put all shared files directly into files.directory");
+                                "not a regular file. Put all shared files directly into files.directory");
         if (r == 0)
                 r = file_read(path, FILE_SET_BYTES, &text, &size);
         if (r == -EFBIG)
-                return error_at(e, path, 0, 0, "exceeds the limit of %d KiB for files.directory. " MOVE_IT,
+                return error_at(e, path, 0, 0,
+                                "the file exceeds the limit of %d KiB for files.directory. " MOVE_IT,
                                 FILE_SET_BYTES / 1024);
         if (r < 0)
                 return error_at(e, path, 0, 0, "failed to read this shared file: %s", strerror(-r));
         if (strlen(text) != size || json_object_set_new(into, name, json_string(text)) < 0)
                 return error_at(e, path, 0, 0,
-                                "is not UTF-8 text. Convert it, or remove it from files.directory");
+                                "the file is not UTF-8 text. Convert it, or remove it from files.directory");
         return 0;
 }
 

@@ -11,7 +11,7 @@
 enum { API_TIMEOUT_MS = 4000 };
 #define NAME "ConfigMap kube-system/kubeadm-config"
 
-/* What the ConfigMaps say, where it is something else than `c` would put there; NULL: nothing. */
+/* The texts of the ConfigMaps. Each is NULL unless it differs from what the configuration would upload. */
 struct texts {
         char *cluster, *kubelet;
 };
@@ -39,7 +39,7 @@ int live_config_compare(const char *a, const char *b) {
         }
 }
 
-/* ---- the same, but for what is zero ---- */
+/* ---- comparison that ignores zero values ---- */
 
 static bool is_zero(const struct ynode *n) {
         if (n->kind == YNODE_SCALAR)
@@ -53,7 +53,7 @@ static bool is_zero(const struct ynode *n) {
 
 static bool same(const struct ynode *a, const struct ynode *b);
 
-/* What both have is compared once: twice at each level would be for ever in a deep map. */
+/* Compares each common key only once. Comparing it twice at each level would take exponential time. */
 static bool same_map(const struct ynode *a, const struct ynode *b) {
         for (size_t i = 0; i < a->n; i++)
                 if (!same(a->items[i], ynode_get(b, a->keys[i]->value)))
@@ -105,7 +105,7 @@ static int get_text(struct kube *k, const char *name, const char *key, char **re
         return (*ret = strdup(text)) ? 0 : -ENOMEM;
 }
 
-/* What `c` would have uploaded. */
+/* Renders the ClusterConfiguration that `c` would have uploaded. */
 static int cluster_text(const struct config *c, char **ret, size_t *ret_size) {
         CLEANUP(freep) char *text = NULL;
         struct tmpl_error unused;
@@ -131,8 +131,8 @@ static void drop_if_same(char **text, const char *own, size_t size) {
         }
 }
 
-/* An API server that does not answer has no say; the static pods have. */
-static int ask(const struct config *c, struct kube *k, struct texts *ret) {
+/* Reads the ConfigMaps. If the API server does not respond, only the static pods are used. */
+static int read_config_maps(const struct config *c, struct kube *k, struct texts *ret) {
         CLEANUP(freep) char *cluster = NULL;
         size_t size;
 
@@ -144,9 +144,9 @@ static int ask(const struct config *c, struct kube *k, struct texts *ret) {
         return 0;
 }
 
-/* ---- a configuration of both ---- */
+/* ---- merging the configurations ---- */
 
-/* A rendered configuration without its ClusterConfiguration. */
+/* Writes a rendered configuration without its ClusterConfiguration. */
 static void write_others(FILE *f, const char *text) {
         static const char kind[] = "\nkind: ClusterConfiguration\n";
 
@@ -160,10 +160,10 @@ static void write_others(FILE *f, const char *text) {
         }
 }
 
-/* The ConfigMap's text comes first, so that messages have its lines. */
+/* Puts the ConfigMap's text first, so that the line numbers in messages refer to it. */
 static int assemble(const struct config *c, const struct texts *t, bool kubelet, char **ret,
                     size_t *ret_size) {
-        struct config own = *c; /* borrows all */
+        struct config own = *c; /* a shallow copy */
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *f;
@@ -185,8 +185,8 @@ static int assemble(const struct config *c, const struct texts *t, bool kubelet,
         return fclose(f) == 0 ? 0 : -ENOMEM;
 }
 
-/* v1beta3, which clusters before 1.31 have there, has no word for these. */
-static void keep_unsaid(const struct config *c, const struct texts *t, struct config *now) {
+/* Keeps the fields that v1beta3 lacks. Clusters before 1.31 store that version in the ConfigMap. */
+static void keep_v1beta4_fields(const struct config *c, const struct texts *t, struct config *now) {
         if (!t->cluster || !strstr(t->cluster, "/v1beta3"))
                 return;
         now->alg = c->alg;
@@ -194,7 +194,7 @@ static void keep_unsaid(const struct config *c, const struct texts *t, struct co
         now->ca_certificate_validity_s = c->ca_certificate_validity_s;
 }
 
-/* kubelet: with the text for kubelets, too. */
+/* Parses the merged configuration. If `kubelet` is set, it includes the kubelet's ConfigMap. */
 static int combine(const struct config *c, const struct texts *t, bool kubelet, struct config **ret,
                    struct error *e) {
         CLEANUP(freep) char *text = NULL;
@@ -202,13 +202,13 @@ static int combine(const struct config *c, const struct texts *t, bool kubelet, 
         int r = assemble(c, t, kubelet, &text, &size);
 
         if (r < 0)
-                return error_errno(e, r, NULL, "what is in force cannot be put together");
+                return error_errno(e, r, NULL, "failed to assemble the cluster's live configuration");
         if ((r = config_parse(text, size, NAME, NULL, ret, e)) == 0)
-                keep_unsaid(c, t, *ret);
+                keep_v1beta4_fields(c, t, *ret);
         return r;
 }
 
-/* *ret stays NULL when they say nothing else than `c`. */
+/* Merges the ConfigMaps into `c`. Leaves *ret NULL if they match `c`. */
 static int from_config_maps(const struct config *c, const char *root, struct kube *k, struct config **ret,
                             struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *both = NULL;
@@ -217,7 +217,7 @@ static int from_config_maps(const struct config *c, const char *root, struct kub
         size_t size;
         int r;
 
-        if ((r = ask(c, k, &t)) < 0 || (t.cluster && (r = combine(c, &t, false, &now, e)) < 0))
+        if ((r = read_config_maps(c, k, &t)) < 0 || (t.cluster && (r = combine(c, &t, false, &now, e)) < 0))
                 return r;
         if (kubelet_text(now ? now : c, root, &kubelet, &size) == 0)
                 drop_if_same(&t.kubelet, kubelet, size);
@@ -239,7 +239,7 @@ static int replace(char **text, const char *value) {
         return 0;
 }
 
-/* The image of a pod here, when it is newer than `than`. */
+/* Gets the image of a local static pod, and tells whether its tag is newer than `than`. */
 static bool is_newer(const char *root, const char *pod_name, const char *than, struct static_pod_image *ret) {
         CLEANUP(static_pod_done) struct static_pod pod;
         struct error unused;
@@ -248,7 +248,8 @@ static bool is_newer(const char *root, const char *pod_name, const char *than, s
                live_config_compare(ret->tag, than) > 0;
 }
 
-/* The version of the control plane here. One manifest may be away, to be made anew: the others know, too. */
+/* Finds the newest control plane image that is newer than `than`. Checks all three manifests, because one
+ * may have been removed so that it is rendered again. */
 static bool is_upgraded(const char *root, const char *than, struct static_pod_image *ret) {
         static const char *const pods[] = { "kube-apiserver", "kube-controller-manager", "kube-scheduler" };
         struct static_pod_image one;
@@ -262,19 +263,18 @@ static bool is_upgraded(const char *root, const char *than, struct static_pod_im
         return found;
 }
 
-static int take_version(const struct static_pod_image *image, struct config *c, struct error *e) {
+static int apply_version(const struct static_pod_image *image, struct config *c, struct error *e) {
         char version[TMPL_VERSION_SIZE];
 
         if (!tmpl_version_find(tmpl_version_from_tag(image->tag, version)))
-                return error_set(
-                        e, EXIT_FAILED,
-                        "this machine's control plane is %s, and this triarch knows Kubernetes 1.%u to "
-                        "1.%u; install one that knows it",
-                        image->tag, tmpl_minor_first(), tmpl_minor_last());
+                return error_set(e, EXIT_FAILED,
+                                 "this machine's control plane runs %s, but this version of triarch supports "
+                                 "Kubernetes 1.%u to 1.%u. Install a version of triarch that supports it",
+                                 image->tag, tmpl_minor_first(), tmpl_minor_last());
         return replace(&c->kubernetes_version, version);
 }
 
-static int take_etcd(const struct static_pod_image *image, struct config *c) {
+static int apply_etcd(const struct static_pod_image *image, struct config *c) {
         int r = replace(&c->etcd_image_tag, image->tag);
 
         if (r < 0 || !strcmp(image->repository, c->image_repository))
@@ -294,11 +294,11 @@ int live_config_by(const struct config *c, const char *root, struct kube *k, str
         if (k && (r = from_config_maps(c, root, k, &now, e)) < 0)
                 return r;
         if (is_upgraded(root, (now ? now : c)->kubernetes_version, &pod) &&
-            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = take_version(&pod, now, e)) < 0))
+            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = apply_version(&pod, now, e)) < 0))
                 return r;
         ctx.config = now ? now : c;
         if (phase_image_named(&ctx, "etcd", &planned) == 0 && is_newer(root, "etcd", planned.tag, &pod) &&
-            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = take_etcd(&pod, now)) < 0))
+            ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = apply_etcd(&pod, now)) < 0))
                 return r;
         *ret = TAKE_PTR(now);
         return *ret != NULL;
@@ -316,8 +316,8 @@ int live_config(const struct config *c, const char *root, bool ask_api, struct c
         return live_config_by(c, root, k, ret, e);
 }
 
-/* What a configuration is for one run, and no file has. */
-static void move_own(struct config *from, struct config *to) {
+/* Moves the settings that apply to one run only and are never stored in a file. */
+static void move_run_settings(struct config *from, struct config *to) {
         const struct bootstrap_tokens tokens = to->bootstrap_tokens;
 
         to->bootstrap_tokens = from->bootstrap_tokens;
@@ -329,7 +329,7 @@ static void move_own(struct config *from, struct config *to) {
 int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
         const char *was = (*c)->kubernetes_version;
-        bool witness = (*c)->witness; /* it has no pod that tells the version */
+        bool witness = (*c)->witness; /* a witness has no pod that shows the version */
         struct static_pod_image pod;
         int r;
 
@@ -340,11 +340,11 @@ int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error 
         if (witness && live_config_compare(now->kubernetes_version, was) <= 0)
                 return 0;
         clean_line(stdout,
-                   "[%s] %s runs Kubernetes %s by now, not %s: what is there stays, what is "
-                   "missing is made for what runs",
+                   "[%s] %s now runs Kubernetes %s, not %s. Existing files are kept, and missing files are "
+                   "created for the running version",
                    ctx->join ? "join" : "init", witness ? "the cluster" : "this machine",
                    witness ? now->kubernetes_version : pod.tag, was);
-        move_own(*c, now);
+        move_run_settings(*c, now);
         config_free(*c);
         *c = TAKE_PTR(now);
         ctx->config = *c;

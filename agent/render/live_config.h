@@ -1,33 +1,33 @@
-/* What the cluster has by now. `kubeadm upgrade` and people change versions, images, arguments and names
- * after init, and /etc/triarch/config.yaml stays as init had it. What is sent to joiners, and what a second
- * run makes, follows what is in force:
+/* The live configuration of a cluster. After init, `kubeadm upgrade` and operators change versions,
+ * images, arguments and names, but /etc/triarch/config.yaml stays as init wrote it. Joining nodes and
+ * repeated runs of init therefore use the live values:
  *
- * - ClusterConfiguration and KubeletConfiguration are those of the ConfigMaps kubeadm-config and
- *   kubelet-config, when this machine's API server answers;
- * - Kubernetes and etcd are at least as new as this machine's static pods, for in the middle of an upgrade,
- *   or while the API server is down, these know better. */
+ * - ClusterConfiguration and KubeletConfiguration come from the ConfigMaps kubeadm-config and
+ *   kubelet-config, if this machine's API server responds.
+ * - The Kubernetes and etcd versions are at least those of this machine's static pods, because the
+ *   manifests are more accurate during an upgrade or while the API server is down. */
 #ifndef AGENT_RENDER_LIVE_CONFIG_H
 #define AGENT_RENDER_LIVE_CONFIG_H
 
 #include "agent/render/values.h"
 
-/* 1: *ret is a configuration like `c` with what is in force; 0: nothing differs, *ret is NULL. Negative with
- * *e: the cluster has what this version of triarch does not know. ask_api: this machine's API server may be
- * asked. */
+/* Returns 1 and sets *ret to a copy of `c` with the live values, or returns 0 and sets *ret to NULL if
+ * nothing differs. Returns a negative errno with *e if the cluster uses something that this version of
+ * triarch does not support. `ask_api` allows requests to this machine's API server. */
 int live_config(const struct config *c, const char *root, bool ask_api, struct config **ret, struct error *e);
-/* The same by this API server; NULL: none. */
+/* Does the same with the API client `k`, which may be NULL. */
 struct kube;
 int live_config_by(const struct config *c, const char *root, struct kube *k, struct config **ret,
                    struct error *e);
 
-/* For a run of init's phases. When this machine was upgraded since *c was written: *c becomes what is in
- * force, and ctx->upgraded is set; says so. */
+/* Prepares a run of init's phases. If this machine was upgraded after *c was written, replaces *c with the
+ * live configuration, sets ctx->upgraded and prints a message. */
 int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error *e);
 
-/* Compare "v1.36.2", "3.6.8-0": below 0, 0, above 0, by their numbers. */
+/* Compares versions such as "v1.36.2" or "3.6.8-0" numerically. The result is that of strcmp(). */
 int live_config_compare(const char *a, const char *b);
-/* Pure. The same but for fields that one of them leaves out and the other has as zero, as kubeadm writes a
- * KubeletConfiguration. False also when one is no YAML. */
+/* Tells whether two YAML texts are equal. An omitted field equals a zero value, because kubeadm writes
+ * zeros into a KubeletConfiguration. Returns false if a text is not valid YAML. Pure. */
 bool live_config_same(const char *a, size_t n_a, const char *b, size_t n_b);
 
 #endif

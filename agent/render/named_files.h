@@ -10,10 +10,10 @@
 
 enum named_state {
         NAMED_PRESENT,
-        NAMED_UNKNOWN, /* this process may not look there */
+        NAMED_UNKNOWN, /* this process lacks permission to check */
         NAMED_MISSING,
-        NAMED_DIRECTORY, /* where a file is needed */
-        NAMED_UNMOUNTED, /* in no volume of the pod */
+        NAMED_DIRECTORY, /* a directory where a file is needed */
+        NAMED_UNMOUNTED, /* not in any volume of the pod */
 };
 
 struct named_file {

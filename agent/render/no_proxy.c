@@ -147,11 +147,10 @@ void no_proxy_warn(const struct no_proxy *p, void (*warn)(void *userdata, const 
                 return;
         snprintf(text, sizeof text,
                  p->applied ? "the control plane pods inherit this shell's proxy. Their NO_PROXY also gets "
-                              "the cluster's own "
-                              "addresses: %.600s. If nodes are in other networks, add those to NO_PROXY"
+                              "the cluster's own addresses: %.600s. If nodes are in other networks, add "
+                              "those to NO_PROXY"
                             : "this shell has a proxy, and its NO_PROXY does not list %.600s. The existing "
-                              "control plane pods "
-                              "keep their proxy settings",
+                              "control plane pods keep their proxy settings",
                  p->missing);
         warn(userdata, text);
 }

@@ -8,7 +8,7 @@
 
 enum { RENDERED_MAX = 1 << 20 };
 
-/* "line 3 is `a`, would be `b`": enough to see what was changed. */
+/* Describes the first line that differs: "line 3 is `a`, would be `b`". */
 static void first_difference(const char *have, const char *want, char *out, size_t size) {
         unsigned line = 1;
 
@@ -33,13 +33,14 @@ static bool same_file(const char *old, size_t n, const struct phase_file *f, str
                         : n == f->size && !memcmp(old, f->text, n);
 
         if (r < 0)
-                snprintf(why->what, sizeof why->what, "it is not YAML");
+                snprintf(why->what, sizeof why->what, "the file is not valid YAML");
         else if (r == 0 && !f->yaml)
                 first_difference(old, f->text, why->what, sizeof why->what);
         return r == 1;
 }
 
-/* Flags in another order, or as an earlier version and kubeadm give them, are the same flags. */
+/* Treats kubelet flags as equal if they differ only in order, or in the ways that kubeadm and older
+ * releases write them. */
 static bool same_flags(const char *path, const char *old, const char *wanted) {
         const char *name = strrchr(path, '/');
         char differences[1024];
@@ -57,20 +58,21 @@ int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, 
         int r;
 
         if (!phase_path(ctx, f->path, real))
-                return error_errno(e, -ENAMETOOLONG, f->path, "read");
+                return error_errno(e, -ENAMETOOLONG, f->path, "failed to read");
         if ((r = file_read(real, RENDERED_MAX, &old, &n)) == -ENOENT)
                 return 0;
         if (r < 0)
-                return error_errno(e, r, f->path, "read");
+                return error_errno(e, r, f->path, "failed to read");
         if (ctx->upgraded || same_flags(f->path, old, f->text) || same_file(old, n, f, &why))
                 return 1;
         return error_file(e, -EEXIST, f->path,
-                          "exists and differs from what this configuration gives: %s; nothing was changed: "
-                          "move the file away to have it made, or give the configuration it was made from",
+                          "the file already exists and does not match this configuration: %s. Nothing was "
+                          "changed. Move the file away so that it is created again, or use the configuration "
+                          "that it was created from",
                           why.what);
 }
 
-/* Directories whose mode is not 0755 when they are made here (kubeadm's modes). */
+/* The directories that are created with a mode other than 0755, as in kubeadm. */
 static const struct dir_mode {
         const char *path;
         mode_t mode;
@@ -100,18 +102,18 @@ int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_
                 return r;
         if (r == 0) {
                 if ((r = make_parent(ctx, f->path)) < 0)
-                        return error_errno(e, r, f->path, "make the directory");
+                        return error_errno(e, r, f->path, "failed to create the parent directory");
                 phase_path(ctx, f->path, real);
                 if ((r = file_write(real, f->mode, f->gid ? f->gid : (gid_t)-1, f->text, f->size,
                                     FILE_EXCL)) < 0)
-                        return error_errno(e, r, f->path, "write");
+                        return error_errno(e, r, f->path, "failed to write");
                 phase_report(ctx, phase, true, f->path);
         } else
                 phase_report(ctx, phase, false, f->path);
         return 0;
 }
 
-/* The file that a template gives; its text is *text. */
+/* Renders a template into *ret. The caller frees *text. */
 static int render(const struct phase_values *v, const char *name, char **text, struct phase_file *ret,
                   struct error *e) {
         unsigned mode = 0600;

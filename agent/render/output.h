@@ -1,39 +1,41 @@
-/* Files of Kubernetes and of triarch as the configuration gives them: compared with what is there, written
- * where nothing is, or told in a dry run. Nothing is overwritten. What belongs to the host is
- * host/managed.h's. */
+/* Output of the Kubernetes and triarch files that are rendered from the configuration. A file is compared
+ * with the existing one, written if it is missing, or printed in a dry run. Nothing is overwritten.
+ * agent/host/managed.h handles the files of the host. */
 #ifndef AGENT_RENDER_OUTPUT_H
 #define AGENT_RENDER_OUTPUT_H
 
 #include "agent/render/values.h"
 
-/* A file as it is to be. */
+/* The desired state of a file. */
 struct phase_file {
         const char *path; /* without the root */
-        mode_t mode;      /* when it is made, as is gid */
-        gid_t gid;        /* 0: the writer's */
-        const char *text; /* NUL-terminated beyond its size */
+        mode_t mode;      /* applied on creation only, like gid */
+        gid_t gid;        /* 0: the group of this process */
+        const char *text; /* NUL-terminated at `size` */
         size_t size;
-        bool yaml; /* compared by tmpl_equal(), else by bytes */
+        bool yaml; /* compare with tmpl_equal() instead of byte by byte */
 };
-/* Write it if absent; if it exists and differs: an error that says where. Never overwrites. */
+/* Writes the file if it is missing. If it exists and differs, fails with an error that shows the
+ * difference. Never overwrites. */
 int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_file *f, struct error *e);
-/* 1: the file is there and equal, 0: it is not there, -EEXIST with *e: it is there and differs. */
+/* Returns 1 if the file exists and is equal, 0 if it is missing, or -EEXIST with *e if it differs. */
 int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, struct error *e);
-/* Render one template and phase_put_file() it where it belongs. */
+/* Renders one template and writes it to its path with phase_put_file(). */
 int phase_put_template(struct phase_ctx *ctx, const char *phase, const struct phase_values *v,
                        const char *name, struct error *e);
-/* phase_compare_file() of what a template gives. */
+/* Renders one template and compares it with phase_compare_file(). */
 int phase_compare_template(const struct phase_ctx *ctx, const struct phase_values *v, const char *name,
                            struct error *e);
-/* 1 when the control plane here was made from this configuration: at least one static pod is there and
- * all that are there are equal to what would be rendered. 0: none is there. -EEXIST with *e: one differs. */
+/* Tells whether the local control plane was created from this configuration. Returns 1 if at least one
+ * static pod exists and all existing ones equal the rendered ones, 0 if none exists, or -EEXIST with *e if
+ * one differs. */
 int phase_is_ours(const struct phase_ctx *ctx, struct error *e);
 
-/* What phase_put_file() would do: the whole text of a file that is not there, as a diff against nothing; the
- * difference to one that is there and stays as it is, which ctx->refused counts. */
+/* Prints what phase_put_file() would do. A missing file is shown in full, as a diff against an empty file.
+ * An existing file that differs is shown as a diff and counted in ctx->refused. */
 int phase_dry_file(struct phase_ctx *ctx, const char *phase, const struct phase_file *f, struct error *e);
 
-/* The last line of a dry run of `command`, or the error that ctx->refused is. */
+/* Prints the summary of a dry run of `command`, or fails if ctx->refused is not zero. */
 int phase_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e);
 
 #endif

@@ -24,7 +24,7 @@ int phase_pki_params(const struct phase_ctx *ctx, struct pki_params *ret, struct
 
         if (!c->advertise_address && !ctx->placeless)
                 return error_set(e, EXIT_INPUT,
-                                 "no address of this machine is known; give --apiserver-advertise-address");
+                                 "failed to determine the node IP. Set --apiserver-advertise-address");
         *ret = (struct pki_params){
                 .root = ctx->root,
                 .cert_dir = c->cert_dir,

@@ -13,7 +13,7 @@ static const char *text_of(const struct ynode *n) {
         return n && n->kind == YNODE_SCALAR ? n->value : NULL;
 }
 
-/* A patch may leave it to the image: then there are no words. */
+/* Returns the container's command. The list is empty if a patch leaves the command to the image. */
 static const struct ynode *command_of(const struct static_pod *p) {
         static const struct ynode none = { .kind = YNODE_LIST };
         const struct ynode *n = ynode_get(p->container, "command");
@@ -35,7 +35,8 @@ int static_pod_parse(const char *text, size_t size, const char *file, struct sta
         if (ret->container && ret->container->kind == YNODE_MAP && (!command || command->kind == YNODE_LIST))
                 return 0;
         static_pod_done(ret);
-        return error_at(e, file, 0, 0, "this is no static pod with a command");
+        return error_at(e, file, 0, 0,
+                        "not a valid static pod manifest: expected a container whose command is a list");
 }
 
 int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e) {
@@ -51,7 +52,7 @@ int static_pod_load(const char *root, const char *name, struct static_pod *ret, 
         if (r == -ENOENT)
                 return r;
         if (r < 0)
-                return error_at(e, file, 0, 0, "cannot be read: %s", strerror(-r)), r;
+                return error_at(e, file, 0, 0, "failed to read: %s", strerror(-r)), r;
         return static_pod_parse(text, size, file, ret, e);
 }
 
@@ -87,7 +88,7 @@ const char *static_pod_nth(const struct static_pod *p, size_t i, char name[64]) 
         return equals + 1;
 }
 
-/* A port by its name is one of the container's. */
+/* Resolves a named port to the container's port number. */
 static const char *port_text(const struct static_pod *p, const char *port) {
         const struct ynode *ports = ynode_get(p->container, "ports");
 

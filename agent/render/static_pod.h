@@ -1,5 +1,6 @@
-/* A static pod of this machine as its manifest has it: what runs, whoever wrote that last (init, `kubeadm
- * upgrade`, a patch, an operator). No configuration is looked at. */
+/* A static pod on this machine, as its manifest defines it. It shows what actually runs, regardless of who
+ * last wrote the file (init, `kubeadm upgrade`, a patch or an operator). The configuration is not
+ * consulted. */
 #ifndef AGENT_RENDER_STATIC_POD_H
 #define AGENT_RENDER_STATIC_POD_H
 
@@ -7,22 +8,24 @@
 
 struct static_pod {
         struct ydocs docs;
-        const struct ynode *container; /* the first; within docs */
+        const struct ynode *container; /* the first container; points into docs */
 };
-/* `name`: "kube-apiserver". -ENOENT without *e: there is no such manifest; others with *e: it is no pod. */
+/* Loads the manifest of a pod such as "kube-apiserver". Returns -ENOENT, without setting *e, if there is
+ * no such manifest. Returns another errno with *e if it is unreadable or not a pod. */
 int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e);
-/* The same from memory; `file` stands for it in messages. */
+/* Does the same for a manifest in memory. `file` identifies it in messages. */
 int static_pod_parse(const char *text, size_t size, const char *file, struct static_pod *ret,
                      struct error *e);
 void static_pod_done(struct static_pod *p);
-/* The value of the last "--flag=VALUE"; NULL: not given. Borrowed, as what follows. */
+/* Returns the value of the last "--flag=VALUE", or NULL. The result is borrowed, as in the functions
+ * below. */
 const char *static_pod_flag(const struct static_pod *p, const char *flag);
-/* The i-th word of the command: of "--NAME=VALUE" the name into `name`, and the value; of others "" and the
- * word. NULL past the end. */
+/* Gets the i-th word of the command. For "--NAME=VALUE", writes NAME to `name` and returns VALUE. For any
+ * other word, writes "" and returns the word. Returns NULL past the end. */
 const char *static_pod_nth(const struct static_pod *p, size_t i, char name[64]);
-/* The port that the kubelet asks whether it lives; 0: it does not ask by HTTP. */
+/* Returns the port of the liveness probe, or 0 if there is no HTTP liveness probe. */
 unsigned static_pod_probe_port(const struct static_pod *p);
-/* The path at which the kubelet asks whether it lives; NULL: it does not ask by HTTP. */
+/* Returns the path of the liveness probe, or NULL if there is no HTTP liveness probe. */
 const char *static_pod_liveness(const struct static_pod *p);
 
 enum pod_mount {
@@ -35,7 +38,7 @@ enum pod_mount {
  * last two results. */
 enum pod_mount static_pod_host_path(const struct static_pod *p, const char *path, char out[PATH_MAX]);
 
-struct pod_volume { /* borrowed; "" for what is not given */
+struct pod_volume { /* borrowed; "" for unset fields */
         const char *name, *host_path, *type;
         bool writable; /* for any container of the pod */
 };
@@ -43,10 +46,11 @@ struct pod_volume { /* borrowed; "" for what is not given */
 bool static_pod_volume(const struct static_pod *p, size_t i, struct pod_volume *ret);
 
 struct static_pod_image {
-        char repository[256]; /* "registry.k8s.io", without the last part */
+        char repository[256]; /* "registry.k8s.io", without the last path component */
         char tag[128];        /* "v1.36.2", "3.6.8-0" */
 };
-/* -EINVAL: it has no tag (a digest alone, or the newest). */
+/* Splits the pod's image into repository and tag. Returns -EINVAL if it has no tag (only a digest, or an
+ * implicit "latest"). */
 int static_pod_image(const struct static_pod *p, struct static_pod_image *ret);
 int static_pod_image_split(const char *image, struct static_pod_image *ret);
 

@@ -1,5 +1,5 @@
-/* What can be known to be wrong before the first byte is written: everything is rendered, and what the files
- * say in the end must fit what else is made from the configuration. */
+/* Validation before the first file is written. It renders everything and checks that the final files are
+ * consistent with everything else that is derived from the configuration. */
 #include "agent/config/effective.h"
 #include "agent/render/anonymous.h"
 #include "agent/render/startable.h"
@@ -18,7 +18,8 @@ static const struct {
         { "kube-scheduler", PART_SCHEDULER },
 };
 
-/* "https://ADDRESS:PORT,..." or an address: all must be this machine's, or nothing can listen there. */
+/* Checks that every address in "https://ADDRESS:PORT,..." or a plain address belongs to this machine.
+ * Otherwise the component cannot listen on it. */
 static int check_listen(const char *pod, const char *flag, const char *value, struct error *e) {
         for (const char *s = value; *s; s += *s == ',') {
                 size_t n = strcspn(s, ",");
@@ -36,42 +37,43 @@ static int check_listen(const char *pod, const char *flag, const char *value, st
                 if (vrrp_ip_parse(host, &ip) < 0 || !strcmp(host, "0.0.0.0") || !strcmp(host, "::") ||
                     vrrp_address_is_here(&ip))
                         continue;
-                return error_set(
-                        e, EXIT_INPUT,
-                        "%s: --%s is %s, and %s is no address of this machine: it could not listen there; "
-                        "correct --apiserver-advertise-address, or write 0.0.0.0 where extraArgs or a patch "
-                        "say it",
-                        pod, flag, value, host);
+                return error_set(e, EXIT_INPUT,
+                                 "%s: --%s is %s, but %s is not an address of this machine, so the component "
+                                 "cannot listen on it. Correct --apiserver-advertise-address, or use 0.0.0.0 "
+                                 "if the value comes from extraArgs or a patch",
+                                 pod, flag, value, host);
         }
         return 0;
 }
 
-/* The kubelet restarts what does not answer its probes. */
+/* Checks that the pod can answer its probes. Otherwise the kubelet keeps restarting it. */
 static int check_probes(const char *name, const struct static_pod *pod, struct error *e) {
         const char *anonymous = static_pod_flag(pod, "anonymous-auth");
         const char *secure = static_pod_flag(pod, "secure-port");
         unsigned port = static_pod_probe_port(pod);
 
         if (port && secure && strtoul(secure, NULL, 10) != port)
-                return error_set(e, EXIT_INPUT,
-                                 "%s: --secure-port is %s, but its probes ask port %u; patch them, too", name,
-                                 secure, port);
-        if (port && anonymous && tmpl_flag_is_false(anonymous))
                 return error_set(
                         e, EXIT_INPUT,
-                        "%s: --anonymous-auth is false, but the kubelet's probes are anonymous; patch them, "
-                        "or allow their paths alone by --authentication-config",
-                        name);
+                        "%s: --secure-port is %s, but the pod's probes use port %u. Patch the probes too",
+                        name, secure, port);
+        if (port && anonymous && tmpl_flag_is_false(anonymous))
+                return error_set(e, EXIT_INPUT,
+                                 "%s: --anonymous-auth is false, but the kubelet's probes are anonymous. "
+                                 "Patch the probes, or use --authentication-config to allow anonymous access "
+                                 "to their paths only",
+                                 name);
         return 0;
 }
 
-/* Patches can lead etcd and the kubelet away from where the agent asks them. */
-static int check_asked(const char *what, const char *field, const struct plain_check *check, const char *url,
-                       struct error *e) {
+/* Checks that patches have not moved etcd or the kubelet away from the endpoint that the agent probes. */
+static int check_probed_url(const char *what, const char *field, const struct plain_check *check,
+                            const char *url, struct error *e) {
         if (!check->enabled || !strcmp(check->endpoint, url))
                 return 0;
-        return error_set(e, EXIT_INPUT, "%s answers at %s, but the agent would ask %s; set %s to the first",
-                         what, url, check->endpoint, field);
+        return error_set(e, EXIT_INPUT,
+                         "%s listens at %s, but the agent would probe %s. Set %s to the first URL", what, url,
+                         check->endpoint, field);
 }
 
 static int check_metrics(const struct phase_ctx *ctx, const struct static_pod *pod, struct error *e) {
@@ -81,7 +83,7 @@ static int check_metrics(const struct phase_ctx *ctx, const struct static_pod *p
         if (!ctx->config->patches_dir || !urls || strstr(urls, ctx->config->health.etcd.endpoint))
                 return 0;
         config_metrics_url(ctx->config, urls, url);
-        return check_asked("etcd", "health.etcd.endpoint", &ctx->config->health.etcd, url, e);
+        return check_probed_url("etcd", "health.etcd.endpoint", &ctx->config->health.etcd, url, e);
 }
 
 static bool starts_here(const struct phase_ctx *ctx) {
@@ -134,7 +136,8 @@ static int check_kubelet(const struct phase_ctx *ctx, const char *text, size_t s
         if (!ctx->config->patches_dir || !port || port > UINT16_MAX)
                 return 0;
         config_healthz_url(text_of(&docs, "healthzBindAddress"), (unsigned)port, url);
-        return check_asked("the kubelet", "health.kubelet.endpoint", &ctx->config->health.kubelet, url, e);
+        return check_probed_url("the kubelet", "health.kubelet.endpoint", &ctx->config->health.kubelet, url,
+                                e);
 }
 
 int phase_validate(const struct phase_ctx *ctx, struct error *e) {

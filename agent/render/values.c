@@ -10,7 +10,7 @@
 
 enum { MAX_CA_DIRS = 8, MAX_PROXIES = 16 };
 
-/* The templates' values and the lists behind them. */
+/* The template values and the storage for their lists. */
 struct phase_values {
         struct tmpl_values v;
         const char *ca_dirs[MAX_CA_DIRS + 1];
@@ -87,7 +87,7 @@ void phase_values_free(struct phase_values *v) {
         free(v);
 }
 
-/* kubeadm's rule: every variable whose name ends in _proxy, in either case, that has a value. */
+/* Copies every non-empty variable whose name ends in _proxy, in upper or lower case, as kubeadm does. */
 static int copy_proxies(struct phase_values *v) {
         for (char **env = environ; env && *env && v->v.n_proxy_envs < MAX_PROXIES; env++) {
                 const char *eq = strchr(*env, '=');
@@ -114,7 +114,8 @@ static void find_ca_dirs(const struct phase_ctx *ctx, struct phase_values *v) {
         v->v.ca_host_dirs = v->ca_dirs;
 }
 
-/* The name that the tree under a root will have when it is started; without a file systemd says localhost. */
+/* Reads the host name that the tree under --root will have after boot. Without the file, systemd uses
+ * localhost. */
 static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) {
         CLEANUP(freep) char *text = NULL;
         char path[PATH_MAX];
@@ -124,7 +125,7 @@ static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) 
                 snprintf(out, size, "%.*s", (int)strcspn(text, "\n"), text);
 }
 
-/* The kubelet takes the host name, in lower case, for the node's, unless it is told another. */
+/* Finds the host name in lower case, which is the kubelet's default node name. */
 static void find_host_name(const struct phase_ctx *ctx, struct phase_values *v) {
         if (*ctx->root)
                 read_host_name(ctx, v->host_name, sizeof v->host_name);
@@ -138,7 +139,8 @@ static void find_host_name(const struct phase_ctx *ctx, struct phase_values *v) 
         v->v.host_name = v->host_name;
 }
 
-/* flannel's images come from where flannel publishes them, or from the mirror that has all others. */
+/* Returns the repository of flannel's images: by default the upstream one, or the mirror that serves all
+ * other images. */
 static const char *flannel_repository(const struct config *c) {
         static const char upstream[] = "ghcr.io/flannel-io";
         const char *given = c->flannel_image_repository ? c->flannel_image_repository : upstream;
@@ -157,7 +159,7 @@ static int copy_gates(const struct feature_gates *from, struct phase_values *v) 
         return 0;
 }
 
-/* The external etcd's URLs, as --etcd-servers has them. */
+/* Joins the URLs of the external etcd for --etcd-servers. */
 static int join_endpoints(const struct str_list *from, struct phase_values *v) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
@@ -173,7 +175,8 @@ static int join_endpoints(const struct str_list *from, struct phase_values *v) {
         return 0;
 }
 
-/* A worker or witness registers with its taints; a master is tainted when its API server is there. */
+/* Joins the taints with which a worker or witness registers. A master is tainted later, when its API
+ * server is up. */
 static int join_taints(const struct phase_ctx *ctx, struct phase_values *v) {
         const struct taints *taints =
                 ctx->worker || ctx->config->witness ? config_taints(ctx->config, true) : NULL;
@@ -260,8 +263,8 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .etcd_image_tag = c->etcd_image_tag,
                 .node_name = c->node_name,
                 .advertise_address = c->advertise_address,
-                /* Alone the kubelet takes the address of the default route, which behind NAT is the same on
-                 * all machines, or the virtual one. */
+                /* By default, the kubelet uses the address of the default route. Behind NAT, that is the
+                 * same on all machines. It could also pick the VIP. */
                 .node_ip = c->advertise_address,
                 .bind_port = c->bind_port,
                 .witness = c->witness,
@@ -275,8 +278,8 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .etcd_data_dir = c->etcd_data_dir,
                 .initial_cluster = ctx->initial_cluster,
                 .cri_socket = c->cri_socket,
-                /* NULL is /etc/resolv.conf: without that the kubelet starts no pod, and only its journal says
-                 * why. */
+                /* NULL means /etc/resolv.conf. If the file is missing, the kubelet starts no pod, and only
+                 * its journal shows why. */
                 .resolv_conf = root_has(ctx->root, resolv) ? resolv : NULL,
                 .flannel_image_repository = addon_unwanted(c, "flannel") ? NULL : flannel_repository(c),
                 .dns_image_repository = c->dns_image_repository,
@@ -320,7 +323,7 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
                 return error_memory(e);
         if (!c->advertise_address)
                 return error_set(e, EXIT_INPUT,
-                                 "no address of this machine is known; give --apiserver-advertise-address");
+                                 "failed to determine the node IP. Set --apiserver-advertise-address");
         v->v = scalars(ctx);
         find_host_name(ctx, v);
         find_ca_dirs(ctx, v);
@@ -352,7 +355,7 @@ int phase_render(const struct phase_values *v, const char *name, char **ret, siz
         int r = tmpl_render(name, &v->v, ret, ret_size, &why);
 
         if (r < 0)
-                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "%s cannot be made: %s", name,
+                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "failed to render %s: %s", name,
                           *why.what ? why.what : strerror(-r));
         return r;
 }
@@ -363,7 +366,7 @@ int phase_render_objects(const char *name, const struct tmpl_pair *pairs, char *
         int r = tmpl_render_objects(name, pairs, NULL, ret, ret_size, &why);
 
         if (r < 0)
-                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "%s cannot be made: %s", name,
+                error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "failed to render %s: %s", name,
                           *why.what ? why.what : strerror(-r));
         return r;
 }
@@ -381,9 +384,8 @@ static void warn_external(const struct phase_ctx *ctx, void (*warn)(void *userda
                 if (!phase_external_ca(ctx, names[i]))
                         continue;
                 snprintf(text, sizeof text,
-                         "%s/%s.key is not here: its CA is taken for an external one, and signs nothing "
-                         "here; if "
-                         "the key was lost, put it back",
+                         "%s/%s.key does not exist, so triarch treats this CA as external and signs no "
+                         "certificates with it on this machine. If the key was lost, restore it",
                          ctx->config->cert_dir, names[i]);
                 warn(userdata, text);
         }
@@ -404,7 +406,7 @@ int phase_warnings(const struct phase_ctx *ctx, void (*warn)(void *userdata, con
         for (size_t i = 0; i < v->patches.n_ignored; i++) {
                 char text[PATH_MAX + 256];
 
-                snprintf(text, sizeof text, "patches: %s; the file is ignored", v->patches.ignored[i]);
+                snprintf(text, sizeof text, "patches: %s. The file is ignored", v->patches.ignored[i]);
                 warn(userdata, text);
         }
         r = tmpl_warnings(&v->v, warn, userdata, &why);

@@ -4,6 +4,26 @@
 
 #include "agent/runtime/containerd.h"
 
+enum { CONTAINERD_TRANSFER_S = 3600 }; /* timeout of calls that transfer or unpack data */
+
+struct containerd {
+        struct grpc *grpc;
+        char lease[64]; /* lease ID, or "" */
+};
+
+/* The caller's handler for a response. */
+struct containerd_answer {
+        int (*read)(void *target, struct pb_in in);
+        void *target;
+};
+
+/* Makes one short call and frees the request. `a` may be NULL. Returns the same values as grpc_run(). */
+int containerd_call(struct containerd *c, const char *method, struct pb_out *request,
+                    const struct containerd_answer *a, struct grpc_status *s);
+/* Tests whether a call that returned r failed with this gRPC status code. */
+bool containerd_has_code(int r, const struct grpc_status *s, unsigned code);
+/* Sets *e for a call that failed with r. Returns -ENOSPC if containerd's disk is full, and r otherwise. */
+int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, struct error *e);
 /* Makes one call with a long timeout, and frees the request. `reply` may be NULL. Returns -ENOENT or
  * -EEXIST with *e if containerd reports NotFound or AlreadyExists. */
 int containerd_ask(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,

@@ -20,8 +20,8 @@ include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(Threads REQUIRED)
-# Each with the version that brought the newest of what is used of it.
-set(curl_least 7.87.0) # CURLOPT_CA_CACHE_TIMEOUT; the packages ask for it, too
+# Each minimum version is the one that introduced the newest feature that triarch uses.
+set(curl_least 7.87.0) # CURLOPT_CA_CACHE_TIMEOUT; also a dependency of the packages
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=${curl_least})
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd>=252)
@@ -30,8 +30,8 @@ pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.74) # M
 pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl>=1.0.3) # mnl_attr_parse_payload()
 pkg_check_modules(KMOD REQUIRED IMPORTED_TARGET libkmod)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2>=1.12.0) # nghttp2_session_set_local_window_size()
-pkg_check_modules(ARCHIVE REQUIRED libarchive>=3.3.3) # zstd; its headers: agent/base/archive_lib.h
-pkg_check_modules(NFTABLES REQUIRED libnftables) # its header: agent/daemon/balance_kernel.c
+pkg_check_modules(ARCHIVE REQUIRED libarchive>=3.3.3) # zstd; headers only, see agent/base/archive_lib.h
+pkg_check_modules(NFTABLES REQUIRED libnftables) # header only, see agent/daemon/balance_kernel.c
 
 add_library(triarch-flags INTERFACE)
 target_compile_definitions(triarch-flags INTERFACE _GNU_SOURCE)
@@ -58,8 +58,8 @@ if(TRIARCH_FUZZ)
   target_compile_options(triarch-flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# The folders, each with one purpose (docs/hacking.md) and a static library: a folder uses itself and those above it,
-# but neither vrrp/ nor templates/ uses the other. tests/layers reads this list and every #include.
+# Each folder has one purpose (docs/hacking.md) and is one static library. A folder may use only the folders listed above it,
+# and vrrp/ and templates/ must not use each other. tests/layers checks every #include against this list.
 function(triarch_library dir)
   string(REPLACE "/" "-" name triarch-${dir})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${dir}/*.c)
@@ -104,7 +104,7 @@ triarch_library(agent/adopt)
 triarch_library(agent/report)
 triarch_library(agent/cli)
 
-# version.h. What has the sanitizers is packaged by nobody: with a version of each commit all its tests would be linked anew.
+# Generate version.h. Sanitizer builds are never packaged and use a fixed version, so that a commit does not relink all tests.
 if(TRIARCH_SANITIZE)
   file(CONFIGURE OUTPUT version.h @ONLY CONTENT "#define TRIARCH_VERSION \"@PROJECT_VERSION@\"\n")
 else()

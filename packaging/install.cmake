@@ -1,5 +1,5 @@
-# What a distribution expects where. Units, users and directories go below lib/ (not lib64/) of the prefix:
-# systemd looks there in /usr and in /usr/local.
+# Installation rules. Units, sysusers and tmpfiles go below lib/ (not lib64/) of the prefix, because
+# systemd searches that directory in both /usr and /usr/local.
 install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 set(units ${CMAKE_BINARY_DIR}/units)
@@ -11,8 +11,8 @@ foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.serv
 endforeach()
 install(FILES packaging/systemd/triarch-enroll.socket packaging/systemd/triarch-time.path packaging/systemd/triarch-retire.path
   DESTINATION lib/systemd/system)
-# Upkeep is wanted by what each machine has, so that a cluster of an older release gets it with the package. Where there is no
-# cluster the units do nothing; `systemctl mask` turns one off.
+# The maintenance units are wanted by units that every machine has, so that upgrading the package enables them on existing
+# clusters. Without a cluster they do nothing. Use `systemctl mask` to disable one.
 set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer)
 list(TRANSFORM timers PREPEND packaging/systemd/ OUTPUT_VARIABLE files)
 install(FILES ${files} DESTINATION lib/systemd/system)
@@ -32,7 +32,7 @@ install(FILES packaging/triarch.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md")
 
-# The packages: `cpack -G DEB` or `cpack -G RPM` in the build directory. What one kind alone has is a component of its name.
+# Packages: run `cpack -G DEB` or `cpack -G RPM` in the build directory. Format-specific files are in the components deb and rpm.
 install(FILES packaging/deb/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT deb EXCLUDE_FROM_ALL)
 install(FILES packaging/deb/lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME triarch
   COMPONENT deb EXCLUDE_FROM_ALL)
@@ -49,7 +49,7 @@ foreach(script deb/postinst deb/prerm deb/postrm rpm/post rpm/preun rpm/postun)
   if(script MATCHES "^deb/")
     string(PREPEND text "#!/bin/sh\nset -e\n")
   else()
-    string(REPLACE "%" "%%" text "${text}") # a spec file has macros
+    string(REPLACE "%" "%%" text "${text}") # % starts a macro in a spec file
   endif()
   file(GENERATE OUTPUT ${scripts}/${script} CONTENT "${text}"
     FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
@@ -57,16 +57,17 @@ foreach(script deb/postinst deb/prerm deb/postrm rpm/post rpm/preun rpm/postun)
 endforeach()
 
 set(CPACK_GENERATOR DEB)
-set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_SOURCE_DIR}/packaging/cpack.cmake) # the version, and the component of the kind
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_SOURCE_DIR}/packaging/cpack.cmake) # sets the version and the component
 set(CPACK_TRIARCH_BUILD ${CMAKE_BINARY_DIR})
 set(CPACK_PACKAGE_NAME triarch)
 set(CPACK_PACKAGE_CONTACT "triarch developers <dev@triarch.dev>")
 set(CPACK_PACKAGE_VENDOR "triarch developers")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
 set(description
-  "triarch init on the first machine and triarch join on the others make a
-highly available control plane: certificates, static pods, etcd members, and
-a node agent that keeps a virtual IP alive by VRRP and health checks.")
+  "triarch sets up a highly available Kubernetes control plane. Run triarch init
+on the first machine and triarch join on the others. It manages certificates,
+static pods and etcd members, and its node agent provides a virtual IP (VIP)
+with failover based on VRRP and health checks.")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 
@@ -74,9 +75,9 @@ set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "${description}")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-# libcurl's options have no symbols that dpkg-shlibdeps could tell their age by.
+# libcurl's options have no symbols, so dpkg-shlibdeps cannot derive the minimum version.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "dbus, libcurl4 (>= ${curl_least}), systemd (>= 252)")
-# Beside chrony the libraries that are loaded when they are needed: images save and load, snapshots, apiServerLoadBalancing.
+# chrony, and the libraries that are loaded on demand for images save and load, snapshots, and apiServerLoadBalancing.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "chrony, libarchive13, libnftables1")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${scripts}/deb/postinst;${scripts}/deb/prerm;${scripts}/deb/postrm")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
@@ -85,21 +86,21 @@ set(CPACK_RPM_PACKAGE_DESCRIPTION "${description}")
 set(CPACK_RPM_FILE_NAME RPM-DEFAULT)
 set(CPACK_RPM_PACKAGE_LICENSE Apache-2.0)
 set(CPACK_RPM_PACKAGE_GROUP Unspecified)
-set(CPACK_PACKAGE_RELOCATABLE OFF) # the units name /usr/bin
-set(CPACK_RPM_PACKAGE_REQUIRES "dbus, systemd >= 252, libcurl >= ${curl_least}") # other libraries by their sonames
+set(CPACK_PACKAGE_RELOCATABLE OFF) # the units refer to /usr/bin
+set(CPACK_RPM_PACKAGE_REQUIRES "dbus, systemd >= 252, libcurl >= ${curl_least}") # plus automatic soname dependencies
 set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
-# Debian's libcurl has versions at its symbols, others have none.
+# Debian's libcurl has versioned symbols, but that of other distributions does not.
 set(CPACK_RPM_SPEC_MORE_DEFINE "%global __requires_exclude CURL_OPENSSL
 Recommends: chrony, libarchive.so.13()(64bit), libnftables.so.1()(64bit)")
 set(CPACK_RPM_POST_INSTALL_SCRIPT_FILE ${scripts}/rpm/post)
 set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/preun)
 set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/postun)
-# Directories of the system, which no package may own.
+# System directories that this package must not own.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION /usr/lib/systemd /usr/lib/systemd/system /usr/lib/systemd/network
   /usr/lib/systemd/system/kubelet.service.wants /usr/lib/systemd/system/timers.target.wants /usr/lib/sysusers.d
   /usr/lib/tmpfiles.d /usr/lib/NetworkManager /usr/lib/NetworkManager/conf.d /usr/share/licenses /usr/share/man /usr/share/man/man8)
-set(CPACK_RPM_DEFAULT_DIR_PERMISSIONS # whatever the umask is
+set(CPACK_RPM_DEFAULT_DIR_PERMISSIONS # independent of the umask
   OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(CPACK_RPM_USER_FILELIST "%license /usr/share/licenses/triarch/LICENSE")
 include(CPack)

@@ -1,24 +1,24 @@
-# Writes version.h, and for cpack version.cmake: the version of what is built:
-# PROJECT_VERSION, and the time and the commit of the sources,
+# Writes the build version to version.h and, for cpack, to version.cmake.
+# It consists of PROJECT_VERSION and the time and commit of the sources:
 #   0.1.0+20261121.134502.gb0fbe5fb8e61
-# so that a package is newer than those of earlier sources, and the same commit gives the same version. A commit with the tag
-# vPROJECT_VERSION is that version alone. Where the sources differ from the commit, the newest changed file gives the time,
-# and ".modified" follows. An archive made by git carries its commit in packaging/commit; other sources have the time of
+# Newer sources therefore give a newer package, and the same commit always gives the same version. A commit tagged
+# vPROJECT_VERSION has no suffix. With uncommitted changes, the time is that of the newest changed file,
+# and ".modified" is appended. A git archive records its commit in packaging/commit. Other source trees use the time of
 # their newest file.
 #
-# Each build runs it: cmake -D SOURCE=DIR -D PROJECT_VERSION=0.1.0 -D OUTPUT=DIR -P packaging/version.cmake
+# Every build runs: cmake -D SOURCE=DIR -D PROJECT_VERSION=0.1.0 -D OUTPUT=DIR -P packaging/version.cmake
 cmake_policy(VERSION 3.25)
-set(parts CMakeLists.txt agent packaging pki templates vrrp) # of the product; a changed test is no new version
+set(parts CMakeLists.txt agent packaging pki templates vrrp) # a changed test does not change the version
 
 function(git out)
-  # A checkout of another user, as root builds it, is what was asked for.
+  # Trust the checkout even if another user owns it, as is the case when root builds it.
   execute_process(COMMAND git -c "safe.directory=${SOURCE}" -C "${SOURCE}" ${ARGN}
     OUTPUT_VARIABLE text OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   string(REGEX REPLACE "[\r\n]+" ";" text "${text}")
   set(${out} "${text}" PARENT_SCOPE)
 endfunction()
 
-# Seconds since 1970 of the newest of these files, at least `time`.
+# Sets `time` to the newest modification time of these files, in seconds since 1970, unless it is already later.
 function(newest time)
   foreach(file IN LISTS ARGN)
     file(TIMESTAMP "${SOURCE}/${file}" seconds "%s" UTC)
@@ -29,7 +29,7 @@ function(newest time)
   set(time ${time} PARENT_SCOPE)
 endfunction()
 
-if(EXISTS "${SOURCE}/.git") # else git would answer for a repository around this one
+if(EXISTS "${SOURCE}/.git") # otherwise git would use an enclosing repository
   git(commit log -1 "--format=%ct %H")
 else()
   file(STRINGS "${SOURCE}/packaging/commit" commit)
@@ -44,7 +44,7 @@ if(commit MATCHES "^([0-9]+) ([0-9a-f]+)$")
     git(changed status --porcelain --no-renames --untracked-files=all -- ${parts})
     git(tags tag --points-at HEAD)
     if(changed)
-      list(TRANSFORM changed REPLACE "^.?. \"?([^\"]*)\"?$" "\\1") # two letters tell how
+      list(TRANSFORM changed REPLACE "^.?. \"?([^\"]*)\"?$" "\\1") # strip the status letters
       newest(${time} ${changed})
       string(APPEND suffix .modified)
     elseif("v${PROJECT_VERSION}" IN_LIST tags)
@@ -60,7 +60,7 @@ endif()
 
 set(version ${PROJECT_VERSION})
 if(NOT released)
-  set(ENV{SOURCE_DATE_EPOCH} ${time}) # which this takes for now
+  set(ENV{SOURCE_DATE_EPOCH} ${time}) # string(TIMESTAMP) uses this as the current time
   string(TIMESTAMP now "%Y%m%d.%H%M%S" UTC)
   string(APPEND version "+${now}${suffix}")
 endif()

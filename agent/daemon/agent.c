@@ -76,8 +76,8 @@ void agent_notify_status(struct agent *a) {
                 notify_groups(a);
 }
 
-/* Setting libcrypto up touches 2 MiB that are never used again: before the memory is locked, which gives them
- * back. Whatever is wrong with it, opening the keys says so. */
+/* Initializing libcrypto touches 2 MiB that are never used again. Do it before memory_lock(), which
+ * releases those pages. Errors are reported later, when the keys are loaded. */
 static void set_up_libcrypto(const struct config *c) {
         unsigned char key[VRRP_KEY_SIZE] = { 0 }, tag[VRRP_TAG_SIZE];
         size_t size;
@@ -90,17 +90,18 @@ static void set_up_libcrypto(const struct config *c) {
                 }
 }
 
-/* Neither is needed for correctness, so neither may be missing: a user without the rights gets a note. */
-static void be_timely(struct agent *a) {
+/* Locks the memory and sets the real-time policy. Correctness depends on neither, so a failure, such as
+ * missing privileges, is only logged. */
+static void enable_realtime(struct agent *a) {
         char text[160];
         int r;
 
         if ((r = memory_lock()) < 0) {
-                snprintf(text, sizeof text, "memory is not locked: %s", strerror(-r));
+                snprintf(text, sizeof text, "failed to lock memory: %s", strerror(-r));
                 agent_note(a, LOG_INFO, "agent", text);
         }
         if ((r = realtime_policy()) < 0) {
-                snprintf(text, sizeof text, "no real-time policy: %s", strerror(-r));
+                snprintf(text, sizeof text, "failed to enable real-time scheduling: %s", strerror(-r));
                 agent_note(a, LOG_INFO, "agent", text);
         }
 }
@@ -109,7 +110,7 @@ static int on_stop(sd_event_source *s, const struct signalfd_siginfo *si, void *
         struct agent *a = userdata;
 
         (void)s;
-        agent_groups_stop(a); /* first: others may take over now */
+        agent_groups_stop(a); /* first, so that another node can take over now */
         sd_notify(0, "STOPPING=1");
         agent_note(a, LOG_NOTICE, "agent",
                    si->ssi_signo == SIGTERM ? "stopped by SIGTERM" : "stopped by SIGINT");
@@ -124,8 +125,8 @@ static int on_hangup(sd_event_source *s, const struct signalfd_siginfo *si, void
         return 0;
 }
 
-/* Bring the groups up, and then the probes, whose address may be known only by then; tried again until all
- * interfaces are there. */
+/* Starts the groups, and then the probes, whose addresses may be unknown until then. This is retried until
+ * all interfaces exist. */
 static int bring_up(struct agent *a, struct error *e) {
         int r = agent_groups_open(a, e), k;
 
@@ -192,11 +193,11 @@ static void flush(struct agent *a, const struct vrrp_ip *ip) {
         int r = vrrp_address_flush(ip, NULL, &removed);
 
         if (r < 0)
-                snprintf(text, sizeof text, "a stale address %s could not be removed: %s", vrrp_ip_text(ip).v,
+                snprintf(text, sizeof text, "failed to remove stale VIP %s: %s", vrrp_ip_text(ip).v,
                          strerror(-r));
         else
-                snprintf(text, sizeof text, "removed a stale address %s of %u interface%s",
-                         vrrp_ip_text(ip).v, removed, removed == 1 ? "" : "s");
+                snprintf(text, sizeof text, "removed stale VIP %s from %u interface%s", vrrp_ip_text(ip).v,
+                         removed, removed == 1 ? "" : "s");
         if (r < 0 || removed > 0)
                 agent_note(a, LOG_WARNING, "notice", text);
 }
@@ -207,7 +208,7 @@ static void flush_vmacs(struct agent *a) {
         int r = vrrp_vmac_flush(0, &removed);
 
         if (r < 0)
-                snprintf(text, sizeof text, "stale virtual MAC interfaces could not be removed: %s",
+                snprintf(text, sizeof text, "failed to remove stale virtual MAC interfaces: %s",
                          strerror(-r));
         else
                 snprintf(text, sizeof text, "removed %u stale virtual MAC interface%s", removed,
@@ -216,7 +217,8 @@ static void flush_vmacs(struct agent *a) {
                 agent_note(a, LOG_WARNING, "notice", text);
 }
 
-/* A VIP that a killed agent left must not answer while others have it, whatever else is wrong here. */
+/* Removes the VIPs that a killed agent left behind. They must not respond while another node holds them,
+ * even if the rest of the startup fails. */
 static void remove_stale_vips(struct agent *a) {
         const struct vip_list *vips = &a->config->vips;
 
@@ -251,7 +253,7 @@ static int start(struct agent *a, struct error *e) {
         int r = prepare_loop(a);
 
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "the event loop cannot start: %s", strerror(-r));
+                return error_set(e, EXIT_FAILED, "failed to start the event loop: %s", strerror(-r));
         a->started_us = agent_now_us(a);
         journal_open(&a->journal, a->config->node_name);
         agent_record(a, &(struct journal_entry){ .priority = LOG_NOTICE,
@@ -261,8 +263,8 @@ static int start(struct agent *a, struct error *e) {
         if ((r = agent_groups_init(a)) < 0 || (r = agent_keys_init(a)) < 0 ||
             (r = agent_health_init(a)) < 0 || (r = agent_disk_init(a)) < 0 || (r = agent_certs_init(a)) < 0 ||
             (r = agent_balance_init(a)) < 0 || (r = agent_clients_init(a)) < 0)
-                return error_set(e, EXIT_FAILED, "the agent cannot start: %s", strerror(-r));
-        /* Tells whether another agent is at work here, whose address must not be taken for stale. */
+                return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-r));
+        /* This detects another running agent, whose VIP must not be removed as stale. */
         if ((r = agent_pages_open(a, e)) < 0)
                 return r;
         if (!a->keep)
@@ -270,7 +272,7 @@ static int start(struct agent *a, struct error *e) {
         if ((r = agent_members_init(a, e)) < 0)
                 return r;
         set_up_libcrypto(a->config);
-        be_timely(a);
+        enable_realtime(a);
         sd_notify(0, "READY=1");
         return 0;
 }

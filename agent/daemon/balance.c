@@ -1,20 +1,21 @@
-/* Over whom the owner of the control plane's address spreads new connections to the API server: those who are
- * heard and healthy. Decided here, in the loop; done by the worker, for it may take its time. */
+/* Load balancing of the API server. The owner of the control plane's VIP distributes new connections among
+ * the reachable, healthy masters. The loop selects the targets. The worker applies them, because that may
+ * block. */
 #include "agent/daemon/balance_rules.h"
 #include "agent/daemon/priv.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <fcntl.h>
 
-enum { LOOK_US = 100000, RETRY_LOOKS = 50, LOOK_ACCURACY_US = 10000, HEARD_INTERVALS = 5 };
+enum { TICK_US = 100000, RETRY_TICKS = 50, TICK_ACCURACY_US = 10000, REACHABLE_INTERVALS = 5 };
 
 struct agent_balance {
         struct agent *agent;
         sd_event_source *timer;
-        struct balance_kernel *kernel; /* the worker's alone */
-        struct balance wanted, given;  /* given: to the worker, last */
+        struct balance_kernel *kernel; /* used only by the worker */
+        struct balance wanted, given;  /* given: last passed to the worker */
         bool busy;
-        unsigned looks; /* since it failed */
+        unsigned ticks; /* ticks since the last attempt */
         char problem[BALANCE_ERROR];
 };
 struct job {
@@ -23,7 +24,7 @@ struct job {
         char why[BALANCE_ERROR];
 };
 
-/* ---- who ---- */
+/* ---- selecting the targets ---- */
 
 static struct agent_group *group_of(const struct agent *a) {
         const struct vip_config *v = config_vip(a->config);
@@ -34,16 +35,16 @@ static struct agent_group *group_of(const struct agent *a) {
         return NULL;
 }
 
-static bool is_heard(const struct vrrp_router_status *s, uint64_t id) {
+static bool is_reachable(const struct vrrp_router_status *s, uint64_t id) {
         for (size_t i = 0; i < s->n_peers; i++)
                 if (s->peers[i].id == id)
                         return vrrp_now_us() <
-                               s->peers[i].last_us + (uint64_t)HEARD_INTERVALS * s->interval_us;
+                               s->peers[i].last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us;
         return false;
 }
 
-static bool takes_part(const struct agent *a, const struct agent_transport *t,
-                       const struct vrrp_router_status *s, const struct vrrp_list_member *m) {
+static bool is_eligible(const struct agent *a, const struct agent_transport *t,
+                        const struct vrrp_router_status *s, const struct vrrp_list_member *m) {
         const struct exchange_peer *x;
 
         if (m->witness)
@@ -51,7 +52,7 @@ static bool takes_part(const struct agent *a, const struct agent_transport *t,
         if (m->id == t->self)
                 return a->health.published == VRRP_HEALTHY;
         x = exchange_find(&a->node.exchange, m->id);
-        return x && exchange_fresh(x, agent_health_now().us) && is_heard(s, m->id) &&
+        return x && exchange_fresh(x, agent_health_now().us) && is_reachable(s, m->id) &&
                x->report.class == VRRP_HEALTHY && !x->report.standby;
 }
 
@@ -63,12 +64,12 @@ static void add_targets(const struct agent_group *g, const struct vrrp_router_st
 
                 if (m->id == t->self)
                         b->self = m->address;
-                if (takes_part(g->agent, t, s, m) && b->n_targets < BALANCE_TARGETS)
+                if (is_eligible(g->agent, t, s, m) && b->n_targets < BALANCE_TARGETS)
                         b->targets[b->n_targets++] = m->address;
         }
 }
 
-/* Nothing while the address is elsewhere. */
+/* Computes the desired rules. They are empty unless this node holds the VIP. */
 static void decide(const struct agent *a, struct balance *ret) {
         const struct agent_group *g = group_of(a);
         struct vrrp_router_status s;
@@ -85,7 +86,7 @@ static void decide(const struct agent *a, struct balance *ret) {
                         ret->vips[ret->n_vips++] = g->vip->addresses[i].ip;
 }
 
-/* ---- the worker's part ---- */
+/* ---- in the worker ---- */
 
 static bool forwards(uint8_t family) {
         const char *path = family == AF_INET6 ? "/proc/sys/net/ipv6/conf/all/forwarding"
@@ -102,8 +103,9 @@ static int work(void *arg) {
         int r;
 
         if (balance_spreads(&j->want) && !forwards(j->want.self.family)) {
-                j->want.n_targets = 0; /* what went elsewhere would be lost */
-                snprintf(j->why, sizeof j->why, "this machine does not forward packets (sysctl %s)",
+                j->want.n_targets = 0; /* forwarded packets would be dropped */
+                snprintf(j->why, sizeof j->why,
+                         "IP forwarding is disabled on this machine. Set sysctl %s to 1",
                          j->want.self.family == AF_INET6 ? "net.ipv6.conf.all.forwarding"
                                                          : "net.ipv4.ip_forward");
         }
@@ -120,10 +122,10 @@ static int work(void *arg) {
         return balance_kernel_set(b->kernel, &j->want, j->why);
 }
 
-static void look(struct agent_balance *b);
+static void update(struct agent_balance *b);
 
-static void tell(struct agent_balance *b, int r, const char *why) {
-        char text[HISTORY_REASON] = "to this machine alone";
+static void log_result(struct agent_balance *b, int r, const char *why) {
+        char text[HISTORY_REASON] = "sending all API server connections to this master";
         size_t used = 0;
 
         if (r < 0 && strcmp(why, b->problem) != 0)
@@ -132,7 +134,8 @@ static void tell(struct agent_balance *b, int r, const char *why) {
         if (r < 0)
                 return;
         for (size_t i = 0; balance_spreads(&b->given) && i < b->given.n_targets && used < sizeof text; i++)
-                used += (size_t)snprintf(text + used, sizeof text - used, "%s%s", i ? ", " : "over ",
+                used += (size_t)snprintf(text + used, sizeof text - used, "%s%s",
+                                         i ? ", " : "balancing API server connections across ",
                                          vrrp_ip_text(&b->given.targets[i]).v);
         if (b->given.n_vips)
                 agent_note(b->agent, LOG_NOTICE, "balance", text);
@@ -143,17 +146,17 @@ static void done(void *arg, int r) {
         struct agent_balance *b = j->b;
 
         b->busy = false;
-        b->looks = 0;
-        tell(b, r, j->why);
+        b->ticks = 0;
+        log_result(b, r, j->why);
         free(j);
-        look(b);
+        update(b);
 }
 
 static void drop(void *arg) {
         free(arg);
 }
 
-static void look(struct agent_balance *b) {
+static void update(struct agent_balance *b) {
         struct job *j;
 
         decide(b->agent, &b->wanted);
@@ -173,16 +176,16 @@ static void look(struct agent_balance *b) {
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent_balance *b = userdata;
 
-        if (*b->problem && ++b->looks >= RETRY_LOOKS && !b->busy)
-                b->given = (struct balance){ 0 }; /* what was wrong may have been put right */
-        look(b);
-        sd_event_source_set_time(s, usec + LOOK_US);
+        if (*b->problem && ++b->ticks >= RETRY_TICKS && !b->busy)
+                b->given = (struct balance){ 0 }; /* retry: the cause may have been fixed */
+        update(b);
+        sd_event_source_set_time(s, usec + TICK_US);
         return sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
 void agent_balance_changed(struct agent *a) {
         if (a->balance)
-                look(a->balance);
+                update(a->balance);
 }
 
 int agent_balance_init(struct agent *a) {
@@ -195,7 +198,7 @@ int agent_balance_init(struct agent *a) {
                 return -ENOMEM;
         b->agent = a;
         decide(a, &b->given);
-        r = sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), LOOK_ACCURACY_US,
+        r = sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), TICK_ACCURACY_US,
                               on_timer, b);
         if (r < 0) {
                 free(b);
@@ -212,7 +215,7 @@ const struct balance *agent_balance_now(const struct agent *a, const char **ret_
         return b && !b->busy && !*b->problem ? &b->given : NULL;
 }
 
-/* After the worker, which uses it. */
+/* Call this after the worker has stopped, because the worker uses the state. */
 void agent_balance_done(struct agent *a) {
         if (!a->balance)
                 return;

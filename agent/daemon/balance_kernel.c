@@ -5,7 +5,7 @@
 
 #define SONAME "libnftables.so.1"
 
-/* The library's functions, by their own names. */
+/* The library functions that are loaded, under their original names. */
 #define FUNCTIONS(X)                                                                                         \
         X(nft_ctx_new)                                                                                       \
         X(nft_ctx_free)                                                                                      \
@@ -24,7 +24,7 @@ struct balance_kernel {
 
 static int load(struct balance_kernel *k, char why[BALANCE_ERROR]) {
         if (!(k->handle = dlopen(SONAME, RTLD_NOW | RTLD_LOCAL))) {
-                snprintf(why, BALANCE_ERROR, "%s cannot be loaded (%s); install libnftables1", SONAME,
+                snprintf(why, BALANCE_ERROR, "failed to load %s: %s. Install libnftables1", SONAME,
                          dlerror());
                 return -ENOSYS;
         }
@@ -46,7 +46,7 @@ static int open_ctx(struct balance_kernel *k) {
         return 0;
 }
 
-/* The table goes with its socket. */
+/* Closes the netlink socket, which makes the kernel remove the table. */
 static void close_ctx(struct balance_kernel *k) {
         if (k->ctx)
                 k->nft_ctx_free(k->ctx);
@@ -69,7 +69,7 @@ int balance_kernel_new(struct balance_kernel **ret, char why[BALANCE_ERROR]) {
         return 0;
 }
 
-/* Its messages have the command below them, with a line of carets. */
+/* Copies the first line of an nft error. The following lines repeat the command and underline it. */
 static void first_line(const char *text, char why[BALANCE_ERROR]) {
         snprintf(why, BALANCE_ERROR, "%.*s", (int)strcspn(text, "\n"), text);
 }

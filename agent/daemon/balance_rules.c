@@ -53,8 +53,8 @@ bool balance_equal(const struct balance *a, const struct balance *b) {
                same(a->targets, a->n_targets, b->targets, b->n_targets);
 }
 
-/* Whoever is asked answers to this machine, or the client would hear from a stranger: its address is
- * replaced, except for what stays here. */
+/* Writes the NAT rules. A target must reply through this machine, or the client would get a reply from an
+ * unexpected address. Connections are therefore masqueraded, except for those that stay on this machine. */
 static void put_rules(struct writer *w, const struct balance *b, const char *ip) {
         put(w, "chain spread { %s daddr ", ip);
         put_list(w, b->vips, b->n_vips, NULL);
@@ -77,7 +77,7 @@ int balance_text(const struct balance *b, char *out, size_t size) {
         const char *ip = b->self.family == AF_INET6 ? "ip6" : "ip";
         struct writer w = { out, size, 0 };
 
-        /* Added first, so that it can be deleted whether it was there or not. */
+        /* Add the table first, so that the deletion succeeds whether or not the table existed. */
         put(&w, "add table %s " BALANCE_TABLE " { flags owner; }\ndelete table %s " BALANCE_TABLE "\n", ip,
             ip);
         if (balance_spreads(b)) {

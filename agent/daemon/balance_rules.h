@@ -1,7 +1,8 @@
-/* apiServerLoadBalancing: the owner of the control plane's address spreads new connections to the API server
- * over the masters that are healthy, in the kernel: destination NAT by an nftables table of our own, which
- * the kernel removes with our socket, also when the process dies. The text is pure; what gives it to the
- * kernel (libnftables, loaded when it is first needed) blocks: for the worker's thread. */
+/* The nftables rules of apiServerLoadBalancing. The owner of the control plane's VIP distributes new API
+ * server connections among the healthy masters by destination NAT. The rules are in a dedicated table,
+ * which the kernel removes when our socket closes, even if the process crashes. Generating the rules is
+ * pure. Applying them uses libnftables, which is loaded on first use and blocks, so it belongs in the
+ * worker thread. */
 #ifndef AGENT_DAEMON_BALANCE_RULES_H
 #define AGENT_DAEMON_BALANCE_RULES_H
 
@@ -13,29 +14,31 @@
 enum { BALANCE_TARGETS = 16, BALANCE_VIPS = 32, BALANCE_TEXT = 8192, BALANCE_ERROR = 256 };
 #define BALANCE_TABLE "triarch_api"
 
-/* All of one family. */
+/* All addresses have the same family. */
 struct balance {
         struct vrrp_ip vips[BALANCE_VIPS];
         size_t n_vips;
         uint16_t port;
-        struct vrrp_ip self, targets[BALANCE_TARGETS]; /* targets: self among them when it takes part */
+        struct vrrp_ip self, targets[BALANCE_TARGETS]; /* targets include self if it is eligible */
         size_t n_targets;
 };
 
-/* A new connection has somewhere else to go than here. */
+/* Returns true if new connections have a target other than this machine. */
 bool balance_spreads(const struct balance *b);
 bool balance_equal(const struct balance *a, const struct balance *b);
-/* One transaction of nft's language that leaves exactly this in force, whatever was; nothing when it does not
- * spread. Connections that exist stay where they are: their translation is their own, so there is no state to
- * get out of step. -ENOBUFS. */
+/* Writes one nft transaction that replaces any previous rules with these, or with none unless
+ * balance_spreads(). Existing connections keep their target, because each has its own NAT entry, so no
+ * state needs to be kept in sync. Returns 0 or -ENOBUFS. */
 int balance_text(const struct balance *b, char *out, size_t size);
 
 struct balance_kernel;
-/* CAP_NET_ADMIN. -ENOSYS: no libnftables; other negative errno; `why` says what. */
+/* Loads libnftables. Requires CAP_NET_ADMIN. Returns 0, -ENOSYS if the library is unavailable, or another
+ * negative errno. `why` explains a failure. */
 int balance_kernel_new(struct balance_kernel **ret, char why[BALANCE_ERROR]);
-/* When it fails nothing is spread any more: what was in force may lead to somebody who is not well. */
+/* Applies the rules. A failure removes all rules, because the previous ones may point to an unhealthy
+ * master. */
 int balance_kernel_set(struct balance_kernel *k, const struct balance *b, char why[BALANCE_ERROR]);
-void balance_kernel_free(struct balance_kernel *k); /* the table goes with it */
+void balance_kernel_free(struct balance_kernel *k); /* also removes the table */
 DEFINE_CLEANUP(struct balance_kernel *, balance_kernel_free)
 
 #endif

@@ -1,10 +1,10 @@
-/* When the certificates of this machine end, from the file that root writes (agent/health/expiry.h). */
+/* The expiry dates of this machine's certificates, from the file that root writes (agent/health/expiry.h). */
 #include "agent/daemon/priv.h"
 
 enum { EVERY_US = 60000000, ACCURACY_US = 5000000, URGENT_DAYS = 7 };
 
-/* Once for each day that is left. */
-static void tell(struct agent *a) {
+/* Logs an upcoming expiry once for each remaining day. */
+static void log_expiry(struct agent *a) {
         char text[EXPIRY_TEXT];
         struct timespec now;
         long days;
@@ -20,13 +20,13 @@ static void tell(struct agent *a) {
         a->told_days = days;
 }
 
-/* Two kilobytes in memory: a worker would cost more. Whatever is wrong with the file, nothing is known then.
- */
+/* Reads the file in the loop: it is 2 KB on a tmpfs, so a worker job would cost more. After any error, the
+ * dates are unknown. */
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent *a = userdata;
 
         (void)expiry_read(EXPIRY_FILE, &a->expiry);
-        tell(a);
+        log_expiry(a);
         sd_event_source_set_time(s, usec + EVERY_US);
         sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
         return 0;

@@ -76,7 +76,7 @@ static void report(struct agent_clients *c, int r, const char *what) {
         if (r >= 0 || r == c->error)
                 return;
         c->error = r;
-        snprintf(text, sizeof text, "cannot %s the connections to the VIP: %s", what, strerror(-r));
+        snprintf(text, sizeof text, "failed to %s the connections to the VIP: %s", what, strerror(-r));
         agent_note(c->agent, LOG_WARNING, "notice", text);
 }
 

@@ -1,4 +1,4 @@
-/* What the control socket lets root change: who has the address, standby, the keys. */
+/* The control socket requests with which root changes the VIP owner, standby and the keys. */
 #include "agent/daemon/priv.h"
 #include <errno.h>
 #include <jansson.h>
@@ -12,7 +12,7 @@ void agent_answer(struct control_page *ret, json_t *o) {
         json_decref(o);
 }
 
-/* ---- what is asked ---- */
+/* ---- parsing requests ---- */
 
 bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *w,
                          struct control_page *ret) {
@@ -24,7 +24,7 @@ bool agent_request_parse(const struct control_request *q, json_t **ret_doc, stru
         if (!*ret_doc ||
             json_unpack_ex(*ret_doc, &e, JSON_STRICT, "{s?s, s?I, s?b, s?b, s?b}", "to", &w->to, "group",
                            &vrid, "on", &w->on, "force", &w->force, "upkeep", &w->upkeep) < 0) {
-                control_refuse(ret, 400, "the request is not understood: %s", e.text);
+                control_refuse(ret, 400, "invalid request: %s", e.text);
                 return false;
         }
         w->vrid = vrid;
@@ -39,7 +39,7 @@ static size_t count(const struct agent *a, int64_t vrid) {
         return n;
 }
 
-/* "51 (10.0.0.9), 52 (fd00::9)": as many of the configured groups as there is room for. */
+/* Lists as many of the configured groups as fit, as in "51 (10.0.0.9), 52 (fd00::9)". */
 static void groups_text(const struct agent *a, char *out, size_t size) {
         const struct vip_list *vips = &a->config->vips;
         size_t n = 0;
@@ -65,16 +65,16 @@ static void refuse_count(const struct agent *a, size_t n, int64_t vrid, struct c
         groups_text(a, groups, sizeof groups);
         if (n > 0)
                 control_refuse(ret, 400,
-                               "%zu groups are meant; name one by its virtualRouterID (--group): %s", n,
+                               "%zu groups match. Select one by its virtualRouterID with --group: %s", n,
                                groups);
         else if (a->n_groups == 0)
-                control_refuse(ret, 404, "there is no virtual address");
+                control_refuse(ret, 404, "no VIP is configured");
         else
-                control_refuse(ret, 404, "there is no group %lld; the groups are %s", (long long)vrid,
+                control_refuse(ret, 404, "group %lld does not exist. Configured groups: %s", (long long)vrid,
                                groups);
 }
 
-/* The one group that is meant; NULL with the refusal. */
+/* Returns the single group that the request selects, or NULL with an error response in *ret. */
 struct agent_group *agent_request_group(struct agent *a, const struct agent_request *w,
                                         struct control_page *ret) {
         size_t n = count(a, w->vrid);
@@ -87,32 +87,34 @@ struct agent_group *agent_request_group(struct agent *a, const struct agent_requ
         return NULL;
 }
 
-/* What is switched on or off. */
+/* Parses a request that must have the field "on". */
 static bool parse_switch(const struct control_request *q, json_t **doc, struct agent_request *w,
                          struct control_page *ret) {
         if (!agent_request_parse(q, doc, w, ret))
                 return false;
         if (w->on < 0)
-                control_refuse(ret, 400, "\"on\" is missing: true or false");
+                control_refuse(ret, 400, "missing field \"on\": expected true or false");
         return w->on >= 0;
 }
 
 /* ---- POST /v1/vip/standby ---- */
 
-/* A node that steps back must leave the address to somebody. */
-static bool may_step_back(const struct agent_group *g, struct control_page *ret) {
+/* Checks that another node can take over the VIP before this node enters standby. */
+static bool may_enter_standby(const struct agent_group *g, struct control_page *ret) {
         struct vrrp_router_status s;
 
         vrrp_router_status(g->router, &s);
         if (s.state != VRRP_ACTIVE || agent_other_is_fit(g))
                 return true;
         control_refuse(ret, 409,
-                       "no other node is known to be able to take %s%s; --force does it all the same",
-                       agent_group_name(g).v, g->transport ? "" : " (with transport ip backups are silent)");
+                       "no other node is known to be able to take over VIP %s%s. Use --force to enter "
+                       "standby anyway",
+                       agent_group_name(g).v,
+                       g->transport ? "" : " (with transport ip, backups do not send advertisements)");
         return false;
 }
 
-/* Upkeep ends only the standby that it began. */
+/* Automatic maintenance only ends a standby that it started itself. */
 static void set_standby(struct agent_group *g, const struct agent_request *w) {
         bool on = w->on || (w->upkeep && g->standby_before);
 
@@ -138,7 +140,7 @@ void agent_control_standby(void *userdata, const struct control_request *q, stru
         }
         for (size_t i = 0; i < a->n_groups && w.on && !w.force; i++)
                 if ((w.vrid == 0 || a->groups[i].vip->vrid == w.vrid) && a->groups[i].router &&
-                    !may_step_back(&a->groups[i], ret))
+                    !may_enter_standby(&a->groups[i], ret))
                         return;
         for (size_t i = 0; i < a->n_groups; i++)
                 if (w.vrid == 0 || a->groups[i].vip->vrid == w.vrid)
@@ -147,13 +149,14 @@ void agent_control_standby(void *userdata, const struct control_request *q, stru
                                                  .what = "standby",
                                                  .from = w.on ? "off" : "on",
                                                  .to = w.on ? "on" : "off",
-                                                 .reason = w.upkeep ? "for upkeep" : "by the operator" });
+                                                 .reason = w.upkeep ? "requested by automatic maintenance"
+                                                                    : "requested by the operator" });
         agent_answer(ret, json_pack("{s:b}", "standby", w.on));
 }
 
 /* ---- POST /v1/upkeep ---- */
 
-/* This machine is in the middle of a step, or no more: the others begin none meanwhile. */
+/* Sets whether this machine is running a maintenance step. While it is, no other master starts one. */
 void agent_control_upkeep(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
@@ -177,7 +180,7 @@ static void answer_keys(const struct agent *a, struct control_page *ret) {
                 if (*k->problem) {
                         json_decref(files);
                         control_refuse(ret, 422, "%s%s", k->problem,
-                                       k->good ? " (the keys from before stay in use)" : "");
+                                       k->good ? " (the previous keys remain in use)" : "");
                         return;
                 }
                 json_array_append_new(files, json_pack("{s:s, s:i}", "file", k->path, "sends",
@@ -186,16 +189,16 @@ static void answer_keys(const struct agent *a, struct control_page *ret) {
         agent_answer(ret, json_pack("{s:o}", "keys", files));
 }
 
-/* Answered when the files have been read, by a thread that may wait for a disk. */
+/* Responds after the worker, which may wait for a disk, has read the files. */
 void agent_control_reload(void *userdata, const struct control_request *q, struct control_page *ret) {
         struct agent *a = userdata;
 
         if (a->n_waits_for_keys == AGENT_WAITING) {
-                control_refuse(ret, 503, "too many ask at once");
+                control_refuse(ret, 503, "too many concurrent reload requests");
                 return;
         }
         agent_keys_reload(a);
-        if (!agent_keys_reading(a)) { /* there are none */
+        if (!agent_keys_reading(a)) { /* no key files are configured */
                 answer_keys(a, ret);
                 return;
         }

@@ -1,14 +1,14 @@
-/* The room that is left for etcd's data: without any, etcd ends and does not start again. */
+/* The check for free space in etcd's data directory. On a full disk, etcd exits and cannot start again. */
 #include "agent/daemon/priv.h"
 #include <errno.h>
 #include <sys/statvfs.h>
 
 enum { EVERY_US = 10000000, ACCURACY_US = 1000000 };
-/* etcd makes its log in files of 64 MB, each at its full size before it is written. */
-#define ROOM_MIN (UINT64_C(128) << 20)
-enum { FILES_MIN = 16 }; /* its logs and snapshots are new files */
+/* etcd preallocates its WAL in files of 64 MB. */
+#define FREE_BYTES_MIN (UINT64_C(128) << 20)
+enum { FILES_MIN = 16 }; /* WAL segments and snapshots need new inodes */
 
-struct look {
+struct disk_usage {
         struct agent *a;
         char dir[PATH_MAX];
         uint64_t left, files;
@@ -17,28 +17,27 @@ struct look {
 void agent_disk_judge(const char *dir, uint64_t left, uint64_t files, char out[HEALTH_REASON]) {
         *out = '\0';
         if (files < FILES_MIN)
-                snprintf(out, HEALTH_REASON,
-                         "%.150s has room for %llu files more (inodes), and etcd needs %d to go on", dir,
+                snprintf(out, HEALTH_REASON, "%.150s has only %llu free inodes, but etcd needs %d", dir,
                          (unsigned long long)files, FILES_MIN);
-        if (left < ROOM_MIN)
-                snprintf(out, HEALTH_REASON, "%.150s has %llu MiB left, and etcd needs %llu to go on", dir,
-                         (unsigned long long)(left >> 20), (unsigned long long)(ROOM_MIN >> 20));
+        if (left < FREE_BYTES_MIN)
+                snprintf(out, HEALTH_REASON, "%.150s has only %llu MiB free, but etcd needs %llu MiB", dir,
+                         (unsigned long long)(left >> 20), (unsigned long long)(FREE_BYTES_MIN >> 20));
 }
 
-/* May hang with the disk. Root, as which etcd runs, may use what is kept back for it. */
-static int look_work(void *arg) {
-        struct look *l = arg;
+/* May block on a hung disk. Counts the reserved blocks too, because etcd runs as root. */
+static int usage_work(void *arg) {
+        struct disk_usage *l = arg;
         struct statvfs v;
 
         if (statvfs(l->dir, &v) < 0)
                 return -errno;
         l->left = (uint64_t)v.f_bfree * v.f_frsize;
-        l->files = v.f_files ? v.f_ffree : UINT64_MAX; /* btrfs makes them as they are needed */
+        l->files = v.f_files ? v.f_ffree : UINT64_MAX; /* btrfs allocates inodes on demand */
         return 0;
 }
 
-static void look_done(void *arg, int r) {
-        CLEANUP(freep) struct look *l = arg;
+static void usage_done(void *arg, int r) {
+        CLEANUP(freep) struct disk_usage *l = arg;
         char text[HEALTH_REASON] = "";
 
         if (r == 0)
@@ -49,7 +48,7 @@ static void look_done(void *arg, int r) {
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent *a = userdata;
-        struct look *l = calloc(1, sizeof *l);
+        struct disk_usage *l = calloc(1, sizeof *l);
 
         sd_event_source_set_time(s, usec + EVERY_US);
         sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
@@ -57,7 +56,7 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
                 return 0;
         l->a = a;
         snprintf(l->dir, sizeof l->dir, "%s", a->config->etcd_data_dir);
-        if (worker_run(a->worker, &(struct worker_job){ look_work, look_done, free, l }) < 0)
+        if (worker_run(a->worker, &(struct worker_job){ usage_work, usage_done, free, l }) < 0)
                 free(l);
         return 0;
 }

@@ -1,11 +1,13 @@
-/* What agents tell one another (health/exchange.h), on the sealed transport, and what follows from it here.
- * Where there are several transports the first that runs carries it: their members are the same machines. */
+/* The health exchange (health/exchange.h) on the sealed transport, and its effects on this node. With
+ * several transports, the first one that runs carries the exchange, because all have the same machines as
+ * members. */
 #include "agent/base/monotonic.h"
 #include "agent/daemon/priv.h"
 #include <errno.h>
 #include <sys/random.h>
 
-/* Not the loop's cached time: probes are compared with questions that came in the same round. */
+/* Does not use the loop's cached time, because probe start times are compared with requests that arrived
+ * in the same iteration. */
 struct health_when agent_health_now(void) {
         struct timespec t;
 
@@ -14,7 +16,7 @@ struct health_when agent_health_now(void) {
                                      .system_ns = (int64_t)t.tv_sec * 1000000000 + t.tv_nsec };
 }
 
-/* ---- from and to the others ---- */
+/* ---- messages to and from the peers ---- */
 
 static void on_message(void *userdata, const struct vrrp_sealed_in *in) {
         struct agent *a = userdata;
@@ -37,11 +39,12 @@ static void on_proven(void *userdata, uint64_t id) {
 void agent_exchange_send(void *userdata, uint64_t dst, const uint8_t *body, size_t size) {
         struct agent *a = userdata;
 
-        (void)vrrp_sealed_send(a->exchange->sealed, dst, 0, VRRP_SEAL_HEALTH, body, size); /* counted there */
+        (void)vrrp_sealed_send(a->exchange->sealed, dst, 0, VRRP_SEAL_HEALTH, body,
+                               size); /* counts its errors */
 }
 
-/* Another master waits for a fresh measurement. The probes are started by the loop: one that fails at once
- * would be reported while the question is still being read. */
+/* Notes that another master waits for fresh measurements. The loop starts the probes later. Otherwise a
+ * probe that fails immediately would report its result while the request is still being handled. */
 void agent_exchange_probe(void *userdata, unsigned checks) {
         struct agent *a = userdata;
 
@@ -63,7 +66,7 @@ int agent_exchange_give_up(void *userdata, uint32_t group, uint64_t succ, const 
         return r;
 }
 
-/* ---- this node, as the others are told ---- */
+/* ---- this node's report ---- */
 
 static void fill_keys(const struct agent_keys *k, struct health_self *s) {
         s->sends = k->keys.v[k->keys.send].id;
@@ -85,7 +88,7 @@ static void fill_groups(const struct agent *a, struct health_self *s) {
         }
 }
 
-static void tell_self(struct agent *a) {
+static void update_self(struct agent *a) {
         const struct agent_transport *t = a->exchange;
         const struct vrrp_list_member *m = vrrp_list_find(&t->list, t->self);
         struct health_self s = { .priority = t->vip->priority,
@@ -120,11 +123,11 @@ void agent_exchange_due(struct agent *a) {
                 return;
         a->asked = 0;
         a->role_changed = false;
-        tell_self(a);
+        update_self(a);
         probe_now(a, asked);
 }
 
-/* Called by routers, in the midst of what changes them. */
+/* Routers call this in the middle of a state change, so the work is deferred. */
 void agent_exchange_changed(struct agent *a) {
         a->role_changed = a->exchange != NULL;
         agent_health_arm(a);
@@ -149,12 +152,12 @@ int agent_exchange_join(struct agent *a, struct agent_transport *t) {
         if (a->exchange)
                 return 0;
         if (getrandom(&seed, sizeof seed, GRND_NONBLOCK) != sizeof seed)
-                seed = now.us; /* early in the boot: the sessions keep old answers away, too */
+                seed = now.us; /* early in boot; the sessions also reject old replies */
         if ((r = vrrp_sealed_subscribe(t->sealed, 0, &ops, a)) < 0)
                 return r;
         a->exchange = t;
         health_node_join(&a->node, t->self, seed, &p, now);
-        tell_self(a);
+        update_self(a);
         agent_health_arm(a);
         return 0;
 }

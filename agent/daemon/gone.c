@@ -1,11 +1,11 @@
-/* Machines that a recovery gave up are told the new list (lease rule 16). */
+/* Delivery of the new member list to the machines that a recovery has removed (lease rule 16). */
 #include "agent/members/gone.h"
 #include "agent/daemon/priv.h"
 #include "agent/members/retired.h"
 
 void agent_gone_apply(struct agent_group *g) {
         const struct gone *gone = g->agent->gone;
-        struct vrrp_sealed_gone told[GONE_MAX];
+        struct vrrp_sealed_gone recipients[GONE_MAX];
         size_t n = 0;
 
         if (!g->router || !g->transport)
@@ -14,17 +14,19 @@ void agent_gone_apply(struct agent_group *g) {
                 const struct gone_machine *m = &gone->v[i];
                 const struct vrrp_list_member *as = vrrp_list_at(&m->knows, &g->transport->address);
 
-                if (as && as->id != m->member.id) /* else it has no socket for this address */
-                        told[n++] = (struct vrrp_sealed_gone){ m->member.id, as->id, m->member.address };
+                if (as && as->id != m->member.id) /* otherwise it has no socket for this address */
+                        recipients[n++] =
+                                (struct vrrp_sealed_gone){ m->member.id, as->id, m->member.address };
         }
-        vrrp_sealed_set_gone(g->transport->sealed, told, n);
+        vrrp_sealed_set_gone(g->transport->sealed, recipients, n);
         agent_transport_connect(g->transport);
         vrrp_router_gone(g->router, n > 0);
 }
 
-static void say(struct agent *a) {
+static void log_lost(struct agent *a) {
         char text[HISTORY_REASON];
-        int n = snprintf(text, sizeof text, "lost machines that may come back:%s", a->gone ? "" : " none");
+        int n = snprintf(text, sizeof text, "lost machines that may still come back:%s",
+                         a->gone ? "" : " none");
 
         for (size_t i = 0; a->gone && i < a->gone->n && (size_t)n < sizeof text; i++)
                 n += snprintf(text + n, sizeof text - (size_t)n, "%s %s", i ? "," : "",
@@ -34,7 +36,7 @@ static void say(struct agent *a) {
 
 struct load {
         struct agent *a;
-        struct gone *gone; /* NULL: nobody */
+        struct gone *gone; /* NULL: the list is empty */
         struct error e;
 };
 
@@ -57,7 +59,7 @@ static int load_work(void *arg) {
         return r;
 }
 
-static void take(struct load *l, int r) {
+static void apply_loaded(struct load *l, int r) {
         struct agent *a = l->a;
 
         if (r < 0)
@@ -66,13 +68,13 @@ static void take(struct load *l, int r) {
                 return;
         free(a->gone);
         a->gone = TAKE_PTR(l->gone);
-        say(a);
+        log_lost(a);
         for (size_t i = 0; i < a->n_groups; i++)
                 agent_gone_apply(&a->groups[i]);
 }
 
 static void load_done(void *arg, int r) {
-        take(arg, r);
+        apply_loaded(arg, r);
         load_free(arg);
 }
 
@@ -92,5 +94,5 @@ void agent_gone_init(struct agent *a) {
         if (retired_refuse("", &l.e) < 0)
                 snprintf(a->retired, sizeof a->retired, "%.*s", (int)sizeof a->retired - 1, l.e.message);
         else
-                take(&l, load_work(&l));
+                apply_loaded(&l, load_work(&l));
 }

@@ -1,4 +1,4 @@
-/* Results of the probes into health, the class out of it into the router. */
+/* The glue that feeds probe results into the health state and passes the health status to the routers. */
 #include "agent/base/monotonic.h"
 #include "agent/daemon/priv.h"
 #include <errno.h>
@@ -7,7 +7,7 @@ enum {
         ACCURACY_US = 1,
         KUBELET_BODY = 256,
         INTERVAL_US = 100000,
-        API_SERVER_BODY = 16384, /* a line for each of some forty checks; add-on API servers add theirs */
+        API_SERVER_BODY = 16384, /* one line for each of about 40 checks, plus those of add-on API servers */
         WITHHELD_US = 5000000,
 };
 
@@ -15,7 +15,7 @@ void agent_health_arm(struct agent *a) {
         bool at_once = a->role_changed || a->asked != 0;
 
         if (!a->health_timer)
-                return; /* the end: routers still tell that they stop */
+                return; /* during shutdown, routers still report that they stop */
         if (!at_once && a->node.deadline_us == VRRP_NEVER) {
                 sd_event_source_set_enabled(a->health_timer, SD_EVENT_OFF);
                 return;
@@ -24,10 +24,10 @@ void agent_health_arm(struct agent *a) {
         sd_event_source_set_enabled(a->health_timer, SD_EVENT_ONESHOT);
 }
 
-/* An API server that hangs or answers errors is one to leave, as one that refuses is. Elsewhere a better node
- * takes the address over; where the others of transport ip are told never to preempt, only its owner can let
- * it go. */
-static bool must_let_go(const struct agent_group *g, enum vrrp_class from, enum vrrp_class to) {
+/* Returns true if this node must release the VIP because its API server hangs or returns errors, just as
+ * it does when connections are refused. Normally a healthier node preempts the owner. With transport ip
+ * and preempt: never, the VIP only moves if its owner releases it. */
+static bool must_release(const struct agent_group *g, enum vrrp_class from, enum vrrp_class to) {
         const struct health_item *api = &g->agent->health.item[HEALTH_API_SERVER];
 
         return g->vip->transport == VIP_TRANSPORT_IP && g->vip->preempt == VIP_PREEMPT_NEVER && to > from &&
@@ -50,15 +50,16 @@ static void on_published(void *userdata, enum vrrp_class from, enum vrrp_class t
                 if (!g->router)
                         continue;
                 vrrp_router_set_class(g->router, to, reason);
-                if (must_let_go(g, from, to))
-                        (void)vrrp_router_give_up(g->router, 0, reason); /* a backup has nothing to give */
+                if (must_release(g, from, to))
+                        (void)vrrp_router_give_up(g->router, 0, reason); /* no effect on a backup */
         }
         agent_balance_changed(a);
         agent_notify_status(a);
 }
 
-/* Nothing moves, and the class does not tell why. Not said while the others may still answer. */
-static void tell_withheld(struct agent *a, uint64_t now_us) {
+/* Logs a withheld fault, because the health status does not show why the VIP stays here. Waits until the
+ * peers have had time to reply. */
+static void log_withheld(struct agent *a, uint64_t now_us) {
         const struct health_pending *p = &a->health.pending;
         bool withheld = p->class != VRRP_HEALTHY && (a->withheld || now_us > p->since_us + WITHHELD_US);
 
@@ -83,7 +84,7 @@ static void on_report(void *userdata, enum health_check c, const struct health_r
         if (c == HEALTH_CLOCK)
                 health_node_clock(&a->node, clock_probe_state(a->clock));
         health_node_result(&a->node, c, &result, now);
-        tell_withheld(a, now.us);
+        log_withheld(a, now.us);
         agent_health_arm(a);
 }
 
@@ -96,12 +97,13 @@ static int on_health_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         agent_exchange_due(a);
         now = agent_health_now();
         health_node_tick(&a->node, now);
-        tell_withheld(a, now.us);
+        log_withheld(a, now.us);
         agent_health_arm(a);
         return 0;
 }
 
-/* A group gives up by itself when its link is down; the whole node is unfit when all links are. */
+/* A group releases its VIP by itself when its link is down. The whole node fails only when all links are
+ * down. */
 void agent_health_link(struct agent *a) {
         bool up = false, any = false;
 
@@ -118,8 +120,8 @@ void agent_health_link(struct agent *a) {
                                                    .started_us = (uint64_t)monotonic_us() });
 }
 
-/* libcurl and its TLS library are set up before the memory is locked, and only where something asks over
- * HTTP. That takes memory, and milliseconds that the router would have to wait for. */
+/* Initializes libcurl and its TLS library before the memory is locked, and only if a check uses HTTP. The
+ * initialization takes memory, and milliseconds for which the router would have to wait. */
 static int open_http(struct agent *a) {
         const struct config *c = a->config;
         bool asks = c->health.api_server.enabled || c->health.etcd.enabled || c->health.kubelet.enabled;
@@ -160,7 +162,8 @@ static int check_url(const char *url, const char *field, struct error *e) {
         if (url && http_check_url(url) == 0)
                 return 0;
         return error_set(e, EXIT_INPUT,
-                         "%s \"%s\" is not a URL with an address for host; names are not resolved here",
+                         "invalid %s \"%s\": expected an http or https URL whose host is an IP address. "
+                         "Health checks do not resolve host names",
                          field, url ? url : "");
 }
 
@@ -226,7 +229,7 @@ int agent_probes_open(struct agent *a, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(openers); i++)
                 if ((r = openers[i](a, &env, e)) < 0)
                         return *e->message ? r
-                                           : error_set(e, EXIT_FAILED, "a health check cannot start: %s",
+                                           : error_set(e, EXIT_FAILED, "failed to start a health check: %s",
                                                        strerror(-r));
         return 0;
 }

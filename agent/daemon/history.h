@@ -1,4 +1,5 @@
-/* The last changes with their reasons, newest overwriting oldest. A value: no allocation. */
+/* A ring buffer of recent events and their reasons. The newest event overwrites the oldest. It does not
+ * allocate memory. */
 #ifndef AGENT_DAEMON_HISTORY_H
 #define AGENT_DAEMON_HISTORY_H
 
@@ -9,20 +10,20 @@
 enum { HISTORY_SIZE = 64, HISTORY_REASON = 256 };
 
 struct history_event {
-        struct timespec wall;  /* CLOCK_REALTIME: for people */
+        struct timespec wall;  /* CLOCK_REALTIME, for display */
         const char *what;      /* static: "state", "class", "link", "notice", "agent" */
-        const char *from, *to; /* static, "" where they make no sense */
+        const char *from, *to; /* static; "" if not applicable */
         char reason[HISTORY_REASON];
 };
 struct history {
         struct history_event v[HISTORY_SIZE];
-        uint64_t n; /* ever added */
+        uint64_t n; /* total number of events added */
 };
 
 void history_add(struct history *h, struct timespec wall, const char *what, const char *from, const char *to,
                  const char *reason);
 size_t history_count(const struct history *h);
-/* i counts from the oldest kept. */
+/* Returns event i, where 0 is the oldest one that is still stored. */
 const struct history_event *history_at(const struct history *h, size_t i);
 
 #endif

@@ -66,7 +66,7 @@ static bool send_line(const char *message) {
         line[n - 1] = '\0';
         clean_blank(line);
         line[n - 1] = '\n';
-        /* POLLOUT on a pipe promises room for PIPE_BUF bytes, which is more than a line has. */
+        /* POLLOUT on a pipe guarantees room for PIPE_BUF bytes, which is more than one line. */
         return poll(&p, 1, 0) == 1 && (p.revents & POLLOUT) && write(STDERR_FILENO, line, (size_t)n) == n;
 }
 
@@ -84,7 +84,8 @@ void journal_send(struct journal *j, const struct journal_entry *e) {
         char text[96];
 
         if (j->dropped > 0) {
-                snprintf(text, sizeof text, "%llu log entries were dropped: nobody took them",
+                snprintf(text, sizeof text,
+                         "dropped %llu log entries because the log was not accepting writes",
                          (unsigned long long)j->dropped);
                 if (send_entry(j, &(struct journal_entry){ .priority = LOG_WARNING, .message = text }))
                         j->dropped = 0;

@@ -1,7 +1,7 @@
-/* Log entries with fields. Under systemd (JOURNAL_STREAM is set) they go to journald by its native
- * protocol, otherwise as text lines to stderr. Never blocks: an entry that cannot be taken at once is
- * dropped, and the next one says how many were. (sd_journal_send() waits for a stuck journald, and a VIP
- * must not.) */
+/* Structured logging. Under systemd (JOURNAL_STREAM is set), entries go to journald over its native
+ * protocol; otherwise they go to stderr as text lines. Logging never blocks: an entry that cannot be
+ * written immediately is dropped, and the number of dropped entries is logged with the next one.
+ * sd_journal_send() is not used because it waits for a stuck journald, which would delay VIP failover. */
 #ifndef AGENT_DAEMON_JOURNAL_H
 #define AGENT_DAEMON_JOURNAL_H
 
@@ -22,7 +22,8 @@ struct journal_entry {
         const char *what, *from, *to, *reason; /* TRIARCH_WHAT=, ..._FROM=, ..._TO=, ..._REASON=; or NULL */
 };
 
-/* Who changed its state (backup, active), its class (healthy, ...); the agent started; a notice. */
+/* Message IDs for a change of state (backup, active), a change of health status, the agent's start, and a
+ * notice. */
 #define JOURNAL_ID_STATE   "6f0d6c7a2c3c4f7f9a0b8c4d1e5f2a31"
 #define JOURNAL_ID_CLASS   "b1d3a0c56e0f4d2c8a4e7b90c2f61d58"
 #define JOURNAL_ID_STARTED "2c9e4f1b7d864a539d5a1f3c80e7b642"
@@ -31,8 +32,8 @@ struct journal_entry {
 void journal_open(struct journal *j, const char *node);
 void journal_send(struct journal *j, const struct journal_entry *e);
 void journal_close(struct journal *j);
-/* Pure: the datagram of an entry. Line breaks inside values become spaces. The length, 0 when it does
- * not fit. */
+/* Formats the datagram of an entry. Line breaks in values become spaces. Returns the length, or 0 if the
+ * entry does not fit. Pure. */
 size_t journal_format(const struct journal_entry *e, const char *node, char *out, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* The key files of the sealed transports: read at the start, and again on request, off the loop. */
+/* The key files of the sealed transports. They are read at startup, and reloaded in the worker on request. */
 #include "agent/daemon/priv.h"
 #include "agent/members/keyfile.h"
 #include "agent/util/file.h"
@@ -9,13 +9,13 @@
 
 struct reload {
         struct agent *a;
-        size_t index; /* of a->keys */
+        size_t index; /* into a->keys */
         char path[PATH_MAX];
         struct vrrp_keys keys;
         struct error e;
 };
 
-/* "FILE:LINE: MESSAGE" */
+/* Formats the problem as "FILE:LINE: MESSAGE". */
 static void set_problem(struct agent_keys *k, const struct error *e) {
         if (e->line)
                 snprintf(k->problem, sizeof k->problem, "%.120s:%u: %.100s", e->file, e->line, e->message);
@@ -23,7 +23,7 @@ static void set_problem(struct agent_keys *k, const struct error *e) {
                 snprintf(k->problem, sizeof k->problem, "%.120s: %.120s", e->file, e->message);
 }
 
-/* A transport that runs goes on with the new keys at once. */
+/* Switches the running transports to the new keys immediately. */
 static void use(struct agent *a, struct agent_keys *k) {
         for (size_t i = 0; i < a->n_transports; i++) {
                 struct agent_transport *t = a->transports[i];
@@ -35,11 +35,11 @@ static void use(struct agent *a, struct agent_keys *k) {
         agent_exchange_changed(a);
 }
 
-static void take(struct agent *a, struct agent_keys *k, struct vrrp_keys *keys, int r,
-                 const struct error *e) {
+static void apply_loaded(struct agent *a, struct agent_keys *k, struct vrrp_keys *keys, int r,
+                         const struct error *e) {
         k->read_us = agent_now_us(a);
         if (r < 0) {
-                set_problem(k, e); /* the keys in use stay in use */
+                set_problem(k, e); /* the current keys remain in use */
                 return;
         }
         vrrp_keys_wipe(&k->keys);
@@ -50,7 +50,7 @@ static void take(struct agent *a, struct agent_keys *k, struct vrrp_keys *keys, 
         use(a, k);
 }
 
-/* ---- again ---- */
+/* ---- reloading ---- */
 
 static int reload_work(void *arg) {
         struct reload *l = arg;
@@ -74,7 +74,7 @@ static bool equal(const struct vrrp_keys *a, const struct vrrp_keys *b) {
 
 static void reload(struct agent *a, size_t index);
 
-/* triarch-reconcile.service has them read every 30 s: the same keys are no event. */
+/* triarch-reconcile.service requests a reload every 30 s, so unchanged keys are not logged. */
 static void reload_done(void *arg, int r) {
         struct reload *l = arg;
         struct agent *a = l->a;
@@ -84,10 +84,10 @@ static void reload_done(void *arg, int r) {
         char text[HISTORY_REASON];
 
         k->reading = false;
-        take(a, k, &l->keys, r, &l->e);
+        apply_loaded(a, k, &l->keys, r, &l->e);
         reload_drop(l);
         if (r == 0 && !same) {
-                snprintf(text, sizeof text, "keys read from %.150s: sends with key %u", k->path,
+                snprintf(text, sizeof text, "loaded the VIP keys from %.150s; sending with key %u", k->path,
                          k->keys.v[k->keys.send].id);
                 agent_note(a, LOG_NOTICE, "keys", text);
         } else if (r < 0 && was_good)
@@ -132,7 +132,7 @@ bool agent_keys_reading(const struct agent *a) {
         return false;
 }
 
-/* ---- the start ---- */
+/* ---- startup ---- */
 
 struct agent_keys *agent_keys_find(struct agent *a, const char *path) {
         for (size_t i = 0; i < a->n_keys; i++)
@@ -157,7 +157,7 @@ int agent_keys_init(struct agent *a) {
                         continue;
                 r = keyfile_load(v->key_file, &keys, &e);
                 a->keys[a->n_keys].path = v->key_file;
-                take(a, &a->keys[a->n_keys++], &keys, r, &e);
+                apply_loaded(a, &a->keys[a->n_keys++], &keys, r, &e);
                 vrrp_keys_wipe(&keys);
         }
         return 0;

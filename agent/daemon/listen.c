@@ -15,7 +15,7 @@
 
 enum { BACKLOG = 64, SOCKET_MODE = 0660 };
 
-/* A socket file that nobody listens on is what a killed agent left. */
+/* Removes a socket file without a listener, which a killed agent left behind. */
 static int remove_stale(const struct sockaddr_un *a) {
         CLEANUP(closep) int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         struct stat st;
@@ -39,9 +39,9 @@ struct acl {
         } v[5];
 };
 
-/* Who only looks need not be in the agent's own group, which reads the address's key: STATUS_GROUP may ask,
- * too. As the kernel keeps access lists (linux/posix_acl_xattr.h). */
-static void let_others_look(const char *path) {
+/* Grants STATUS_GROUP access to the socket. Users who only read the status then need not be in the agent's
+ * own group, which can read the VIP key. The ACL is in the kernel's format (linux/posix_acl_xattr.h). */
+static void grant_status_group(const char *path) {
         enum { READ_WRITE = 6, UNDEFINED = -1 };
         struct group g, *found = NULL;
         char buffer[4096];
@@ -56,7 +56,7 @@ static void let_others_look(const char *path) {
                                    { htole16(ACL_OTHER), 0, htole32(UNDEFINED) } } };
 
         (void)setxattr(path, "system.posix_acl_access", &acl, sizeof acl,
-                       0); /* a file system may have none */
+                       0); /* the file system may not support ACLs */
 }
 
 int control_listen_unix(const char *path) {
@@ -72,12 +72,12 @@ int control_listen_unix(const char *path) {
         memcpy(a.sun_path, path, strlen(path));
         if ((r = remove_stale(&a)) < 0)
                 return r;
-        mask = umask(0777 & ~SOCKET_MODE); /* the mode is right from the start */
+        mask = umask(0777 & ~SOCKET_MODE); /* create the socket with its final mode */
         r = bind(fd, (const struct sockaddr *)&a, sizeof a) < 0 || listen(fd, BACKLOG) < 0 ? -errno : 0;
         umask(mask);
         if (r < 0)
                 return r;
-        let_others_look(path);
+        grant_status_group(path);
         r = fd;
         fd = -1;
         return r;

@@ -1,10 +1,12 @@
-/* Listening sockets of the pages: non-blocking, the caller's. Negative errno on failure. */
+/* The listening sockets of the agent's HTTP endpoints. Each function returns a non-blocking socket that
+ * the caller owns, or a negative errno. */
 #ifndef AGENT_DAEMON_LISTEN_H
 #define AGENT_DAEMON_LISTEN_H
 
 #include <stdint.h>
 
-/* Mode 0660. The file that a dead server left is replaced; -EADDRINUSE: one is alive. */
+/* Creates the socket with mode 0660, and replaces a stale socket file. Returns -EADDRINUSE if another
+ * server is listening. */
 int control_listen_unix(const char *path);
 int control_listen_loopback(uint16_t port);
 

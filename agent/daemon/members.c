@@ -1,6 +1,6 @@
-/* Where the list of members comes from. In a cluster the root services write it; without one it is in the
- * configuration. Either way the agent keeps its own copy of the newest list it has taken part with, and never
- * begins with an older one (lease rule 12). */
+/* The sources of the member list. In a cluster, the root services write the list; without one, it comes
+ * from the configuration. In both cases the agent keeps its own copy of the newest list that it has used,
+ * and never starts with an older one (lease rule 12). */
 #include "agent/base/paths.h"
 #include "agent/daemon/priv.h"
 #include "agent/members/list.h"
@@ -10,7 +10,7 @@
 enum { STATE_DIR_MODE = 0750 };
 
 void agent_members_text(const struct vrrp_list *list, char *out, size_t size) {
-        int n = snprintf(out, size, "members, generation %llu:", (unsigned long long)list->gen);
+        int n = snprintf(out, size, "member list generation %llu:", (unsigned long long)list->gen);
 
         for (size_t i = 0; i < list->n && n > 0 && (size_t)n < size; i++)
                 n += snprintf(out + n, size - (size_t)n, "%s %s%s", i ? "," : "", list->v[i].name,
@@ -29,7 +29,7 @@ void agent_members_warn(struct agent *a, const struct vip_config *v, const struc
 
 /* ---- the list in the configuration ---- */
 
-/* In the order of ids, so that the order in the file does not matter. */
+/* Sorts by ID, so that the order in the file does not matter. */
 static int by_id(const void *a, const void *b) {
         const struct vrrp_list_member *x = a, *y = b;
 
@@ -50,7 +50,7 @@ void agent_members_of_config(const struct config *c, const struct vip_config *v,
         qsort(ret->v, ret->n, sizeof ret->v[0], by_id);
 }
 
-/* How many members one list has that the other has not. */
+/* Counts the members of `a` that are not in `b`. */
 static size_t missing(const struct vrrp_list *a, const struct vrrp_list *b) {
         size_t n = 0;
 
@@ -59,7 +59,7 @@ static size_t missing(const struct vrrp_list *a, const struct vrrp_list *b) {
         return n;
 }
 
-/* Names are for people only. */
+/* Compares two lists. Names are informational and are ignored. */
 static bool same(const struct vrrp_list *a, const struct vrrp_list *b) {
         for (size_t i = 0; i < a->n; i++) {
                 const struct vrrp_list_member *m = &a->v[i], *o = vrrp_list_find(b, m->id);
@@ -70,20 +70,19 @@ static bool same(const struct vrrp_list *a, const struct vrrp_list *b) {
         return a->n == b->n;
 }
 
-/* With one member more or less, every majority of the one list has a member of every majority of the other.
- */
+/* If two lists differ by one member, every majority of one overlaps with every majority of the other. */
 const char *agent_members_conflict(const struct vrrp_list *stored, const struct vrrp_list *given) {
         if (given->gen == stored->gen && !same(stored, given))
-                return "members were changed, but membersGeneration was not; raise it by one";
+                return "the members changed but membersGeneration did not. Increase it by 1";
         if (given->gen == stored->gen + 1 && missing(stored, given) + missing(given, stored) > 1)
-                return "more than one member came or went in one step, so that two owners would be possible; "
-                       "change one at a time, each with membersGeneration one higher and taken up by all";
+                return "more than one member was added or removed, which risks a split brain. Change one at "
+                       "a time, increase membersGeneration by 1, and wait until all members use it";
         return NULL;
 }
 
-/* ---- the start ---- */
+/* ---- startup ---- */
 
-/* Told apart by interface only where sealed groups name several. */
+/* The stored lists are named after their interface only if the sealed groups use several interfaces. */
 static bool several_interfaces(const struct config *c) {
         const struct vip_config *first = NULL;
 
@@ -109,8 +108,8 @@ static void set_path(struct agent_transport *t) {
                 snprintf(t->path, sizeof t->path, "%s/members.json", c->state_dir);
 }
 
-/* The newer of what is on disk and what is given becomes t->list. Blocks for the disk: nothing of this
- * transport runs yet. */
+/* Sets t->list to the newer of the stored list and the given one. May block on the disk, because nothing
+ * uses this transport yet. */
 static int choose(struct agent_transport *t, const struct vrrp_list *given, struct error *e) {
         struct vrrp_list stored = { 0 };
         const char *conflict;
@@ -121,10 +120,8 @@ static int choose(struct agent_transport *t, const struct vrrp_list *given, stru
         conflict = stored.gen ? agent_members_conflict(&stored, given) : NULL;
         if (conflict && given->gen) {
                 error_set(e, EXIT_INPUT,
-                          "the list of members (generation %llu) does not follow from the one that this node "
-                          "has "
-                          "taken part with (%s, generation %llu): %s",
-                          (unsigned long long)given->gen, t->path, (unsigned long long)stored.gen, conflict);
+                          "member list generation %llu conflicts with generation %llu in %s: %s",
+                          (unsigned long long)given->gen, (unsigned long long)stored.gen, t->path, conflict);
                 return 1;
         }
         t->list = given->gen > stored.gen ? *given : stored;
@@ -158,17 +155,16 @@ int agent_members_first(struct agent_transport *t, struct error *e) {
                 return 0;
         if (t->list.gen && c->cluster && c->advertise_address &&
             members_id_load(TRIARCH_MEMBER_ID, &t->self) == 0)
-                return 0; /* it joins just now: whoever lists it finds it ready to vote */
+                return 0; /* it is joining, and must be ready to vote as soon as it is listed */
         if (!t->list.gen)
-                error_set(e, EXIT_FAILED, "there is no list of members yet (%s)", TRIARCH_MEMBERS_FILE);
+                error_set(e, EXIT_FAILED, "the member list %s does not exist yet", TRIARCH_MEMBERS_FILE);
         else
-                error_set(e, EXIT_FAILED,
-                          "this node, \"%s\", is not in the list of members (generation %llu)", c->node_name,
-                          (unsigned long long)t->list.gen);
+                error_set(e, EXIT_FAILED, "this node, \"%s\", is not in the member list (generation %llu)",
+                          c->node_name, (unsigned long long)t->list.gen);
         return 1;
 }
 
-/* ---- the root services' file ---- */
+/* ---- the file that the root services write ---- */
 
 struct load {
         struct agent *a;
@@ -182,7 +178,7 @@ static int load_work(void *arg) {
         return members_load(TRIARCH_MEMBERS_FILE, &l->list, &l->e);
 }
 
-static void say_mistake(struct agent *a, const struct error *e) {
+static void log_load_error(struct agent *a, const struct error *e) {
         char text[1200];
 
         snprintf(text, sizeof text, "%.100s: %s", TRIARCH_MEMBERS_FILE, e->message);
@@ -196,7 +192,7 @@ static void load_done(void *arg, int r) {
         if (r == -ENOENT)
                 return;
         if (r < 0) {
-                say_mistake(a, &l->e);
+                log_load_error(a, &l->e);
                 return;
         }
         if (l->list.gen <= a->root_list.gen)
@@ -224,16 +220,15 @@ static int on_file(sd_event_source *s, const struct inotify_event *ev, void *use
 }
 
 static int watch_root_list(struct agent *a, struct error *e) {
-        struct error mistake;
+        struct error load_error;
         int r = sd_event_add_inotify(a->loop, &a->root_watch, TRIARCH_CONFIG_DIR,
                                      IN_MOVED_TO | IN_CLOSE_WRITE, on_file, a);
 
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "%s cannot be watched: %s", TRIARCH_CONFIG_DIR,
-                                 strerror(-r));
-        r = members_load(TRIARCH_MEMBERS_FILE, &a->root_list, &mistake); /* if not now, then by the watch */
+                return error_set(e, EXIT_FAILED, "failed to watch %s: %s", TRIARCH_CONFIG_DIR, strerror(-r));
+        r = members_load(TRIARCH_MEMBERS_FILE, &a->root_list, &load_error); /* the watch retries it */
         if (r < 0 && r != -ENOENT)
-                say_mistake(a, &mistake);
+                log_load_error(a, &load_error);
         agent_gone_init(a);
         return 0;
 }
@@ -250,7 +245,7 @@ int agent_members_init(struct agent *a, struct error *e) {
         struct vrrp_list given;
         int r;
 
-        if (!any_sealed(c)) { /* else when the list is there, which may be a newer one */
+        if (!any_sealed(c)) { /* sealed groups warn later, when their possibly newer list is loaded */
                 if (c->vips.n) {
                         agent_members_of_config(c, &c->vips.items[0], &given);
                         agent_members_warn(a, &c->vips.items[0], &given);
@@ -259,7 +254,7 @@ int agent_members_init(struct agent *a, struct error *e) {
         }
         a->several_interfaces = several_interfaces(c);
         if ((r = file_mkdir_p(c->state_dir, STATE_DIR_MODE)) < 0)
-                return error_set(e, EXIT_FAILED, "%s, where the list of members is kept, cannot be made: %s",
+                return error_set(e, EXIT_FAILED, "failed to create the directory %s for the member list: %s",
                                  c->state_dir, strerror(-r));
         return c->cluster ? watch_root_list(a, e) : 0;
 }

@@ -11,18 +11,18 @@ enum { STACK_BYTES = 64 << 10, HEAP_BYTES = 64 << 20, MAX_SEGMENTS = 8 };
 
 typedef void (*segment_fn)(void *start, size_t size);
 
-/* Read-only parts of files: the kernel reads them again when they are used. Best effort: it saves memory
- * only. */
-static void give_back(void *start, size_t size) {
+/* Releases read-only, file-backed pages, which the kernel reads again on use. This is best effort, because
+ * it only saves memory. */
+static void release_pages(void *start, size_t size) {
         (void)madvise(start, size, MADV_DONTNEED);
 }
 
-/* Best effort too: an old kernel (before 5.14) refuses, and the pages come when they are used. */
-static void use_now(void *start, size_t size) {
+/* Faults pages in. This is also best effort: kernels before 5.14 reject it, and load the pages on use. */
+static void prefault(void *start, size_t size) {
         (void)madvise(start, size, MADV_POPULATE_READ);
 }
 
-/* The list of segments is itself in the first of them: read before any is handed on. */
+/* The list of segments is itself in the first segment, so read all of it before calling `fn`. */
 static void each_read_only_segment(const struct dl_phdr_info *info, segment_fn fn) {
         uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
         struct {
@@ -43,27 +43,27 @@ static void each_read_only_segment(const struct dl_phdr_info *info, segment_fn f
                 fn((void *)found[n].begin, found[n].end - found[n].begin);
 }
 
-static int give_back_object(struct dl_phdr_info *info, size_t size, void *userdata) {
+static int release_object(struct dl_phdr_info *info, size_t size, void *userdata) {
         (void)size, (void)userdata;
-        each_read_only_segment(info, give_back);
+        each_read_only_segment(info, release_pages);
         return 0;
 }
 
-/* "" is the program itself. */
-static int use_object(struct dl_phdr_info *info, size_t size, void *userdata) {
+/* An empty name is the program itself. */
+static int prefault_object(struct dl_phdr_info *info, size_t size, void *userdata) {
         static const char *const urgent[] = { "libc.so", "libmnl.so" };
         const char *slash = strrchr(info->dlpi_name, '/'), *base = slash ? slash + 1 : info->dlpi_name;
 
         (void)size, (void)userdata;
         if (!*base)
-                each_read_only_segment(info, use_now);
+                each_read_only_segment(info, prefault);
         for (size_t i = 0; i < sizeof urgent / sizeof *urgent; i++)
                 if (strncmp(base, urgent[i], strlen(urgent[i])) == 0)
-                        each_read_only_segment(info, use_now);
+                        each_read_only_segment(info, prefault);
         return 0;
 }
 
-static void __attribute__((noinline)) use_stack(void) {
+static void __attribute__((noinline)) prefault_stack(void) {
         volatile char room[STACK_BYTES];
 
         for (size_t i = 0; i < sizeof room; i += 1024)
@@ -71,12 +71,12 @@ static void __attribute__((noinline)) use_stack(void) {
 }
 
 int memory_lock(void) {
-        /* Freed memory stays: none must be asked for again in a hurry. */
+        /* Keep freed memory, so that time-critical code never has to request it from the kernel again. */
         mallopt(M_TRIM_THRESHOLD, HEAP_BYTES);
-        dl_iterate_phdr(give_back_object, NULL);
+        dl_iterate_phdr(release_object, NULL);
         if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0)
                 return -errno;
-        dl_iterate_phdr(use_object, NULL);
-        use_stack();
+        dl_iterate_phdr(prefault_object, NULL);
+        prefault_stack();
         return 0;
 }

@@ -1,14 +1,16 @@
-/* The memory of a process that must be in time. A page that it needs must never have to come from the
- * disk: so its memory is locked. Locking whole mappings would hold the 20 MiB of all libraries that are
- * linked in, of which a running agent uses a quarter; so pages are locked when they are first used
- * (MCL_ONFAULT), and those that may be needed for the first time in a hurry are used at once: the program
- * itself, the C library and libmnl, which add an address and announce it, and the stack. What starting alone
- * needed is given back first. Of what stays libcrypto has the largest part. */
+/* Memory locking for a process with deadlines, which must never wait for a page to be read from disk.
+ *
+ * Locking whole mappings would pin 20 MiB of linked libraries, of which a running agent uses a quarter.
+ * Pages are therefore locked on first use (MCL_ONFAULT). Pages that time-critical code may need for the
+ * first time are faulted in immediately: the program itself, the C library, libmnl (which adds and
+ * announces the VIP), and the stack. Pages that only the startup needed are released first. libcrypto is
+ * the largest part of what remains. */
 #ifndef AGENT_DAEMON_MEMORY_H
 #define AGENT_DAEMON_MEMORY_H
 
-/* Call once, when everything is set up and before it has to be in time. 0, or the negative errno of the lock
- * that is not allowed (RLIMIT_MEMLOCK without CAP_IPC_LOCK); the process runs on as it is. */
+/* Locks the memory. Call it once, after initialization and before any time-critical work. Returns 0, or a
+ * negative errno if locking is not permitted (RLIMIT_MEMLOCK without CAP_IPC_LOCK). The process can
+ * continue in that case. */
 int memory_lock(void);
 
 #endif

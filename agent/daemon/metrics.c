@@ -17,7 +17,7 @@ static void counter(FILE *f, const char *name, const char *help, uint64_t value)
         fprintf(f, "triarch_%s %" PRIu64 "\n", name, value);
 }
 
-/* A label's value: backslash, quote and line break are written with a backslash. */
+/* Writes a label value, and escapes backslashes, quotes and line breaks. */
 void report_metric_label(FILE *f, const char *text) {
         for (; *text; text++) {
                 if (*text == '\n')
@@ -29,7 +29,7 @@ void report_metric_label(FILE *f, const char *text) {
         }
 }
 
-/* The worst check; HEALTH_CHECKS when all are well. */
+/* Returns the worst check, or HEALTH_CHECKS if all are healthy. */
 static enum health_check worst_check(const struct health *h) {
         enum health_check w = HEALTH_CHECKS;
 
@@ -43,27 +43,31 @@ static enum health_check worst_check(const struct health *h) {
 static void class_metrics(FILE *f, const struct report *r) {
         enum health_check c = worst_check(r->health);
 
-        report_metric_head(f, "class", "gauge", "Class of this node: 1 for the one it has.");
+        report_metric_head(f, "class", "gauge",
+                           "Health status of this node: 1 for the current status, otherwise 0.");
         for (enum vrrp_class v = VRRP_HEALTHY; v <= VRRP_FAILED; v++)
                 fprintf(f, "triarch_class{class=\"%s\"} %d\n", health_class_name(v),
                         r->health->published == v);
         report_metric_head(f, "class_reason", "gauge",
-                           "1 for the check, and the outcome of it, that decides the class.");
+                           "1 for the check and outcome that determine the health status.");
         if (c != HEALTH_CHECKS)
                 fprintf(f, "triarch_class_reason{check=\"%s\",outcome=\"%s\"} 1\n", health_check_name(c),
                         health_outcome_name(r->health->item[c].last));
-        gauge(f, "class_withheld", "1 while a fault that others may share is not published.",
+        gauge(f, "class_withheld",
+              "1 while a fault that other masters may share is withheld from the published health status.",
               r->health->pending.class != VRRP_HEALTHY);
-        counter(f, "class_changes_total", "Changes of the class of this node.", r->class_changes);
+        counter(f, "class_changes_total", "Number of changes of this node's health status.",
+                r->class_changes);
 }
 
 static void check_metrics(FILE *f, const struct report *r) {
-        report_metric_head(f, "check_ok", "gauge", "1 when the check's class is healthy.");
+        report_metric_head(f, "check_ok", "gauge", "1 if the check is healthy.");
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                 if (r->health->params.enabled[c])
                         fprintf(f, "triarch_check_ok{check=\"%s\"} %d\n", health_check_name(c),
                                 r->health->item[c].class == VRRP_HEALTHY);
-        report_metric_head(f, "check_class", "gauge", "0 healthy, 1 degraded, 2 failed.");
+        report_metric_head(f, "check_class", "gauge",
+                           "Health status of the check: 0 healthy, 1 degraded, 2 failed.");
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                 if (r->health->params.enabled[c])
                         fprintf(f, "triarch_check_class{check=\"%s\"} %d\n", health_check_name(c),
@@ -78,24 +82,26 @@ static void check_metrics(FILE *f, const struct report *r) {
 static void clock_metrics(FILE *f, const struct report *r) {
         if (!r->clock)
                 return;
-        gauge(f, "clock_correction_seconds", "What the time source would add to the system clock.",
-              r->clock->correction);
-        gauge(f, "clock_error_bound_seconds", "Correction, root dispersion and half of the root delay.",
+        gauge(f, "clock_correction_seconds",
+              "Correction that the time source has yet to apply to the system clock.", r->clock->correction);
+        gauge(f, "clock_error_bound_seconds",
+              "Error bound of the clock: correction plus root dispersion plus half the root delay.",
               r->clock->error_bound);
-        gauge(f, "clock_update_age_seconds", "Age of the last update of the clock.", r->clock->age);
-        gauge(f, "clock_max_offset_seconds", "The configured limit.", r->config->time_max_offset_s);
+        gauge(f, "clock_update_age_seconds", "Time since the last clock update.", r->clock->age);
+        gauge(f, "clock_max_offset_seconds", "Configured limit of the clock offset.",
+              r->config->time_max_offset_s);
 }
 
 static void etcd_metrics(FILE *f, const struct report *r) {
         if (!r->etcd)
                 return;
         if (r->etcd->has_leader != ETCD_FLAG_UNKNOWN)
-                gauge(f, "etcd_has_leader", "The local etcd sees a leader.", r->etcd->has_leader);
+                gauge(f, "etcd_has_leader", "1 if the local etcd member has a leader.", r->etcd->has_leader);
         if (r->etcd->is_learner != ETCD_FLAG_UNKNOWN)
-                gauge(f, "etcd_is_learner", "The local etcd is a learner.", r->etcd->is_learner);
+                gauge(f, "etcd_is_learner", "1 if the local etcd member is a learner.", r->etcd->is_learner);
 }
 
-/* With all digits. 0: not known. */
+/* Writes a size at full precision. Omits the metric if the value is 0, which means unknown. */
 static void bytes(FILE *f, const char *name, const char *help, uint64_t value) {
         if (!value)
                 return;
@@ -104,26 +110,30 @@ static void bytes(FILE *f, const char *name, const char *help, uint64_t value) {
 }
 
 static void space_metrics(FILE *f, const struct etcd_space *s) {
-        bytes(f, "etcd_size_bytes", "Size of the local etcd's database file.", s->size);
-        bytes(f, "etcd_size_in_use_bytes", "What a defragmentation would leave of that file.", s->in_use);
-        bytes(f, "etcd_quota_bytes", "Size of that file at which etcd refuses writes.", s->quota);
+        bytes(f, "etcd_size_bytes", "Size of the local etcd database file.", s->size);
+        bytes(f, "etcd_size_in_use_bytes",
+              "Size of the local etcd database that is in use and would remain after defragmentation.",
+              s->in_use);
+        bytes(f, "etcd_quota_bytes", "Database size at which the local etcd member rejects writes.",
+              s->quota);
 }
 
-/* An alert compares it with time(). */
+/* Writes timestamps, so that an alert can compare them with time(). */
 static void certificate_metrics(FILE *f, const struct report *r) {
         const struct expiry *x = r->expiry;
 
         if (!x || !x->n)
                 return;
-        report_metric_head(f, "certificate_expiry_timestamp_seconds", "gauge",
-                           "When the certificate ends, since 1970; 0 when it cannot be read.");
+        report_metric_head(
+                f, "certificate_expiry_timestamp_seconds", "gauge",
+                "Expiry time of the certificate in seconds since 1970; 0 if the certificate is unreadable.");
         for (size_t i = 0; i < x->n; i++) {
                 fputs("triarch_certificate_expiry_timestamp_seconds{name=\"", f);
                 report_metric_label(f, x->v[i].name);
                 fprintf(f, "\"} %lld\n", (long long)x->v[i].ends);
         }
         report_metric_head(f, "certificates_checked_timestamp_seconds", "gauge",
-                           "When the certificates were last read, since 1970.");
+                           "Time at which the certificates were last read, in seconds since 1970.");
         fprintf(f, "triarch_certificates_checked_timestamp_seconds %lld\n", (long long)x->written);
 }
 
@@ -135,11 +145,13 @@ int report_metrics(const struct report *r, char **ret, size_t *ret_size) {
 
         if (!f)
                 return -ENOMEM;
-        report_metric_head(f, "info", "gauge", "Always 1; the labels say what runs where.");
+        report_metric_head(f, "info", "gauge",
+                           "Always 1; the labels give the triarch version and the node name.");
         fputs("triarch_info{version=\"" TRIARCH_VERSION "\",node=\"", f);
         report_metric_label(f, r->config->node_name);
         fputs("\"} 1\n", f);
-        gauge(f, "uptime_seconds", "Age of the agent.", (double)(r->now_us - r->started_us) / 1e6);
+        gauge(f, "uptime_seconds", "Time since the agent started.",
+              (double)(r->now_us - r->started_us) / 1e6);
         class_metrics(f, r);
         check_metrics(f, r);
         clock_metrics(f, r);

@@ -1,5 +1,5 @@
-/* The groups, their members and transports as metrics: one series per group, labelled by address, interface
- * and virtual router id. */
+/* Metrics of the groups, their members and the transports. Each group has one series, labeled with its
+ * VIP, interface and virtual router ID. */
 #include "agent/daemon/status.h"
 #include <inttypes.h>
 
@@ -22,7 +22,7 @@ static double lease_left(const struct report *r, const struct report_group *g) {
                                                      : 0;
 }
 
-/* ---- numbers of a group ---- */
+/* ---- values of a group ---- */
 
 #define GAUGE(fn, expression)                                                                                \
         static double fn(const struct report *r, const struct report_group *g) {                             \
@@ -42,21 +42,23 @@ GAUGE(guard_fired, g->router.guard_fired)
 static const struct group_metric {
         const char *name, *type, *help;
         double (*value)(const struct report *r, const struct report_group *g);
-        bool majority; /* only where there is a lease */
+        bool majority; /* only with election by majority */
 } group_metrics[] = {
-        { "vip_priority", "gauge", "Effective priority.", priority, false },
-        { "vip_address_present", "gauge", "The addresses are on the interface.", present, false },
-        { "vip_link_up", "gauge", "The interface has a carrier.", link_up, false },
-        { "vip_standby", "gauge", "This node was told to stand by.", standby, false },
-        { "vip_last_change_timestamp_seconds", "gauge", "When the state last changed.", last_change, false },
-        { "vip_peers", "gauge", "Other routers heard.", peers, false },
-        { "vip_became_active_total", "counter", "Times this node took the address.", became_active, false },
-        { "vip_lost_active_total", "counter", "Times this node gave the address up or lost it.", lost_active,
+        { "vip_priority", "gauge", "Effective VRRP priority.", priority, false },
+        { "vip_address_present", "gauge", "1 if the VIPs are assigned to the interface.", present, false },
+        { "vip_link_up", "gauge", "1 if the interface has a carrier.", link_up, false },
+        { "vip_standby", "gauge", "1 if this node is in standby.", standby, false },
+        { "vip_last_change_timestamp_seconds", "gauge",
+          "Time of the last state change, in seconds since 1970.", last_change, false },
+        { "vip_peers", "gauge", "Number of other routers known to this node.", peers, false },
+        { "vip_became_active_total", "counter", "Number of times this node acquired the VIP.", became_active,
           false },
-        { "vip_lease_remaining_seconds", "gauge", "What is left of the lease; 0 where it is not held.",
-          lease_left, true },
-        { "vip_list_generation", "gauge", "Generation of the list of members.", generation, true },
-        { "vip_guard_removals_total", "counter", "Times the guard thread had to remove the address.",
+        { "vip_lost_active_total", "counter", "Number of times this node released or lost the VIP.",
+          lost_active, false },
+        { "vip_lease_remaining_seconds", "gauge",
+          "Remaining time of the VIP lease; 0 if this node does not hold it.", lease_left, true },
+        { "vip_list_generation", "gauge", "Generation of the member list.", generation, true },
+        { "vip_guard_removals_total", "counter", "Number of times the guard thread had to remove the VIP.",
           guard_fired, true },
 };
 
@@ -72,21 +74,25 @@ struct count {
 static const struct count router_counts[] = {
         { "vrrp_sent_total", "Advertisements sent.", OF_COUNTERS(sent) },
         { "vrrp_received_total", "Advertisements that passed every check.", OF_COUNTERS(received) },
-        { "vrrp_claims_total", "Times the address was added.", OF_COUNTERS(claims) },
-        { "vrrp_releases_total", "Times the address was removed.", OF_COUNTERS(releases) },
-        { "vrrp_garp_sent_total", "Gratuitous ARP packets and neighbour advertisements sent.",
+        { "vrrp_claims_total", "Number of times the VIP was added to the interface.", OF_COUNTERS(claims) },
+        { "vrrp_releases_total", "Number of times the VIP was removed from the interface.",
+          OF_COUNTERS(releases) },
+        { "vrrp_garp_sent_total", "Gratuitous ARP packets and neighbor advertisements sent.",
           OF_COUNTERS(garp_sent) },
-        { "vrrp_refreshes_total", "Renewals of the address's kernel lifetime.", OF_COUNTERS(refreshes) },
-        { "vrrp_address_repaired_total", "Times the address was put back.", OF_COUNTERS(address_repaired) },
-        { "vrrp_conflicts_total", "Times another owner of the address was seen.", OF_COUNTERS(conflicts) },
-        { "vrrp_late_total", "Times this program ran more than an interval late.", OF_COUNTERS(late) },
+        { "vrrp_refreshes_total", "Renewals of the VIP's lifetime in the kernel.", OF_COUNTERS(refreshes) },
+        { "vrrp_address_repaired_total", "Number of times a missing VIP was restored.",
+          OF_COUNTERS(address_repaired) },
+        { "vrrp_conflicts_total", "Number of times another owner of the VIP was detected.",
+          OF_COUNTERS(conflicts) },
+        { "vrrp_late_total", "Number of times the agent ran more than one advertisement interval late.",
+          OF_COUNTERS(late) },
 };
 static const struct count lease_counts[] = {
-        { "lease_elections_total", "Candidatures begun.", OF_LEASE(elections) },
-        { "lease_acks_total", "Acknowledgements that counted.", OF_LEASE(acks) },
-        { "lease_expired_total", "Leases that ran out.", OF_LEASE(expired) },
-        { "lease_preempts_total", "Requests to give up.", OF_LEASE(preempts) },
-        { "lease_list_changes_total", "Newer lists of members adopted.", OF_LEASE(list_changes) },
+        { "lease_elections_total", "Elections that this node started as a candidate.", OF_LEASE(elections) },
+        { "lease_acks_total", "Valid lease acknowledgments received.", OF_LEASE(acks) },
+        { "lease_expired_total", "Leases that expired.", OF_LEASE(expired) },
+        { "lease_preempts_total", "Preemption requests sent to the VIP owner.", OF_LEASE(preempts) },
+        { "lease_list_changes_total", "Newer member lists adopted.", OF_LEASE(list_changes) },
 };
 static const struct {
         const char *reason;
@@ -111,7 +117,8 @@ static bool any_lease(const struct report *r) {
 }
 
 static void states(FILE *f, const struct report *r) {
-        report_metric_head(f, "vip_state", "gauge", "State of the virtual router: 1 for the one it has.");
+        report_metric_head(f, "vip_state", "gauge",
+                           "State of the virtual router: 1 for the current state, otherwise 0.");
         for (size_t i = 0; i < r->n_groups; i++)
                 for (enum vrrp_state s = VRRP_INIT; s <= VRRP_ACTIVE; s++) {
                         const struct report_group *g = &r->groups[i];
@@ -203,12 +210,14 @@ static bool offset(const struct report *r, const struct report_member *m, double
 
 static const struct {
         const char *name, *help;
-        bool (*value)(const struct report *r, const struct report_member *m, double *v); /* false: none */
+        bool (*value)(const struct report *r, const struct report_member *m, double *v); /* false: no value */
 } member_metrics[] = {
-        { "member_session", "1 when the member's datagrams count.", session },
-        { "member_last_heard_seconds", "Age of the member's last datagram.", heard },
-        { "member_class", "What the member says of itself: 0 healthy, 1 degraded, 2 failed.", class_of },
-        { "member_clock_offset_seconds", "The member's clock less this node's.", offset },
+        { "member_session", "1 if the member is reachable and has an authenticated session with this node.",
+          session },
+        { "member_last_heard_seconds", "Time since the last datagram from the member.", heard },
+        { "member_class", "Health status that the member reports: 0 healthy, 1 degraded, 2 failed.",
+          class_of },
+        { "member_clock_offset_seconds", "The member's clock minus this node's clock.", offset },
 };
 
 static void members(FILE *f, const struct report *r) {
@@ -248,7 +257,7 @@ static void refused_for(FILE *f, const struct report_transport *t, const char *r
 
 static void refused(FILE *f, const struct report *r) {
         report_metric_head(f, "sealed_refused_total", "counter",
-                           "Datagrams that were not authentic, by reason.");
+                           "Datagrams that failed authentication, by reason.");
         for (size_t i = 0; i < r->n_transports; i++) {
                 const struct report_transport *t = &r->transports[i];
 
@@ -261,13 +270,14 @@ static void refused(FILE *f, const struct report *r) {
 static void transports(FILE *f, const struct report *r) {
         transport_count(f, r, "sealed_sent_total", "Datagrams sent.",
                         offsetof(struct vrrp_sealed_counters, sent));
-        transport_count(f, r, "sealed_received_total", "Authentic datagrams that counted.",
+        transport_count(f, r, "sealed_received_total", "Authenticated datagrams accepted.",
                         offsetof(struct vrrp_sealed_counters, received));
         transport_count(f, r, "sealed_send_errors_total", "Datagrams that could not be sent.",
                         offsetof(struct vrrp_sealed_counters, send_errors));
-        transport_count(f, r, "sealed_replays_total",
-                        "Authentic datagrams that were replayed, late or of an unknown boot.",
-                        offsetof(struct vrrp_sealed_counters, replays));
+        transport_count(
+                f, r, "sealed_replays_total",
+                "Authenticated datagrams that were replayed, late or from an unknown boot of the sender.",
+                offsetof(struct vrrp_sealed_counters, replays));
         refused(f, r);
         members(f, r);
 }

@@ -1,22 +1,22 @@
-/* POST /v1/vip/move: the address to another node. The owner gives it up naming who follows; an agent that
- * does not have it asks the owner, so that the command works on any member. */
+/* POST /v1/vip/move, which moves the VIP to another node. The owner releases the VIP and names its
+ * successor. Any other agent forwards the request to the owner, so the command works on every member. */
 #include "agent/daemon/priv.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 
-/* The owner hears of every member in each interval, with the sealed transport. */
-enum { HEARD_INTERVALS = 5, MOVE_WAIT_US = 1500000, MOVE_ACCURACY_US = 10000 };
+/* With the sealed transport, the owner receives a message from every member in each interval. */
+enum { REACHABLE_INTERVALS = 5, MOVE_WAIT_US = 1500000, MOVE_ACCURACY_US = 10000 };
 
-/* ---- who could take over ---- */
+/* ---- eligible successors ---- */
 
-static bool is_heard(const struct vrrp_router_status *s, const struct vrrp_peer *p) {
-        return p->last_us && vrrp_now_us() < p->last_us + (uint64_t)HEARD_INTERVALS * s->interval_us;
+static bool is_reachable(const struct vrrp_router_status *s, const struct vrrp_peer *p) {
+        return p->last_us && vrrp_now_us() < p->last_us + (uint64_t)REACHABLE_INTERVALS * s->interval_us;
 }
 
-/* Why a member cannot have the address, "" when it can. What it says of itself counts, and where it says
- * nothing, what the group heard of it. */
-static const char *unfit(const struct agent_group *g, const struct vrrp_router_status *s,
-                         const struct vrrp_peer *p) {
+/* Returns why a member cannot hold the VIP, or "" if it can. Uses the member's own health report, or
+ * without one, the group's information about it. */
+static const char *why_ineligible(const struct agent_group *g, const struct vrrp_router_status *s,
+                                  const struct vrrp_peer *p) {
         const struct agent *a = g->agent;
         const struct vrrp_list_member *m = g->transport ? vrrp_list_find(&g->transport->list, p->id) : NULL;
         const struct exchange_peer *x = a->exchange ? exchange_find(&a->node.exchange, p->id) : NULL;
@@ -24,13 +24,13 @@ static const char *unfit(const struct agent_group *g, const struct vrrp_router_s
 
         if (m && m->witness)
                 return "is a witness";
-        if (!is_heard(s, p) || (x && !exchange_fresh(x, agent_health_now().us)))
-                return "is not heard";
+        if (!is_reachable(s, p) || (x && !exchange_fresh(x, agent_health_now().us)))
+                return "is unreachable";
         if (x && x->report.standby)
-                return "is standing by";
+                return "is in standby";
         if (class == VRRP_FAILED)
-                return "has failed";
-        return class > a->health.published ? "is in worse health" : "";
+                return "has the health status \"failed\"";
+        return class > a->health.published ? "is less healthy than the current owner" : "";
 }
 
 bool agent_other_is_fit(const struct agent_group *g) {
@@ -38,12 +38,12 @@ bool agent_other_is_fit(const struct agent_group *g) {
 
         vrrp_router_status(g->router, &s);
         for (size_t i = 0; i < s.n_peers; i++)
-                if (!*unfit(g, &s, &s.peers[i]))
+                if (!*why_ineligible(g, &s, &s.peers[i]))
                         return true;
         return false;
 }
 
-/* ---- the owner is here ---- */
+/* ---- this node is the owner ---- */
 
 static const struct vrrp_list_member *member_by_name(const struct agent_transport *t, const char *name) {
         for (size_t i = 0; i < t->list.n; i++)
@@ -52,11 +52,12 @@ static const struct vrrp_list_member *member_by_name(const struct agent_transpor
         return NULL;
 }
 
-static void refuse_stranger(const struct agent_transport *t, const char *name, struct control_page *ret) {
+static void refuse_unknown_member(const struct agent_transport *t, const char *name,
+                                  struct control_page *ret) {
         char members[320];
 
         agent_members_text(&t->list, members, sizeof members);
-        control_refuse(ret, 404, "there is no member \"%.80s\"; %s", name, members);
+        control_refuse(ret, 404, "member \"%.80s\" does not exist; %s", name, members);
 }
 
 static bool find_target(const struct agent_group *g, const struct agent_request *w, uint64_t *ret_id,
@@ -68,30 +69,31 @@ static bool find_target(const struct agent_group *g, const struct agent_request 
                 return true;
         if (!g->transport) {
                 control_refuse(ret, 400,
-                               "transport ip cannot say who follows: the highest priority does; leave %s out",
+                               "cannot move the VIP to %s: with transport ip, the node with the highest "
+                               "priority takes over. Omit the node name",
                                w->to);
                 return false;
         }
         if (!(m = member_by_name(g->transport, w->to)))
-                refuse_stranger(g->transport, w->to, ret);
+                refuse_unknown_member(g->transport, w->to, ret);
         else if (m->witness)
-                control_refuse(ret, 400, "\"%s\" is a witness, which never has the address", w->to);
+                control_refuse(ret, 400, "\"%s\" is a witness and cannot hold the VIP", w->to);
         else
                 *ret_id = m->id;
         return *ret_id != 0;
 }
 
-/* "" or why the named one cannot follow; 0: anybody. */
+/* Returns why the member cannot take over, or "" if it can. ID 0 means any member. */
 static const char *target_problem(const struct agent_group *g, uint64_t id) {
         struct vrrp_router_status s;
 
         if (!id)
-                return agent_other_is_fit(g) || !g->transport ? "" : "nobody else could take it";
+                return agent_other_is_fit(g) || !g->transport ? "" : "no other member can take over the VIP";
         vrrp_router_status(g->router, &s);
         for (size_t i = 0; i < s.n_peers; i++)
                 if (s.peers[i].id == id)
-                        return unfit(g, &s, &s.peers[i]);
-        return "is not heard";
+                        return why_ineligible(g, &s, &s.peers[i]);
+        return "is unreachable";
 }
 
 static void hand_over(struct agent_group *g, const struct agent_request *w, uint64_t id,
@@ -100,17 +102,17 @@ static void hand_over(struct agent_group *g, const struct agent_request *w, uint
         int r;
 
         if (g->transport && id == g->transport->self) {
-                control_refuse(ret, 409, "it is here already");
+                control_refuse(ret, 409, "this node already holds the VIP");
                 return;
         }
         if (*problem && !w->force) {
-                control_refuse(ret, 409, "%s%s%s; --force does it all the same", w->to ? w->to : "",
+                control_refuse(ret, 409, "%s%s%s. Use --force to move the VIP anyway", w->to ? w->to : "",
                                w->to ? " " : "", problem);
                 return;
         }
         r = vrrp_router_give_up(g->router, id, "moved by the operator");
         if (r < 0)
-                control_refuse(ret, 409, "the address cannot be given up: %s", strerror(-r));
+                control_refuse(ret, 409, "failed to release the VIP: %s", strerror(-r));
         else
                 agent_answer(ret, json_pack("{s:s, s:s, s:s}", "address", agent_group_name(g).v, "from",
                                             g->agent->config->node_name, "to", w->to ? w->to : ""));
@@ -126,7 +128,7 @@ static const char *owner_name(const struct agent_group *g, const struct vrrp_rou
         return m ? m->name : "";
 }
 
-/* ---- the owner is elsewhere ---- */
+/* ---- another node is the owner ---- */
 
 static void ask_owner(struct agent_group *g, const struct agent_request *w,
                       const struct vrrp_router_status *s, uint64_t id, struct control_ticket *ticket,
@@ -138,7 +140,7 @@ static void ask_owner(struct agent_group *g, const struct agent_request *w,
 
         if (a->n_moves == AGENT_WAITING ||
             !(nonce = health_node_move(&a->node, g->vip->vrid, id, w->force, agent_health_now(), &unused))) {
-                control_refuse(ret, 503, "the owner cannot be asked now");
+                control_refuse(ret, 503, "cannot forward the request to the VIP owner right now");
                 return;
         }
         *m = (struct agent_move){
@@ -146,7 +148,7 @@ static void ask_owner(struct agent_group *g, const struct agent_request *w,
         };
         snprintf(m->from, sizeof m->from, "%s", owner_name(g, s));
         snprintf(m->to, sizeof m->to, "%.*s", VRRP_LIST_NAME - 1, w->to ? w->to : "");
-        sd_event_source_set_time(a->move_timer, a->moves[0].until_us); /* the oldest is the first */
+        sd_event_source_set_time(a->move_timer, a->moves[0].until_us); /* the first entry is the oldest */
         sd_event_source_set_enabled(a->move_timer, SD_EVENT_ONESHOT);
         a->n_moves++;
         ret->status = CONTROL_LATER;
@@ -161,11 +163,11 @@ static void fill_answer(const struct agent_move *m, enum exchange_moved result, 
                              json_pack("{s:s, s:s, s:s}", "address", address, "from", m->from, "to", m->to));
         else if (result == EXCHANGE_MOVED_UNFIT)
                 control_refuse(page, 409,
-                               "%s has %s and does not give it up: %s is not heard there, stands by or is in "
-                               "worse health; --force does it all the same",
+                               "%s refused to hand over VIP %s: %s is unreachable from the owner, in standby "
+                               "or less healthy. Use --force to move the VIP anyway",
                                m->from, address, *m->to ? m->to : "every other member");
         else
-                control_refuse(page, 409, "%s, which has %s, did not answer", m->from, address);
+                control_refuse(page, 409, "%s holds VIP %s but did not respond", m->from, address);
 }
 
 static void finish(struct agent *a, size_t i, enum exchange_moved result) {
@@ -177,7 +179,7 @@ static void finish(struct agent *a, size_t i, enum exchange_moved result) {
         control_answer(m.ticket, &page);
 }
 
-/* Everybody was asked: that one of them is not the owner says nothing about the others. */
+/* The request went to all peers, so NOT_ACTIVE from one of them says nothing about the others. */
 void agent_moved(void *userdata, uint64_t nonce, enum exchange_moved result) {
         struct agent *a = userdata;
 
@@ -219,7 +221,8 @@ static void move(struct agent_group *g, const struct agent_request *w, struct co
         uint64_t id;
 
         if (!g->router) {
-                control_refuse(ret, 409, "%s does not run here yet: %s", agent_group_name(g).v, g->problem);
+                control_refuse(ret, 409, "the virtual router for VIP %s is not running on this node yet: %s",
+                               agent_group_name(g).v, g->problem);
                 return;
         }
         if (!find_target(g, w, &id, ret))
@@ -228,14 +231,14 @@ static void move(struct agent_group *g, const struct agent_request *w, struct co
         if (s.state == VRRP_ACTIVE)
                 hand_over(g, w, id, ret);
         else if (vrrp_ip_none(&s.active))
-                control_refuse(ret, 409, "nobody is known to have %s", agent_group_name(g).v);
+                control_refuse(ret, 409, "no node is known to hold VIP %s", agent_group_name(g).v);
         else if (id && id == s.active_id)
-                control_refuse(ret, 409, "%s has %s already", w->to, agent_group_name(g).v);
+                control_refuse(ret, 409, "%s already holds VIP %s", w->to, agent_group_name(g).v);
         else if (g->transport && g->agent->exchange)
                 ask_owner(g, w, &s, id, ticket, ret);
         else
-                control_refuse(ret, 409, "%s is not here but on %s (%s); do it there", agent_group_name(g).v,
-                               owner_name(g, &s), vrrp_ip_text(&s.active).v);
+                control_refuse(ret, 409, "VIP %s is held by %s (%s). Run the command on that node",
+                               agent_group_name(g).v, owner_name(g, &s), vrrp_ip_text(&s.active).v);
 }
 
 void agent_control_move(void *userdata, const struct control_request *q, struct control_page *ret) {

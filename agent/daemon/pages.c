@@ -1,11 +1,11 @@
-/* What the agent answers on its socket and on the loopback port. */
+/* The HTTP endpoints on the agent's control socket and loopback port. */
 #include "agent/daemon/priv.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <sys/stat.h>
 #include <time.h>
 
-/* The report with what it borrows that is made for it alone. */
+/* A report, together with the arrays that are allocated for it. */
 struct snapshot {
         struct report report;
         struct report_group *groups;
@@ -36,7 +36,7 @@ static const struct vrrp_sealed_peer *find_peer(const struct vrrp_sealed_peer *v
         return NULL;
 }
 
-/* What the first group on the transport heard of a member. */
+/* Returns the first group's information about a member on this transport, or NULL. */
 static const struct vrrp_peer *router_peer(const struct snapshot *s, const struct agent *a,
                                            const struct agent_transport *t, uint64_t id) {
         for (size_t i = 0; i < a->n_groups; i++) {
@@ -69,15 +69,16 @@ static void fill_self(const struct agent *a, const struct agent_transport *t, st
                 }
 }
 
-static void fill_heard(const struct vrrp_peer *p, struct report_member *m) {
+static void fill_from_router(const struct vrrp_peer *p, struct report_member *m) {
         m->known = true;
         m->class = p->class;
         m->priority = p->priority;
         m->gen = p->gen;
 }
 
-/* What it said of itself is more than what a group heard; of its keys only what is fresh counts. */
-static void fill_told(const struct exchange_peer *x, struct report_member *m) {
+/* Fills in the member's own report, which overrides the group's information. Its keys are only used if the
+ * report is fresh. */
+static void fill_from_report(const struct exchange_peer *x, struct report_member *m) {
         const struct exchange_report *r = &x->report;
         uint64_t now_us = agent_health_now().us;
 
@@ -100,10 +101,10 @@ static void fill_told(const struct exchange_peer *x, struct report_member *m) {
         m->error_s = x->error_s;
 }
 
-/* Who tells of itself each second and has not for three is down, or cannot be heard: what it last said says
- * nothing any more. */
-static bool is_silent(const struct agent *a, const struct agent_transport *t,
-                      const struct vrrp_sealed_peer *p) {
+/* Members report every second. After three seconds of silence, a member is down or unreachable, and its
+ * last report is no longer valid. */
+static bool is_unreachable(const struct agent *a, const struct agent_transport *t,
+                           const struct vrrp_sealed_peer *p) {
         return t == a->exchange && p && p->last_us && vrrp_now_us() >= p->last_us + EXCHANGE_FRESH_US;
 }
 
@@ -111,7 +112,7 @@ static void fill_other(const struct agent *a, const struct agent_transport *t,
                        const struct vrrp_sealed_peer *p, const struct vrrp_peer *heard,
                        struct report_member *m) {
         const struct exchange_peer *x = a->exchange ? exchange_find(&a->node.exchange, m->id) : NULL;
-        bool silent = is_silent(a, t, p);
+        bool silent = is_unreachable(a, t, p);
 
         m->reason = "";
         if (p) {
@@ -120,9 +121,9 @@ static void fill_other(const struct agent *a, const struct agent_transport *t,
                 m->key_id = p->key_id;
         }
         if (heard && heard->last_us)
-                fill_heard(heard, m);
+                fill_from_router(heard, m);
         if (x && x->heard)
-                fill_told(x, m);
+                fill_from_report(x, m);
         m->known = m->known && !silent;
         m->upkeep = m->upkeep && !silent;
 }
@@ -218,7 +219,7 @@ static void metrics_page(void *userdata, const struct control_request *q, struct
         page(userdata, report_metrics, ret);
 }
 
-/* That this is answered at all says that the loop lives; 503 while a group waits. */
+/* Any response shows that the loop is alive. The status is 503 while a group is waiting to start. */
 static void healthz_page(void *userdata, const struct control_request *q, struct control_page *ret) {
         const struct agent *a = userdata;
         const char *problem = NULL;
@@ -248,7 +249,7 @@ static const struct control_route loopback_routes[] = {
         { 0 },
 };
 
-/* /run/triarch is systemd's to make; without systemd it is made here. */
+/* Creates the socket's directory. Under systemd, /run/triarch already exists. */
 static void make_parent(const char *path) {
         CLEANUP(freep) char *dir = strdup(path);
         char *slash = dir ? strrchr(dir, '/') : NULL;
@@ -256,11 +257,11 @@ static void make_parent(const char *path) {
         if (!slash || slash == dir)
                 return;
         *slash = '\0';
-        (void)mkdir(dir, 0755); /* what is wrong with it, bind tells */
+        (void)mkdir(dir, 0755); /* bind reports any problem */
 }
 
-/* The address matters more than the pages: a port in use is told, not died of. An agent that is alive on
- * the same socket is another matter: two of them on one machine would fight. */
+/* The VIP is more important than the endpoints, so a port that is in use is logged but not fatal. Another
+ * agent on the same socket is fatal, because two agents on one machine would compete for the VIP. */
 int agent_pages_open(struct agent *a, struct error *e) {
         const struct config *c = a->config;
         char text[256];
@@ -269,17 +270,19 @@ int agent_pages_open(struct agent *a, struct error *e) {
         make_parent(c->socket_path);
         r = control_new_unix(a->loop, c->socket_path, socket_routes, a, &a->socket);
         if (r == -EADDRINUSE)
-                return error_set(e, EXIT_FAILED, "another agent answers on %s; stop it first",
+                return error_set(e, EXIT_FAILED, "another agent is already listening on %s. Stop it first",
                                  c->socket_path);
         if (r < 0) {
-                snprintf(text, sizeof text, "no control socket at %.150s: %s", c->socket_path, strerror(-r));
+                snprintf(text, sizeof text, "failed to create the control socket %.150s: %s", c->socket_path,
+                         strerror(-r));
                 agent_note(a, LOG_ERR, "notice", text);
         }
         if (c->metrics_port == 0)
                 return 0;
         r = control_new_loopback(a->loop, c->metrics_port, loopback_routes, a, &a->loopback);
         if (r < 0) {
-                snprintf(text, sizeof text, "no metrics on 127.0.0.1:%u: %s", c->metrics_port, strerror(-r));
+                snprintf(text, sizeof text, "failed to serve metrics on 127.0.0.1:%u: %s", c->metrics_port,
+                         strerror(-r));
                 agent_note(a, LOG_ERR, "notice", text);
         }
         return 0;

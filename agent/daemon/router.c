@@ -1,4 +1,4 @@
-/* The virtual routers as the agent runs them: their parameters, and what they tell. */
+/* The agent's virtual routers: their parameters and their event callbacks. */
 #include "agent/daemon/priv.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
@@ -7,8 +7,8 @@
 
 enum { VALID_LFT_S = 2 };
 
-/* Without exchange with the others: the address moves because of health when this node gives it up in bad
- * health, or takes it from one that was worse. */
+/* Detects a health-triggered move when there is no health exchange: this node releases the VIP while it is
+ * unhealthy, or takes it over from a less healthy node. */
 static bool is_health_move(const struct agent_group *g, enum vrrp_state from, enum vrrp_state to) {
         struct vrrp_router_status s;
         enum vrrp_class own = g->agent->health.published;
@@ -26,7 +26,7 @@ static bool is_health_move(const struct agent_group *g, enum vrrp_state from, en
         return false;
 }
 
-/* "10.0.0.9: REASON" where it would not be clear whose state it is. */
+/* Records an event. With several groups, prefixes the reason with the VIP, as in "10.0.0.9: REASON". */
 static void record(struct agent_group *g, const struct journal_entry *e) {
         struct journal_entry named = *e;
         char text[HISTORY_REASON];
@@ -70,7 +70,7 @@ static void on_link(void *userdata, bool up) {
                                            .to = up ? "up" : "down",
                                            .reason = g->vip->interface });
         agent_health_link(g->agent);
-        if (up && g->transport) { /* its sockets may have gone with an interface that was made anew */
+        if (up && g->transport) { /* a recreated interface needs new sockets */
                 g->transport->incomplete = true;
                 agent_recheck(g->agent);
         }
@@ -126,8 +126,8 @@ static void set_ip(const struct agent_group *g, struct vrrp_router_params *p) {
         p->election = VRRP_ELECTION_PRIORITY;
         p->version = v->version;
         p->sum = v->checksum == VIP_CHECKSUM_RFC9568 ? VRRP_SUM_MESSAGE : VRRP_SUM_PSEUDO_HEADER;
-        /* Only a listed address is ours for good. One that was found may change, and the router follows it.
-         */
+        /* Only an address from the member list is fixed. A detected address may change, and the router
+         * follows it. */
         if (!config_member(v, g->agent->config->node_name))
                 p->self = (struct vrrp_ip){ 0 };
         for (size_t i = 0; v->unicast && i < v->n_members && p->n_peers < VRRP_MAX_MEMBERS; i++)
@@ -214,16 +214,16 @@ int agent_groups_init(struct agent *a) {
 }
 
 static int not_yet(struct agent_group *g, const char *why) {
-        bool news = strncmp(g->problem, why, sizeof g->problem - 1) != 0;
+        bool changed = strncmp(g->problem, why, sizeof g->problem - 1) != 0;
 
         snprintf(g->problem, sizeof g->problem, "%.*s", (int)sizeof g->problem - 1, why);
-        if (news)
+        if (changed)
                 record(g, &(struct journal_entry){
                                   .priority = LOG_WARNING, .what = "agent", .reason = g->problem });
         return 1;
 }
 
-/* While a machine starts, an interface may be there and not be up, or have no address that can be used. */
+/* During boot, an interface may exist but be down or have no usable address. */
 static bool not_up(int r) {
         return r == -ENETDOWN || r == -ENETUNREACH || r == -EHOSTUNREACH || r == -EADDRNOTAVAIL;
 }
@@ -236,21 +236,22 @@ static int open_router(struct agent_group *g, struct error *e) {
         set_params(g, &p);
         r = vrrp_router_new(g->agent->host, &p, &router_ops, g, &g->router);
         if (r == -ENODEV)
-                return not_yet(g, "the interface is not there yet");
+                return not_yet(g, "the network interface does not exist yet");
         if (not_up(r)) {
                 snprintf(why, sizeof why, "%s is not up yet: %s", p.interface, strerror(-r));
                 return not_yet(g, why);
         }
         if (r == -EOPNOTSUPP)
-                return not_yet(g, "accept: false needs nftables and Linux 5.12, which this kernel has not");
+                return not_yet(g, "accept: false requires nftables and Linux 5.12 or later, which this "
+                                  "kernel does not provide");
         if (r == -EADDRINUSE && p.virtual_mac)
-                return not_yet(g,
-                               "another macvlan has the virtual MAC, as keepalived's use_vmac makes it: end "
-                               "that program, or remove what it has left (ip link show type macvlan)");
+                return not_yet(g, "another macvlan interface already has the virtual MAC address, for "
+                                  "example from keepalived's use_vmac. Stop that program, or delete the "
+                                  "interface that it left behind (see `ip link show type macvlan`)");
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "the virtual router of %s cannot start on %s: %s%s",
+                return error_set(e, EXIT_FAILED, "failed to start the virtual router for VIP %s on %s: %s%s",
                                  agent_group_name(g).v, p.interface, strerror(-r),
-                                 r == -EPERM ? "; it needs CAP_NET_ADMIN and CAP_NET_RAW" : "");
+                                 r == -EPERM ? ". The agent needs CAP_NET_ADMIN and CAP_NET_RAW" : "");
         return 0;
 }
 
@@ -262,7 +263,7 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
         if (*a->retired)
                 return not_yet(g, a->retired);
         if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
-                return not_yet(g, e->message); /* the interface or its address is still to come */
+                return not_yet(g, e->message); /* the interface or its address may appear later */
         if (g->vip->transport == VIP_TRANSPORT_SEALED && !g->transport &&
             (r = agent_transport_open(a, g->vip, &g->transport, e)) != 0)
                 return r < 0 ? r : not_yet(g, e->message);
@@ -282,7 +283,7 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
 void agent_group_standby(struct agent_group *g, bool on) {
         g->standby = on;
         agent_exchange_changed(g->agent);
-        if (g->router) /* the lease knows of witnesses itself */
+        if (g->router) /* the lease protocol handles witnesses itself */
                 vrrp_router_standby(g->router,
                                     on || (is_witness(g) && g->vip->election != VIP_ELECTION_MAJORITY));
 }
@@ -294,8 +295,8 @@ static bool is_running(const struct ifaddrs *addresses, const char *interface) {
         return false;
 }
 
-/* To keep an address and not be fit for it would lose it: the program that has it goes on until we are. True:
- * not yet. */
+/* An unhealthy node would lose the VIP that it takes over, so the previous program keeps the VIP until
+ * this node is healthy. Returns true while the group must wait. */
 static bool wait_until_healthy(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
         struct agent *a = g->agent;
 
@@ -304,7 +305,7 @@ static bool wait_until_healthy(struct agent_group *g, const struct ifaddrs *addr
         if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
                 return not_yet(g, e->message);
         g->link_up = is_running(addresses, g->vip->interface);
-        return not_yet(g, "it waits until this machine is healthy");
+        return not_yet(g, "waiting for this machine to become healthy");
 }
 
 int agent_groups_open(struct agent *a, struct error *e) {
@@ -312,9 +313,10 @@ int agent_groups_open(struct agent *a, struct error *e) {
         int worst = 0, r = 0;
 
         if (!a->host && (r = vrrp_host_new(a->loop, &a->host)) < 0)
-                return error_set(e, EXIT_FAILED, "the kernel's links cannot be watched: %s", strerror(-r));
+                return error_set(e, EXIT_FAILED, "failed to watch the network interfaces: %s", strerror(-r));
         if (getifaddrs(&addresses) < 0)
-                return error_set(e, EXIT_FAILED, "the host's addresses cannot be read: %s", strerror(errno));
+                return error_set(e, EXIT_FAILED, "failed to list this machine's IP addresses: %s",
+                                 strerror(errno));
         for (size_t i = 0; i < a->n_groups && r >= 0; i++)
                 if (!a->groups[i].router && (wait_until_healthy(&a->groups[i], addresses, e) ||
                                              (r = open_group(&a->groups[i], addresses, e)) > 0))
@@ -333,6 +335,6 @@ void agent_groups_stop(struct agent *a) {
 void agent_groups_done(struct agent *a) {
         for (size_t i = 0; i < a->n_groups; i++)
                 vrrp_router_free(a->groups[i].router);
-        vrrp_host_free(a->host); /* and the transports with it */
+        vrrp_host_free(a->host); /* also frees the transports */
         free(a->groups);
 }

@@ -20,17 +20,17 @@ struct control {
         const struct control_route *routes;
         void *userdata;
         bool check_host;
-        char *path; /* of the Unix socket, to remove */
+        char *path; /* of the Unix socket, for its removal */
         struct control_ticket *tickets;
 };
 
-/* One request, from its headers to its answer. */
+/* One request, from its headers to its response. */
 struct control_ticket {
         struct control *control;
         struct MHD_Connection *conn;
-        struct control_ticket *next; /* of all that are alive */
+        struct control_ticket *next; /* list of all open requests */
         const struct control_route *route;
-        const char *allow; /* methods that the path has, NULL: no such path */
+        const char *allow; /* the methods of the path; NULL: unknown path */
         char body[CONTROL_BODY_MAX + 1];
         size_t size;
         bool too_long, waiting;
@@ -52,7 +52,7 @@ bool control_host_allowed(const char *host) {
         return false;
 }
 
-/* allow: of a 405. */
+/* Queues a response. `allow` is the Allow header of a 405 response, or NULL. */
 static enum MHD_Result reply(struct MHD_Connection *conn, const struct control_page *page,
                              const char *allow) {
         struct MHD_Response *r =
@@ -122,22 +122,22 @@ static bool peer_is_root(struct MHD_Connection *conn) {
                size == sizeof cred && cred.uid == 0;
 }
 
-/* Before a body is looked at. 0: go on. */
+/* Validates a request before its body is parsed. Returns an HTTP error status, or 0 to continue. */
 static unsigned refusal(struct control_ticket *t, const char *method, const char *url, const char **text) {
         const struct control *c = t->control;
 
         find_route(t, method, url);
         if (c->check_host && !control_host_allowed(MHD_lookup_connection_value(t->conn, MHD_HEADER_KIND,
                                                                                MHD_HTTP_HEADER_HOST)))
-                return *text = "the Host header must name the loopback address", MHD_HTTP_FORBIDDEN;
+                return *text = "the Host header must be localhost or a loopback address", MHD_HTTP_FORBIDDEN;
         if (!t->allow)
-                return *text = "no such page", MHD_HTTP_NOT_FOUND;
+                return *text = "path not found", MHD_HTTP_NOT_FOUND;
         if (!t->route)
-                return *text = "this page has no such method", MHD_HTTP_METHOD_NOT_ALLOWED;
+                return *text = "method not allowed for this path", MHD_HTTP_METHOD_NOT_ALLOWED;
         if (t->route->needs_root && !peer_is_root(t->conn))
-                return *text = "this changes something, which only root may", MHD_HTTP_FORBIDDEN;
+                return *text = "permission denied: only root may make changes", MHD_HTTP_FORBIDDEN;
         if (t->too_long)
-                return *text = "the request is too long", MHD_HTTP_CONTENT_TOO_LARGE;
+                return *text = "request body is too large", MHD_HTTP_CONTENT_TOO_LARGE;
         return 0;
 }
 
@@ -176,7 +176,8 @@ static void take_body(struct control_ticket *t, const char *data, size_t size) {
         t->size += size;
 }
 
-/* Called with the headers, with each part of the body, at its end, and when an answer came later. */
+/* Handles a request. It is called for the headers, for each part of the body, at the end of the body, and
+ * when a deferred response is ready. */
 static enum MHD_Result on_request(void *userdata, struct MHD_Connection *conn, const char *url,
                                   const char *method, const char *version, const char *upload,
                                   size_t *upload_size, void **request) {
@@ -187,7 +188,7 @@ static enum MHD_Result on_request(void *userdata, struct MHD_Connection *conn, c
                 *request = new_ticket(userdata, conn);
                 return *request ? MHD_YES : MHD_NO;
         }
-        if (*upload_size > 0) { /* read to its end, whatever it is: an early answer would be lost */
+        if (*upload_size > 0) { /* always read the whole body, because an early response would be lost */
                 take_body(t, upload, *upload_size);
                 *upload_size = 0;
                 return MHD_YES;
@@ -225,9 +226,10 @@ static unsigned connections(struct control *c) {
         return info ? info->num_connections : 0;
 }
 
-/* One round of the server, then its next time-out as our timer. At its limit of connections the server
- * takes the listening socket out of its epoll set, and puts it back only at the beginning of a round: the
- * round that closed connections must be followed by another, or it would never listen again. */
+/* Runs one iteration of the server, then sets the timer to its next timeout. At the connection limit,
+ * libmicrohttpd removes the listening socket from its epoll set, and only adds it back at the start of an
+ * iteration. An iteration that closed connections must therefore be followed by another one, or the server
+ * would never listen again. */
 static void run(struct control *c) {
         MHD_UNSIGNED_LONG_LONG ms = 0;
         unsigned before = connections(c);
@@ -273,7 +275,7 @@ static int add_sources(struct control *c, sd_event *loop) {
         return 0;
 }
 
-/* Takes the listening socket over, also on failure. */
+/* Takes ownership of the listening socket, even on failure. */
 static int start(sd_event *loop, int fd, struct control *c, struct control **ret) {
         CLEANUP(control_freep) struct control *owned = c;
         int r;
@@ -344,14 +346,14 @@ void control_answer(struct control_ticket *t, struct control_page *page) {
         run(c);
 }
 
-/* A server must not be stopped with requests suspended. */
+/* Completes all deferred requests, because libmicrohttpd must not be stopped while requests are suspended. */
 static void end_waiting(struct control *c) {
         for (struct control_ticket *t = c->tickets; t; t = t->next) {
                 struct control_page page = { 0 };
 
                 if (!t->waiting)
                         continue;
-                control_refuse(&page, MHD_HTTP_SERVICE_UNAVAILABLE, "the agent stops");
+                control_refuse(&page, MHD_HTTP_SERVICE_UNAVAILABLE, "the agent is shutting down");
                 resume(t, &page);
         }
         if (c->server)

@@ -1,5 +1,5 @@
-/* What the agent tells about itself: a snapshot, and the pure functions that write it as JSON (stable:
- * `triarch status -o json`, GET /v1/status) and as Prometheus metrics. */
+/* The agent's status report: a snapshot, and pure functions that format it as Prometheus metrics and as
+ * JSON. The JSON is a stable interface (`triarch status -o json`, GET /v1/status). */
 #ifndef AGENT_DAEMON_STATUS_H
 #define AGENT_DAEMON_STATUS_H
 
@@ -16,34 +16,34 @@
 
 struct report_group { /* one virtual router */
         const struct vip_config *vip;
-        uint8_t family; /* AF_UNSPEC: all addresses of vip, else those of this family */
-        bool routing;   /* router is valid */
-        bool standby;   /* asked for */
+        uint8_t family; /* selects the addresses of `vip`; AF_UNSPEC: all */
+        bool routing;   /* `router` is valid */
+        bool standby;   /* as requested */
         struct vrrp_router_status router;
-        const char *problem; /* why there is no router yet, "" */
+        const char *problem; /* why there is no router yet, or "" */
         uint64_t became_active, lost_active;
 };
-struct report_member { /* of the list that the sealed groups of an interface follow */
+struct report_member { /* an entry in the member list of an interface's sealed groups */
         uint64_t id;
         const char *name;
         struct vrrp_ip address;
         bool witness, self, standby;
-        bool upkeep;                        /* in the middle of a step: something may be stopped there */
-        bool session;                       /* proven, and for the others: heard */
-        uint64_t last_us;                   /* last heard, 0: never */
-        uint64_t gen;                       /* of its list, 0: not known */
-        uint16_t key_id;                    /* of its last datagram, 0: none */
-        uint16_t sends, accepts[VRRP_KEYS]; /* keys, as it says itself; sends 0: it does not */
+        bool upkeep;                        /* a maintenance step may have stopped a component there */
+        bool session;                       /* verified and, for a peer, reachable */
+        uint64_t last_us;                   /* time of its last datagram; 0: never */
+        uint64_t gen;                       /* of its member list; 0: unknown */
+        uint16_t key_id;                    /* of its last datagram; 0: none */
+        uint16_t sends, accepts[VRRP_KEYS]; /* key IDs that it reports; sends 0: not reported */
         size_t n_accepts;
         uint8_t priority;
-        bool known; /* the next two were told by it */
+        bool known; /* it has reported the next two fields */
         enum vrrp_class class;
         const char *reason;
-        bool compared; /* its clock minus ours, and how far that may be off */
+        bool compared; /* the next two fields are valid: its clock minus ours, and the error bound */
         double offset_s, error_s;
-        struct etcd_space space; /* of another one, as it has told just now */
+        struct etcd_space space; /* from a peer's recent report */
 };
-struct report_transport { /* sealed, of one interface */
+struct report_transport { /* the sealed transport of one interface */
         const char *interface, *key_file, *keys_problem;
         uint16_t port, sends, accepts[VRRP_KEYS];
         size_t n_accepts;
@@ -52,11 +52,11 @@ struct report_transport { /* sealed, of one interface */
         struct report_member members[VRRP_LIST_MEMBERS];
         size_t n_members;
 };
-struct report { /* everything borrowed */
+struct report { /* all pointers are borrowed */
         const struct config *config;
         struct timespec wall;        /* now, CLOCK_REALTIME */
         uint64_t now_us, started_us; /* CLOCK_MONOTONIC */
-        uint64_t router_now_us;      /* now on the clock of the routers' and members' times */
+        uint64_t router_now_us;      /* now, on the clock that router and member times use */
         const struct report_group *groups;
         size_t n_groups;
         const struct report_transport *transports;
@@ -64,33 +64,33 @@ struct report { /* everything borrowed */
         const struct health *health;
         const struct clock_state *clock; /* NULL: not checked */
         const struct etcd_facts *etcd;   /* NULL: not checked */
-        struct etcd_space space;         /* of this member */
-        const struct expiry *expiry;     /* NULL, or n 0: not known */
+        struct etcd_space space;         /* of the local etcd member */
+        const struct expiry *expiry;     /* NULL or n 0: unknown */
         const struct history *history;
-        const struct balance *balance; /* apiServerLoadBalancing as in force; NULL: off, or not known now */
-        const char *balance_problem;   /* "" */
-        uint64_t class_changes;        /* since the start */
+        const struct balance *balance; /* active apiServerLoadBalancing rules; NULL: disabled or unknown */
+        const char *balance_problem;   /* "" if there is none */
+        uint64_t class_changes;        /* since the agent started */
 };
 
-/* malloc'ed text, NUL-terminated; -ENOMEM. */
+/* These set *ret to malloc'ed, NUL-terminated text. They return 0 or -ENOMEM. */
 int report_json(const struct report *r, char **ret, size_t *ret_size);
 int report_metrics(const struct report *r, char **ret, size_t *ret_size);
 
-/* Of report_json(); status_vip.c. New references. */
+/* Helpers of report_json(), in status_vip.c. They return new references. */
 json_t *report_vip_json(const struct report *r, const struct report_group *g);
 json_t *report_vips_json(const struct report *r);
 json_t *report_peers_json(const struct report *r);
 json_t *report_members_json(const struct report *r);
 json_t *report_transports_json(const struct report *r);
-/* Of report_metrics(); metrics_vip.c. Labels have values of a fixed vocabulary, or of the
- * configuration: free text would make a new series with each change. */
+/* Helpers of report_metrics(), in metrics.c and metrics_vip.c. Label values come from a fixed set or from
+ * the configuration, because free text would create a new series with every change. */
 void report_metric_head(FILE *f, const char *name, const char *type, const char *help);
-void report_metric_label(FILE *f, const char *text); /* a label's value, escaped */
+void report_metric_label(FILE *f, const char *text); /* writes an escaped label value */
 void report_vip_metrics(FILE *f, const struct report *r);
-/* Age of a time of a router or member, in ms. */
+/* Returns the age of a router or member timestamp, in milliseconds. */
 uint64_t report_age_ms(const struct report *r, uint64_t us);
-const char *report_seal_verdict(enum vrrp_seal_verdict v); /* "tag": what was wrong with a datagram */
-/* The group's first address of its family. */
+const char *report_seal_verdict(enum vrrp_seal_verdict v); /* why a datagram was rejected, such as "tag" */
+/* Returns the group's first VIP in its address family. */
 const struct vrrp_ip *report_group_address(const struct report_group *g);
 
 #endif

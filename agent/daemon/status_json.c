@@ -63,7 +63,8 @@ static json_t *etcd_json(const struct report *r) {
                                     flag_json(r->etcd->is_learner));
 }
 
-/* This master first. All transports have the same machines. */
+/* Lists the etcd database sizes, starting with this master. All transports have the same members, so the
+ * first one is used. */
 static json_t *space_json(const struct report *r) {
         json_t *a = json_array();
 
@@ -104,7 +105,7 @@ static int add(json_t *root, const char *key, json_t *value) {
         return json_object_set_new(root, key, value);
 }
 
-/* Where new connections go that come to the address here: null when they stay, or when it is elsewhere. */
+/* Describes where new connections to the VIP go. Returns null if load balancing is disabled. */
 static json_t *balance_json(const struct report *r) {
         json_t *o, *targets;
 

@@ -1,4 +1,4 @@
-/* The groups, their members and transports as JSON. */
+/* The JSON representation of the groups, their members and the transports. */
 #include "agent/base/time_text.h"
 #include "agent/daemon/status.h"
 #include <inttypes.h>
@@ -29,7 +29,7 @@ static json_t *id_text(uint64_t id) {
         return json_string(text);
 }
 
-/* Wall clock time of something the router says of itself. */
+/* Converts a router timestamp to wall clock time. */
 static json_t *moment(const struct report *r, uint64_t us) {
         int64_t ns = (int64_t)r->wall.tv_sec * 1000000000 + r->wall.tv_nsec -
                      (int64_t)(r->router_now_us - us) * 1000;
@@ -52,7 +52,7 @@ static const struct report_transport *transport_of(const struct report *r, const
         return NULL;
 }
 
-/* "" when nobody's. */
+/* Returns "" if no member has this ID. */
 static const char *name_of_id(const struct report *r, const struct report_group *g, uint64_t id) {
         const struct report_transport *t = transport_of(r, g);
 
@@ -173,7 +173,7 @@ json_t *report_peers_json(const struct report *r) {
 
 /* ---- members ---- */
 
-/* The addresses of the groups that this member has, as far as this node knows. */
+/* Lists the VIPs of the groups that this member holds, as far as this node knows. */
 static json_t *owns_json(const struct report *r, const struct report_transport *t,
                          const struct report_member *m) {
         json_t *a = json_array();

@@ -8,18 +8,19 @@
 
 enum { STACK_SIZE = 256 * 1024 };
 
-/* Jobs go round a ring: taken..done have been worked on, done..put wait or are under way. */
+/* Jobs are in a ring buffer. Those from `taken` to `done` have completed, and those from `done` to `put`
+ * are queued or running. */
 struct worker {
         sd_event_source *io;
-        int wake; /* eventfd, to the loop */
+        int wake; /* eventfd that wakes the loop */
         pthread_t thread;
         bool running;
-        pthread_mutex_t lock; /* held for moments only, never during work */
+        pthread_mutex_t lock; /* held only briefly, never while a job runs */
         pthread_cond_t more;
         bool stop;
         struct worker_job job[WORKER_QUEUE];
         int result[WORKER_QUEUE];
-        size_t put, done, taken; /* counted, not wrapped */
+        size_t put, done, taken; /* running totals, not ring indexes */
 };
 
 static bool next(struct worker *w, struct worker_job *ret) {
@@ -94,7 +95,8 @@ int worker_new(sd_event *loop, struct worker **ret) {
         return 0;
 }
 
-/* Signals are the loop's; a real-time policy is not inherited (SCHED_RESET_ON_FORK). */
+/* Starts the thread with all signals blocked, because the loop handles them. The thread does not inherit
+ * the real-time policy (SCHED_RESET_ON_FORK). */
 static int start_thread(struct worker *w) {
         pthread_attr_t attr;
         sigset_t all, before;

@@ -1,4 +1,4 @@
-/* The sealed transports: one per interface, and the list of members that all follow who use it. */
+/* The sealed transports. There is one per interface, with a member list that all its groups share. */
 #include "agent/daemon/priv.h"
 #include "agent/members/list.h"
 #include <errno.h>
@@ -27,13 +27,14 @@ static uint32_t fastest_us(const struct agent *a, const char *interface) {
         return least;
 }
 
-/* Sockets for all members, or at least those that can be had now. */
+/* Opens sockets for all members, or for as many as is possible now. */
 void agent_transport_connect(struct agent_transport *t) {
         int r = vrrp_sealed_set_list(t->sealed, &t->list);
         char text[HISTORY_REASON];
 
         if (r < 0 && !t->incomplete) {
-                snprintf(text, sizeof text, "not every member has a socket yet: %s", strerror(-r));
+                snprintf(text, sizeof text, "failed to open a socket for at least one member, retrying: %s",
+                         strerror(-r));
                 agent_note(t->agent, LOG_WARNING, "notice", text);
         }
         t->incomplete = r < 0;
@@ -50,12 +51,12 @@ static int open_sealed(struct agent_transport *t, struct error *e) {
         struct vrrp_keyring *ring = NULL;
         int r;
 
-        _Static_assert((int)CONFIG_CLUSTER_TAG == (int)VRRP_SEAL_CLUSTER, "one tag");
+        _Static_assert((int)CONFIG_CLUSTER_TAG == (int)VRRP_SEAL_CLUSTER, "the cluster tag sizes must match");
         config_cluster_tag(t->agent->config, p.cluster);
         if (self)
                 p.address = self->address;
         else if ((r = vrrp_ip_parse(t->agent->config->advertise_address, &p.address)) < 0)
-                return error_set(e, EXIT_FAILED, "this machine's address is not known");
+                return error_set(e, EXIT_FAILED, "the node IP of this machine is unknown");
         t->address = p.address;
         if ((r = vrrp_keyring_new(&t->keys->keys, &ring)) == 0 &&
             (r = vrrp_host_sealed(t->agent->host, &p, ring, &t->sealed)) < 0)
@@ -66,9 +67,9 @@ static int open_sealed(struct agent_transport *t, struct error *e) {
         }
         if (r == 0)
                 return 0;
-        error_set(e, EXIT_FAILED, "the sealed transport cannot start on %s, %s port %u: %s", p.interface,
+        error_set(e, EXIT_FAILED, "failed to start the sealed transport on %s (%s, port %u): %s", p.interface,
                   vrrp_ip_text(&p.address).v, p.port, strerror(-r));
-        return r == -ENODEV || r == -EADDRNOTAVAIL ? 1 : r; /* still to come */
+        return r == -ENODEV || r == -EADDRNOTAVAIL ? 1 : r; /* 1: it may appear later */
 }
 
 static int new_transport(struct agent *a, const struct vip_config *v, struct agent_transport **ret,
@@ -76,7 +77,8 @@ static int new_transport(struct agent *a, const struct vip_config *v, struct age
         struct agent_transport *t;
 
         if (a->n_transports == AGENT_TRANSPORTS)
-                return error_set(e, EXIT_FAILED, "sealed groups on more than %d interfaces",
+                return error_set(e, EXIT_FAILED,
+                                 "groups with the sealed transport can use at most %d interfaces",
                                  AGENT_TRANSPORTS);
         t = calloc(1, sizeof *t);
         if (!t)
@@ -112,7 +114,7 @@ void agent_transports_done(struct agent *a) {
                 free(a->transports[i]);
 }
 
-/* ---- a newer list ---- */
+/* ---- adopting a newer list ---- */
 
 struct store {
         struct agent_transport *t;
@@ -160,7 +162,7 @@ int agent_transport_store(struct agent_transport *t, const struct vrrp_list *lis
         int r;
 
         if (list->gen <= t->list.gen || list->gen <= t->storing)
-                return 0; /* whoever asks gets it, or has it already */
+                return 0; /* this list is already stored or being stored */
         if (!(s = calloc(1, sizeof *s)))
                 return -ENOMEM;
         s->t = t;

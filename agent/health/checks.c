@@ -18,15 +18,16 @@ enum {
         HOLD_HARD_INTERVALS = 5,
         REFUSED_COUNT = 2,
         OFFSET_COUNT = 2,
-        MOVES_CALM = 2,
+        MOVES_BEFORE_BACKOFF = 2,
         ONE_MOVE_US = 2000000,
         BY_FALL = 0
 };
 enum lasting { AT_ONCE, ETCD_TIME, CLOCK_TIME, KUBELET_TIME };
 
-/* When a fault of a check becomes a class: after `same` results of this kind in a row, or after `any`
- * faulty results in a row (BY_FALL: the configured number), and once it has lasted. One bad answer of a busy
- * API server is not worth a move. An etcd that does not answer is to this node as one without a leader. */
+/* Rules for when a check's fault changes its status. A rule applies after at least `same` consecutive
+ * results with this outcome and at least `any` consecutive faulty results (BY_FALL: the configured
+ * number), once the fault has lasted long enough. A single bad response from a busy API server does not
+ * justify a failover. An etcd member that does not respond is treated like one without a leader. */
 static const struct rule {
         enum health_check check;
         enum health_outcome outcome;
@@ -86,8 +87,8 @@ static uint64_t lasting_us(const struct health_times *t, enum lasting l) {
         return 0;
 }
 
-/* How long better results must go on before they are believed. First knowledge is not an improvement
- * over a fault: it waits no longer than the end of a hard one. */
+/* Returns how long better results must persist before the status improves. The first results after startup
+ * are not a recovery from a fault, so they get the short hold time of a hard fault. */
 static uint64_t hold_us(const struct health *h, enum health_check c) {
         const struct health_item *i = &h->item[c];
 
@@ -108,7 +109,7 @@ static const struct rule *find_rule(enum health_check c, enum health_outcome o) 
         return NULL;
 }
 
-/* True when the fault is proven; one that still has to last asks for a tick. */
+/* Returns true if the fault is confirmed. Schedules a tick if the fault has not lasted long enough yet. */
 static bool rule_holds(struct health *h, const struct rule *r, uint64_t now_us) {
         const struct health_item *i = &h->item[r->check];
         unsigned any = r->any == BY_FALL ? h->params.fall : r->any;
@@ -131,7 +132,7 @@ static void item_set(struct health_item *i, enum vrrp_class class, bool hard, ui
         memcpy(i->reason, i->detail, sizeof i->reason);
 }
 
-/* A class better than the item's becomes its class only when it has held. */
+/* Improves the item's status, but only after the better status has persisted for the hold time. */
 static void item_improve(struct health *h, enum health_check c, enum vrrp_class class, bool hard,
                          uint64_t now_us) {
         struct health_item *i = &h->item[c];
@@ -175,7 +176,7 @@ static void item_judge(struct health *h, enum health_check c, uint64_t now_us) {
         }
 }
 
-/* The worst check; the first of the table among equals. */
+/* Returns the worst check. On a tie, the first one in the enum wins. */
 static enum health_check worst(const struct health *h) {
         enum health_check w = HEALTH_CHECKS;
 
@@ -189,15 +190,15 @@ static void set_reason(struct health *h, enum health_check w) {
         char text[HEALTH_REASON] = "all checks pass";
 
         if (h->pending.class != VRRP_HEALTHY)
-                snprintf(text, sizeof text, "%s: %.160s (withheld: no other master was measured better)",
+                snprintf(text, sizeof text, "%s: %.160s (withheld: no other master is known to be healthier)",
                          health_check_name(w), h->item[w].reason);
         else if (w != HEALTH_CHECKS && h->item[w].class != VRRP_HEALTHY)
                 snprintf(text, sizeof text, "%s: %.200s", health_check_name(w), h->item[w].reason);
         memcpy(h->reason, text, sizeof h->reason);
 }
 
-/* What makes the class worse than the published one, without local and hard faults. What has begun to
- * recover keeps its class until that has held, but is no reason to move the address now. */
+/* Records the checks that are worse than the published status, except for hard local faults. A check that
+ * has begun to recover keeps its status during the hold time, but is no longer a reason to move the VIP. */
 static void set_pending(struct health *h, uint64_t now_us) {
         struct health_pending p = { .class = h->class, .since_us = now_us };
 
@@ -259,16 +260,16 @@ void health_init(struct health *h, const struct health_params *p, uint64_t now_u
                                                    .last_us = VRRP_NEVER,
                                                    .better_since_us = VRRP_NEVER,
                                                    .changed_us = now_us };
-                snprintf(h->item[i].reason, HEALTH_REASON, "not known yet");
-                snprintf(h->item[i].detail, HEALTH_REASON, "not known yet");
+                snprintf(h->item[i].reason, HEALTH_REASON, "not checked yet");
+                snprintf(h->item[i].detail, HEALTH_REASON, "not checked yet");
         }
-        /* Not asked but told: were the link down, that would have been the first thing reported. */
+        /* The link state is reported, not polled. If the link were down, that would be the first report. */
         item_set(&h->item[HEALTH_LINK], VRRP_HEALTHY, false, now_us);
         h->published = VRRP_DEGRADED;
         publish(h, now_us);
 }
 
-/* Details quote what servers answered: nothing of that may break a log, a metric or JSON. */
+/* Copies a detail text. Details quote server responses, which must not corrupt logs, metrics or JSON. */
 static void copy_printable(char out[HEALTH_REASON], const char *in) {
         size_t n = 0;
 
@@ -309,8 +310,8 @@ bool health_concede(struct health *h) {
         return true;
 }
 
-/* Ten seconds; from the third move within the window on, twice as long each time. All groups of a node that
- * go for one reason are one move. */
+/* Starts the cooldown: 10 s, doubled for each move from the third one within the window. Groups of a node
+ * that move for the same reason count as one move. */
 void health_moved(struct health *h, uint64_t now_us) {
         const struct health_times *t = &h->params.times;
         uint64_t rest_us = t->rest_us;
@@ -322,7 +323,7 @@ void health_moved(struct health *h, uint64_t now_us) {
         for (unsigned i = 0; i < HEALTH_MOVES && i < h->n_moves; i++)
                 if (now_us - h->moves_us[i] < t->rest_window_us)
                         recent++;
-        for (unsigned i = MOVES_CALM; i < recent && rest_us < t->rest_max_us; i++)
+        for (unsigned i = MOVES_BEFORE_BACKOFF; i < recent && rest_us < t->rest_max_us; i++)
                 rest_us *= 2;
         h->rest_until_us = now_us + (rest_us < t->rest_max_us ? rest_us : t->rest_max_us);
 }

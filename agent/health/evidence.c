@@ -7,7 +7,7 @@ const struct evidence_params evidence_params_default = {
         .gather_us = 50000,
 };
 
-enum { SLOW_FACTOR = 2 }; /* of what replaces a time-out: twice as fast at least */
+enum { SLOW_FACTOR = 2 }; /* after a timeout, a successor must respond within half of it */
 
 void evidence_init(struct evidence *e, const struct evidence_params *p) {
         *e = (struct evidence){ .params = *p, .fit_us = VRRP_NEVER, .deadline_us = VRRP_NEVER };
@@ -26,7 +26,7 @@ static bool measured_good(const struct evidence *e, const struct exchange_report
         return !(e->timeouts >> c & 1) || (uint64_t)k->took_us * SLOW_FACTOR < e->params.timeout_us[c];
 }
 
-/* Better, and measured after we asked. */
+/* Returns true if the peer is healthier, according to a measurement that it made after our request. */
 static bool is_successor(const struct evidence *e, const struct health *h, const struct exchange_peer *p,
                          uint64_t now_us) {
         enum vrrp_class bad = h->pending.class;
@@ -74,7 +74,7 @@ static bool all_answered(const struct evidence *e, const struct exchange *x, uin
         return true;
 }
 
-static void forget(struct evidence *e) {
+static void clear_request(struct evidence *e) {
         e->nonce = 0;
         e->fit_us = e->deadline_us = VRRP_NEVER;
 }
@@ -95,11 +95,11 @@ enum evidence_do evidence_step(struct evidence *e, const struct health *h, const
         const struct exchange_peer *s;
 
         if (p->class == VRRP_HEALTHY || p->checks == 0) {
-                forget(e);
+                clear_request(e);
                 return EVIDENCE_NOTHING;
         }
         if (now_us < due_us) {
-                forget(e);
+                clear_request(e);
                 e->deadline_us = due_us;
                 return EVIDENCE_NOTHING;
         }
@@ -112,7 +112,7 @@ enum evidence_do evidence_step(struct evidence *e, const struct health *h, const
                 e->fit_us = now_us;
         if (now_us >= e->fit_us + e->params.gather_us || all_answered(e, x, now_us)) {
                 *ret_succ = s->id;
-                forget(e);
+                clear_request(e);
                 return EVIDENCE_GIVE_UP;
         }
         if (e->fit_us + e->params.gather_us < e->deadline_us)

@@ -1,24 +1,23 @@
-/* Which of the masters' clocks is wrong.
+/* Detection of the master whose clock is wrong.
  *
- * Two things are compared: the masters' ideas of the time (system clock + correction), which tell a lying
- * time source, and the system clocks themselves, which tell one that was set wrongly, though its chronyd
- * knows better. */
+ * Two values are compared. The corrected times (system clock + correction) reveal a faulty time source.
+ * The raw system clocks reveal a clock that was set wrongly, although its chronyd knows the right time. */
 #include "agent/health/evidence.h"
 #include "agent/util/macros.h"
 #include <math.h>
 
 enum { COMPARABLE = 3, BETTER_FACTOR = 2 };
 
-/* How far the others' values are from ours, which is 0. */
+/* The sorted offsets of the other masters' values from ours, which is 0. */
 struct series {
-        size_t n; /* ours included */
+        size_t n; /* including ours */
         double offset[EXCHANGE_PEERS + 1], error[EXCHANGE_PEERS + 1];
 };
-enum kinship {
+enum agreement {
         NO_MAJORITY,
         WITH_MAJORITY,
-        NEAR_MAJORITY, /* by more than half of the limit */
-        ODD,
+        NEAR_MAJORITY, /* off by more than half the limit */
+        OUTLIER,
 };
 
 static bool has_source(const struct evidence_clock *c) {
@@ -28,7 +27,7 @@ static bool has_source(const struct evidence_clock *c) {
 static void add(struct series *s, double offset, double error) {
         size_t at = s->n++;
 
-        for (; at > 0 && s->offset[at - 1] > offset; at--) { /* sorted */
+        for (; at > 0 && s->offset[at - 1] > offset; at--) { /* insertion sort */
                 s->offset[at] = s->offset[at - 1];
                 s->error[at] = s->error[at - 1];
         }
@@ -36,8 +35,8 @@ static void add(struct series *s, double offset, double error) {
         s->error[at] = error;
 }
 
-/* A majority lies within the limit of the median; we do, or we do not. */
-static enum kinship kinship(const struct series *s, double limit_s, double *ret_distance) {
+/* Checks whether a majority is within the limit of the median, and whether this node belongs to it. */
+static enum agreement agreement(const struct series *s, double limit_s, double *ret_distance) {
         double median = s->offset[s->n / 2], error = s->error[s->n / 2];
         size_t near = 0;
 
@@ -47,42 +46,43 @@ static enum kinship kinship(const struct series *s, double limit_s, double *ret_
         if (s->n < COMPARABLE || 2 * near <= s->n)
                 return NO_MAJORITY;
         if (fabs(median) - error > limit_s)
-                return ODD;
+                return OUTLIER;
         return fabs(median) - error > limit_s / 2 ? NEAR_MAJORITY : WITH_MAJORITY;
 }
 
-/* Both series; the worse one is returned, with the distance in it. */
-static enum kinship compare(const struct evidence_clock *own, const struct evidence_clock *peers, size_t n,
-                            double limit_s, double *ret_distance) {
-        struct series ideas = { .n = 0 }, systems = { .n = 0 };
-        enum kinship a, b;
+/* Compares both series. Returns the worse result and its distance from the median. */
+static enum agreement compare(const struct evidence_clock *own, const struct evidence_clock *peers, size_t n,
+                              double limit_s, double *ret_distance) {
+        struct series corrected = { .n = 0 }, systems = { .n = 0 };
+        enum agreement a, b;
         double d;
 
         if (!has_source(own))
                 return NO_MAJORITY;
-        add(&ideas, 0, 0);
+        add(&corrected, 0, 0);
         add(&systems, 0, 0);
         for (size_t i = 0; i < n; i++)
                 if (has_source(&peers[i]) && peers[i].compared) {
-                        add(&ideas, peers[i].offset_s, peers[i].error_s);
+                        add(&corrected, peers[i].offset_s, peers[i].error_s);
                         add(&systems, peers[i].system_s, peers[i].error_s);
                 }
-        a = kinship(&ideas, limit_s, ret_distance);
-        b = kinship(&systems, limit_s, &d);
+        a = agreement(&corrected, limit_s, ret_distance);
+        b = agreement(&systems, limit_s, &d);
         if (b > a)
                 *ret_distance = d;
-        if (a != ODD && b != ODD && (a == NO_MAJORITY || b == NO_MAJORITY))
+        if (a != OUTLIER && b != OUTLIER && (a == NO_MAJORITY || b == NO_MAJORITY))
                 return NO_MAJORITY;
         return b > a ? b : a;
 }
 
-/* By how much a clock may be off. */
+/* Returns the error bound of a clock. */
 static double bound(const struct evidence_clock *c) {
         return fabs(c->correction_s) + c->distance_s;
 }
 
-/* Would the address be better off at this peer, given our fault? Where all drift together, a slightly longer
- * way to the source makes one of them the first beyond the limit, and nobody better. */
+/* Returns true if this peer would be a better VIP owner, given the local fault. If all clocks drift
+ * together, a slightly longer path to the time source makes one master exceed the limit first, although no
+ * other master is really better. */
 static bool is_better(const struct evidence_clock *own, const struct evidence_clock *p, double limit_s) {
         if (p->verdict != CLOCK_GOOD)
                 return false;
@@ -99,11 +99,11 @@ static bool any_better(const struct evidence_clock *own, const struct evidence_c
         for (size_t i = 0; i < n; i++)
                 if (is_better(own, &peers[i], limit_s))
                         return true;
-        return n == 0; /* alone, the own judgement counts */
+        return n == 0; /* without peers, the local verdict applies */
 }
 
-static void describe_odd(double distance_s, double limit_s, char detail[HEALTH_REASON]) {
-        snprintf(detail, HEALTH_REASON, "odd one out, %.3f s %s the other masters' clocks, limit %.3f s",
+static void describe_outlier(double distance_s, double limit_s, char detail[HEALTH_REASON]) {
+        snprintf(detail, HEALTH_REASON, "%.3f s %s the other masters' clocks (limit %.3f s)",
                  fabs(distance_s), distance_s > 0 ? "behind" : "ahead of", limit_s);
 }
 
@@ -113,20 +113,21 @@ enum health_outcome evidence_clock(const struct evidence_clock *own, const struc
         enum health_outcome outcome = r->outcome;
         bool fault = outcome > HEALTH_MARGINAL, known;
         double distance_s = 0;
-        enum kinship k = compare(own, peers, n, limit_s, &distance_s);
+        enum agreement k = compare(own, peers, n, limit_s, &distance_s);
 
-        if (k == ODD) {
-                describe_odd(distance_s, limit_s, detail);
+        if (k == OUTLIER) {
+                describe_outlier(distance_s, limit_s, detail);
                 return HEALTH_OFFSET;
         }
         snprintf(detail, HEALTH_REASON, "%.200s", r->detail);
-        /* Two witnesses against us, chronyd and the majority: neither's error has to be allowed for. Who all
-         * follow one wrong source differ by less than half, whatever the phase of their polls. */
+        /* Both chronyd and the majority indicate a local fault, so no error margin is needed. Masters that
+         * all follow the same wrong source differ by less than half the limit, regardless of when they
+         * poll. */
         known = k != NO_MAJORITY && fabs(own->correction_s) > limit_s;
         if (fault && known && fabs(distance_s) > limit_s / 2)
                 return outcome;
         if (fault && (known || !any_better(own, peers, n, limit_s))) {
-                snprintf(detail, HEALTH_REASON, "%.160s; no other master's is better", r->detail);
+                snprintf(detail, HEALTH_REASON, "%.160s; no other master has a better clock", r->detail);
                 outcome = HEALTH_OK;
         }
         return outcome == HEALTH_OK && k == NEAR_MAJORITY ? HEALTH_MARGINAL : outcome;

@@ -38,7 +38,7 @@ const struct exchange_peer *exchange_find(const struct exchange *x, uint64_t id)
         return NULL;
 }
 
-/* One that was never heard gets a place, if there is any left. */
+/* Returns the entry of a peer. Adds one for a new peer if the table has room. */
 static struct exchange_peer *peer_of(struct exchange *x, uint64_t id) {
         struct exchange_peer *p = (struct exchange_peer *)exchange_find(x, id);
 
@@ -74,8 +74,7 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
         x->sent_correction_ns = now.correction_ns;
         x->sent_us = now.us;
         send_message(x, 0, &m);
-        if (own->upkeep) /* a message of its own: the first release drops reports with flags that it does not
-                            know */
+        if (own->upkeep) /* a separate message: older releases drop reports with unknown flags */
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_UPKEEP });
         if (own->space.size)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
@@ -103,22 +102,22 @@ static void on_report(struct exchange *x, struct exchange_peer *p, const struct 
         }
 }
 
-/* How far the two clocks are apart. The way there and back is taken from the monotonic clock; where our own
- * clock says otherwise, it was set meanwhile, and the sample is worth nothing. Not from what reports carry: a
- * question and its answer at once are off by half of the way at most, whatever the queues, and between two
- * reports both clocks may drift. */
+/* Computes the offset between the two clocks. The round-trip time comes from the monotonic clock. If the
+ * wall clock disagrees with it, the wall clock was stepped in the meantime, and the sample is discarded.
+ * The timestamps in reports alone would not do, because both clocks may drift between two reports. With an
+ * immediate echo, the error is at most half the round-trip time, regardless of queuing. */
 static void on_echo(const struct exchange *x, struct exchange_peer *p, const struct exchange_message *m,
                     struct exchange_now now) {
-        int64_t went_ns = now.clock_ns - x->sent_ns, stayed_ns = m->echo.t3 - m->echo.t2;
-        uint64_t passed_us = now.us - x->sent_us;
-        int64_t passed_ns = (int64_t)passed_us * 1000, step_ns = went_ns - passed_ns;
+        int64_t wall_elapsed_ns = now.clock_ns - x->sent_ns, peer_delay_ns = m->echo.t3 - m->echo.t2;
+        uint64_t elapsed_us = now.us - x->sent_us;
+        int64_t elapsed_ns = (int64_t)elapsed_us * 1000, step_ns = wall_elapsed_ns - elapsed_ns;
 
-        if (m->echo.t1 != x->sent_ns || passed_us > DELAY_MAX_US || stayed_ns < 0 || stayed_ns > passed_ns ||
-            step_ns > STEP_MAX_NS || step_ns < -STEP_MAX_NS)
+        if (m->echo.t1 != x->sent_ns || elapsed_us > DELAY_MAX_US || peer_delay_ns < 0 ||
+            peer_delay_ns > elapsed_ns || step_ns > STEP_MAX_NS || step_ns < -STEP_MAX_NS)
                 return;
         p->offset_s = ((double)(m->echo.t2 - m->echo.t1) + (double)(m->echo.t3 - now.clock_ns)) / 2e9;
         p->system_s = p->offset_s - (double)(m->echo.correction_ns - x->sent_correction_ns) / 1e9;
-        p->error_s = (double)(passed_ns - stayed_ns) / 2e9;
+        p->error_s = (double)(elapsed_ns - peer_delay_ns) / 2e9;
         p->compared = true;
         p->compared_us = now.us;
 }

@@ -3,9 +3,9 @@
 #include "vrrp/protocol/bytes.h"
 
 enum { TEXT_MAX = EXCHANGE_REASON - 1, GROUPS_SIZE = EXCHANGE_GROUPS / 8, CLOCK_BITS = 62 };
-enum { FLAG_STANDBY = 1, FLAG_WITNESS = 2, CHECK_FRESH = 1, CHECK_REST = 15 /* what follows its number */ };
+enum { FLAG_STANDBY = 1, FLAG_WITNESS = 2, CHECK_FRESH = 1, CHECK_REST = 15 /* bytes after the ID */ };
 
-/* --- written --------------------------------------------------------------------------------------- */
+/* --- encoding -------------------------------------------------------------------------------------- */
 
 static void put_checks(struct vrrp_writer *w, const struct exchange_report *r) {
         unsigned n = 0;
@@ -94,9 +94,9 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
         return w.bad ? 0 : size - w.left;
 }
 
-/* --- read ------------------------------------------------------------------------------------------ */
+/* --- decoding -------------------------------------------------------------------------------------- */
 
-/* One of a later release counts as `other`. */
+/* Reads an enum value. Returns `other` for a value from a newer release. */
 static unsigned take_known(struct vrrp_reader *r, unsigned end, unsigned other) {
         unsigned v = vrrp_read_u8(r);
 
@@ -107,7 +107,7 @@ static enum vrrp_class take_class(struct vrrp_reader *r) {
         return (enum vrrp_class)take_known(r, VRRP_FAILED + 1, VRRP_FAILED);
 }
 
-/* A moment or a difference of moments: so far from the ends that sums do not overflow. */
+/* Reads a timestamp or a time difference. Its range is limited so that sums cannot overflow. */
 static int64_t take_ns(struct vrrp_reader *r) {
         int64_t v = (int64_t)vrrp_read_u64(r), end = (int64_t)1 << CLOCK_BITS;
 
@@ -138,7 +138,7 @@ static void take_checks(struct vrrp_reader *r, struct exchange_report *report) {
         for (unsigned k = 0; k < n && !r->bad; k++) {
                 unsigned i = vrrp_read_u8(r);
 
-                r->bad = r->bad || i < least; /* each once, in order */
+                r->bad = r->bad || i < least; /* each check once, in ascending order */
                 least = i + 1;
                 if (i < HEALTH_CHECKS)
                         take_check(r, &report->check[i]);
@@ -155,7 +155,7 @@ static void take_text(struct vrrp_reader *r, char out[EXCHANGE_REASON]) {
                 out[i] = p[i] < ' ' || p[i] > '~' ? '?' : (char)p[i];
 }
 
-/* Of more keys than are known here the newest counts, which stands last. */
+/* Reads the accepted key IDs. If there are more than VRRP_KEYS, the newest one, which is last, is kept. */
 static void take_keys(struct vrrp_reader *r, struct exchange_report *report) {
         size_t n = vrrp_read_u8(r);
 
@@ -185,7 +185,7 @@ static void take_report(struct vrrp_reader *r, struct exchange_report *report) {
         take_text(r, report->reason);
 }
 
-/* Questions and their answers have a nonce; a report may be either. */
+/* Checks the nonce. Requests and replies must have one, other messages must not, and a report may. */
 static bool nonce_fits(const struct exchange_message *m) {
         bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP || m->type == EXCHANGE_SPACE;
 

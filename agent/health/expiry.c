@@ -28,9 +28,9 @@ int expiry_write(const struct pki_params *p, struct error *e) {
         if (!text)
                 return error_memory(e);
         if (snprintf(path, sizeof path, "%s%s", p->root, EXPIRY_FILE) >= (int)sizeof path)
-                return error_errno(e, -ENAMETOOLONG, p->root, "is too long a path");
+                return error_errno(e, -ENAMETOOLONG, p->root, "invalid root directory");
         r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, path, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the certificate expiry dates") : 0;
 }
 
 static int read_one(const json_t *o, struct expiry_one *ret) {
@@ -89,11 +89,11 @@ static void when_text(time_t ends, time_t now, char out[48]) {
         if (!ends)
                 snprintf(out, 48, "cannot be read");
         else if (ends < now)
-                snprintf(out, 48, "has ended");
+                snprintf(out, 48, "has expired");
         else if (days == 0)
-                snprintf(out, 48, "ends within a day");
+                snprintf(out, 48, "expires within a day");
         else
-                snprintf(out, 48, "ends in %lld day%s", (long long)days, days == 1 ? "" : "s");
+                snprintf(out, 48, "expires in %lld day%s", (long long)days, days == 1 ? "" : "s");
 }
 
 bool expiry_soon(const struct expiry *x, time_t now, time_t within_s, long *ret_days, char out[EXPIRY_TEXT]) {
@@ -110,9 +110,9 @@ bool expiry_soon(const struct expiry *x, time_t now, time_t within_s, long *ret_
                 return false;
         *ret_days = (long)((first->ends - now) / DAY_S - (first->ends < now));
         if (soon > 1)
-                snprintf(others, sizeof others, "; %zu other%s soon, too", soon - 1,
-                         soon == 2 ? " ends" : "s end");
+                snprintf(others, sizeof others, "; %zu other%s soon", soon - 1,
+                         soon == 2 ? " also expires" : "s also expire");
         when_text(first->ends, now, when);
-        snprintf(out, EXPIRY_TEXT, "the certificate %s %s%s", first->name, when, others);
+        snprintf(out, EXPIRY_TEXT, "certificate %s %s%s", first->name, when, others);
         return true;
 }

@@ -1,10 +1,11 @@
-/* When the certificates of this machine end, for the agent: its user can read neither the kubeconfigs nor
- * what the kubelet has. So root writes the ends, which are no secret, into a file for everybody, at each
- * boot, daily and after each renewal. What others renew, as `kubeadm certs renew` does, is in it within a
- * day.
+/* The expiry dates of this machine's certificates, for the agent. The agent's user can read neither the
+ * kubeconfigs nor the kubelet's certificates. Root therefore writes the dates, which are not secret, to a
+ * world-readable file: at boot, daily and after each renewal. Renewals by other tools, such as `kubeadm
+ * certs renew`, appear within a day.
  *
- * The file is in memory (/run): reading it waits for no disk. It is a JSON object,
- * {"written": SECONDS, "certificates": [{"name": "apiserver", "ends": SECONDS}]}, since 1970 and in UTC. */
+ * The file is on a tmpfs (/run), so reading it never waits for a disk. It is a JSON object, with times in
+ * seconds since 1970 (UTC):
+ * {"written": SECONDS, "certificates": [{"name": "apiserver", "ends": SECONDS}]} */
 #ifndef AGENT_HEALTH_EXPIRY_H
 #define AGENT_HEALTH_EXPIRY_H
 
@@ -17,26 +18,29 @@ enum { EXPIRY_MAX = 32, EXPIRY_NAME = 32, EXPIRY_TEXT = 200 };
 struct expiry {
         time_t written;
         struct expiry_one {
-                char name[EXPIRY_NAME]; /* of struct pki_leaf */
-                time_t ends;            /* 0: it is there and cannot be read */
+                char name[EXPIRY_NAME]; /* as in struct pki_leaf */
+                time_t ends;            /* 0: the certificate exists but is unreadable */
         } v[EXPIRY_MAX];
         size_t n;
 };
 
-/* What pki_leaf_at() finds, without what is missing, below p->root: one that cannot be read keeps no other
- * out. p->now is the time. 0 or negative errno with *e. */
+/* Writes the file below p->root, with every existing certificate that pki_leaf_at() finds. An unreadable
+ * certificate does not exclude the others. p->now is the current time. Returns 0, or a negative errno with
+ * *e. */
 int expiry_write(const struct pki_params *p, struct error *e);
 
-/* Overwrites *ret; n is 0 after an error. 0; -ENOENT: not written since the boot; -EBADMSG: it is no such
- * file; -EPROTO: of a later release's format; other negative errno. */
+/* Reads the file into *ret; ret->n is 0 after an error. Returns 0, -ENOENT if the file has not been
+ * written since boot, -EBADMSG if it is malformed, -EPROTO if its format is from a newer release, or
+ * another negative errno. */
 int expiry_read(const char *path, struct expiry *ret);
 
-/* From when on an end is told: 30 days before, or a twelfth of a life (0: a year) that is shorter than one.
- * By then all have been renewed where nothing is wrong. */
+/* Returns how long before its expiry a certificate is reported: 30 days, or one twelfth of the lifetime if
+ * that is shorter. `life_s` 0 means one year. Normally, all certificates have been renewed by then. */
 time_t expiry_notice_s(unsigned life_s);
 
-/* What is to be told of those that end within so many seconds: "the certificate apiserver ends in 12 days; 3
- * others end soon, too". *ret_days: until the first one ends, below 0 when it has. False: none does. Pure. */
+/* Describes the certificates that expire within `within_s`, for example "certificate apiserver expires in
+ * 12 days; 3 others also expire soon". Sets *ret_days to the days until the first expiry, negative if it
+ * has passed. Returns false if there are none. Pure. */
 bool expiry_soon(const struct expiry *x, time_t now, time_t within_s, long *ret_days, char out[EXPIRY_TEXT]);
 
 #endif

@@ -10,8 +10,8 @@ enum { LIFETIME_S = 60, CA_CACHE_S = 60, TIMER_ACCURACY_US = 1, MIN_TIMEOUT_MS =
 DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
 DEFINE_CLEANUP(CURLU *, curl_url_cleanup)
 
-/* Who answers without end must not keep the loop, and with its priority the processor, busy until the
- * time-out. */
+/* An endless response must not keep the loop, and through its real-time priority the CPU, busy until the
+ * timeout. */
 enum { DROPPED_MAX = 4 << 20 };
 
 struct http {
@@ -28,11 +28,11 @@ struct http_call {
         size_t max_body, size, dropped;
         char *body;
         bool hold;
-        sd_event_source *closed; /* of a held connection */
+        sd_event_source *closed; /* watches a held connection */
         char error[CURL_ERROR_SIZE];
 };
 
-/* Without brackets: "[::1]" is how URLs write it. */
+/* Returns true if `host` is an IP address. URLs write IPv6 addresses in brackets, as in "[::1]". */
 static bool is_address(char *host) {
         struct in6_addr a;
         size_t n = strlen(host);
@@ -79,7 +79,7 @@ static enum http_failure classify(const struct http_call *c, CURLcode code) {
         return is_local_file_error(code) ? HTTP_LOCAL_FILES : HTTP_BROKEN;
 }
 
-/* Tell the owner and free the call. */
+/* Invokes the callback and frees the call. */
 static void finish(struct http_call *c, CURLcode code) {
         struct http_result r = { .failure = classify(c, code), .size = c->size };
         http_done_fn done = c->done;
@@ -90,7 +90,7 @@ static void finish(struct http_call *c, CURLcode code) {
         r.status = (unsigned)status;
         r.body = c->body;
         r.error = code == CURLE_OK           ? ""
-                  : c->dropped > DROPPED_MAX ? "the answer has no end"
+                  : c->dropped > DROPPED_MAX ? "response is too large"
                   : *c->error                ? c->error
                                              : curl_easy_strerror(code);
         done(userdata, &r);
@@ -106,7 +106,8 @@ static int on_held_readable(sd_event_source *s, int fd, uint32_t events, void *u
         (void)s;
         (void)fd;
         (void)events;
-        /* Session tickets and the like make the socket readable, too: only the end of the stream counts. */
+        /* Session tickets and similar data also make the socket readable. Only the end of the stream
+         * matters. */
         do
                 code = curl_easy_recv(c->easy, scrap, sizeof scrap, &n);
         while (code == CURLE_OK && n > 0);
@@ -128,7 +129,7 @@ static void reap(struct http *h) {
         int left;
 
         while ((m = curl_multi_info_read(h->multi, &left))) {
-                CURLcode code = m->data.result; /* m is gone after the call's end */
+                CURLcode code = m->data.result; /* finishing the call invalidates m */
                 struct http_call *c = NULL;
 
                 if (m->msg != CURLMSG_DONE)
@@ -161,7 +162,8 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-/* curl wants (or no longer wants) to hear of a socket; `socketp` is the source given to it before. */
+/* Starts, changes or stops watching a socket for curl. `socketp` is the event source assigned to it
+ * earlier. */
 static int socket_wanted(CURL *easy, curl_socket_t fd, int what, void *userdata, void *socketp) {
         struct http *h = userdata;
         sd_event_source *s = socketp;
@@ -229,10 +231,10 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
                 keep = got;
         c->dropped += got - keep;
         if (c->dropped > DROPPED_MAX)
-                return 0; /* ends the call */
+                return 0; /* aborts the call */
         body = realloc(c->body, c->size + keep + 1);
         if (!body)
-                return 0; /* ends the call as broken */
+                return 0; /* aborts the call with HTTP_BROKEN */
         c->body = body;
         memcpy(c->body + c->size, data, keep);
         c->size += keep;

@@ -84,7 +84,7 @@ void kubelet_probe_send(const struct pod_probe *p, unsigned timeout_ms, struct k
         clean_blank(ret->why);
 }
 
-/* Tells a probe of the wrong address from an API server that is down. */
+/* Distinguishes a probe of the wrong address from an API server that is down. */
 static bool is_listening(const struct static_pod *pod, const char *node_ip) {
         const char *port = static_pod_flag(pod, "secure-port");
         struct kubelet_probe_result r;

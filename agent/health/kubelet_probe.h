@@ -13,7 +13,7 @@
 
 enum kubelet_probe_outcome {
         KUBELET_PROBE_OK,
-        KUBELET_PROBE_NOT_READY,   /* a timeout, HTTP 429 or 5xx: this may pass */
+        KUBELET_PROBE_NOT_READY,   /* a timeout, HTTP 429 or 5xx: may be temporary */
         KUBELET_PROBE_UNREACHABLE, /* no connection or no TLS handshake */
         KUBELET_PROBE_REJECTED,    /* any other HTTP 4xx, or a probe that cannot be sent */
 };

@@ -4,7 +4,7 @@
 
 #define NS_PER_S 1e9
 
-/* Our own idea of the time. */
+/* Returns the corrected local time. */
 static struct exchange_now now_of(const struct health_node *n, struct health_when w) {
         return (struct exchange_now){ .us = w.us,
                                       .clock_ns = w.system_ns + n->clock.correction_ns,
@@ -56,7 +56,7 @@ static struct exchange_report report_of(const struct health_node *n, uint64_t no
         return r;
 }
 
-/* Worth telling at once; numbers that change with every probe are not. */
+/* Returns true if a change must be reported immediately. Ignores values that change with every probe. */
 static bool differs(const struct exchange_report *a, const struct exchange_report *b) {
         if (a->class != b->class || a->judged != b->judged || a->standby != b->standby ||
             a->upkeep != b->upkeep || a->priority != b->priority || a->gen != b->gen ||
@@ -70,7 +70,7 @@ static bool differs(const struct exchange_report *a, const struct exchange_repor
         return false;
 }
 
-static void tell(struct health_node *n, struct health_when when) {
+static void send_report(struct health_node *n, struct health_when when) {
         struct exchange_report r = report_of(n, when.us);
 
         if (when.us < n->report_us && !n->exchange.owes && !differs(&r, &n->told))
@@ -89,7 +89,7 @@ static void give_up(struct health_node *n, uint64_t succ) {
         n->ops.give_up(n->userdata, 0, succ, n->health->reason);
 }
 
-static void weigh(struct health_node *n, struct health_when when) {
+static void apply_evidence(struct health_node *n, struct health_when when) {
         enum evidence_do what;
         uint64_t succ = 0;
 
@@ -102,14 +102,14 @@ static void weigh(struct health_node *n, struct health_when when) {
         }
 }
 
-/* After every event: what follows from it, told and timed. */
-static void settle(struct health_node *n, enum vrrp_class from, bool changed, struct health_when when) {
+/* Runs after every event: acts on its consequences, reports to the peers, and sets the next deadline. */
+static void after_event(struct health_node *n, enum vrrp_class from, bool changed, struct health_when when) {
         if (changed)
                 n->ops.published(n->userdata, from, n->health->published, n->health->reason);
         n->deadline_us = VRRP_NEVER;
         if (n->joined) {
-                weigh(n, when);
-                tell(n, when);
+                apply_evidence(n, when);
+                send_report(n, when);
                 n->deadline_us =
                         n->report_us < n->evidence.deadline_us ? n->report_us : n->evidence.deadline_us;
         }
@@ -138,7 +138,7 @@ static void on_measure(void *userdata, unsigned checks) {
         n->ops.probe(n->userdata, checks);
 }
 
-/* Forced: anybody who was ever heard. */
+/* Selects the target of a move. A forced move accepts any named peer that has ever sent a message. */
 static const struct exchange_peer *move_target(const struct health_node *n, uint64_t member, bool force,
                                                uint64_t now_us) {
         const struct exchange_peer *p;
@@ -187,10 +187,11 @@ void health_node_join(struct health_node *n, uint64_t id, uint64_t seed, const s
         evidence_init(&n->evidence, p);
         n->joined = true;
         n->report_us = when.us;
-        settle(n, from, health_gate(n->health, owns_any(n->self.owns), when.us), when);
+        after_event(n, from, health_gate(n->health, owns_any(n->self.owns), when.us), when);
 }
 
-/* Root distance is what the error bound says beyond the correction; without a source there is no bound. */
+/* The root distance is the error bound minus the correction. Without a time source, the error is
+ * unbounded. */
 void health_node_clock(struct health_node *n, const struct clock_state *s) {
         bool bound = s->verdict == CLOCK_GOOD || s->verdict == CLOCK_OFFSET;
         double distance_s = s->error_bound - fabs(s->correction), us = distance_s * 1e6;
@@ -234,10 +235,11 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
 
                 exchange_measured(&n->exchange, c, r->started_us, &own, now_of(n, when));
         }
-        settle(n, from, changed, when);
+        after_event(n, from, changed, when);
 }
 
-/* The address came or went because of health: given up in bad health, or taken from one in worse. */
+/* Returns true if the VIP moved for health reasons: this node released it while unhealthy, or took it over
+ * from a less healthy node. */
 static bool is_health_move(const struct health_node *n, bool had, bool has, uint64_t now_us) {
         if (had && !has)
                 return n->health->published != VRRP_HEALTHY;
@@ -261,7 +263,7 @@ void health_node_self(struct health_node *n, const struct health_self *self, str
                         health_moved(n->health, when.us);
                 changed = health_gate(n->health, has, when.us);
         }
-        settle(n, from, changed, when);
+        after_event(n, from, changed, when);
 }
 
 void health_node_list(struct health_node *n, const struct vrrp_list *list) {
@@ -273,7 +275,7 @@ void health_node_proven(struct health_node *n, uint64_t id, struct health_when w
         if (!n->joined)
                 return;
         exchange_proven(&n->exchange, id);
-        settle(n, n->health->published, false, when);
+        after_event(n, n->health->published, false, when);
 }
 
 void health_node_receive(struct health_node *n, uint64_t src, const uint8_t *body, size_t size,
@@ -281,13 +283,13 @@ void health_node_receive(struct health_node *n, uint64_t src, const uint8_t *bod
         if (!n->joined)
                 return;
         exchange_receive(&n->exchange, src, body, size, now_of(n, when));
-        settle(n, n->health->published, false, when);
+        after_event(n, n->health->published, false, when);
 }
 
 void health_node_tick(struct health_node *n, struct health_when when) {
         enum vrrp_class from = n->health->published;
 
-        settle(n, from, health_tick(n->health, when.us), when);
+        after_event(n, from, health_tick(n->health, when.us), when);
 }
 
 uint64_t health_node_move(struct health_node *n, uint32_t group, uint64_t member, bool force,

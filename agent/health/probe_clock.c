@@ -4,7 +4,7 @@
 #include <sys/epoll.h>
 #include <time.h>
 
-enum { PATIENCE_US = 500000, ACCURACY_US = 1000 };
+enum { TIMEOUT_US = 500000, ACCURACY_US = 1000 };
 
 struct clock_probe {
         struct probe_env env;
@@ -72,21 +72,21 @@ static int on_reply(sd_event_source *s, int fd, uint32_t events, void *userdata)
         return 0;
 }
 
-static int on_late(sd_event_source *s, uint64_t usec, void *userdata) {
+static int on_timeout(sd_event_source *s, uint64_t usec, void *userdata) {
         (void)s;
         (void)usec;
         ask_kernel(userdata);
         return 0;
 }
 
-/* An answer to the question before has another sequence number and no longer counts. */
+/* A reply to the previous request has a different sequence number and is ignored. */
 void clock_probe_now(struct clock_probe *p) {
         p->started_us = now_us();
         if (chrony_send(p->fd, 0, &p->sequence) < 0) {
-                ask_kernel(p); /* ECONNREFUSED of the last time: nobody is there */
+                ask_kernel(p); /* ECONNREFUSED from the last request: chronyd is not listening */
                 return;
         }
-        sd_event_source_set_time_relative(p->late, PATIENCE_US);
+        sd_event_source_set_time_relative(p->late, TIMEOUT_US);
         sd_event_source_set_enabled(p->late, SD_EVENT_ONESHOT);
 }
 
@@ -109,13 +109,13 @@ int clock_probe_new(const struct probe_env *env, uint16_t port, uint32_t interva
         *p = (struct clock_probe){ .env = *env,
                                    .interval_us = interval_us,
                                    .max_offset_s = max_offset_s,
-                                   .state = { .verdict = CLOCK_UNKNOWN, .reason = "not known yet" } };
+                                   .state = { .verdict = CLOCK_UNKNOWN, .reason = "not checked yet" } };
         p->fd = chrony_open(port);
         if (p->fd < 0)
                 return p->fd;
         if ((r = sd_event_add_io(env->loop, &p->io, p->fd, EPOLLIN, on_reply, p)) < 0 ||
-            (r = sd_event_add_time_relative(env->loop, &p->late, CLOCK_MONOTONIC, PATIENCE_US, ACCURACY_US,
-                                            on_late, p)) < 0 ||
+            (r = sd_event_add_time_relative(env->loop, &p->late, CLOCK_MONOTONIC, TIMEOUT_US, ACCURACY_US,
+                                            on_timeout, p)) < 0 ||
             (r = sd_event_source_set_enabled(p->late, SD_EVENT_OFF)) < 0 ||
             (r = sd_event_add_time_relative(env->loop, &p->timer, CLOCK_MONOTONIC, 0, ACCURACY_US, on_timer,
                                             p)) < 0)

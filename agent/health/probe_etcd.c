@@ -12,11 +12,11 @@ struct etcd_probe {
         struct http_request health, metrics;
         sd_event_source *timer;
         struct http_call *call;
-        enum health_outcome outcome; /* of /health, while /metrics is asked */
+        enum health_outcome outcome; /* of /health, kept while /metrics is requested */
         char detail[HEALTH_REASON], no_room[HEALTH_REASON];
         uint64_t metrics_due_us, started_us;
         struct etcd_facts facts;
-        struct etcd_space space; /* counts while the facts are known */
+        struct etcd_space space; /* valid while the facts are known */
 };
 
 static const struct gauge {
@@ -60,7 +60,7 @@ enum health_outcome etcd_health_judge(unsigned status, const char *body, size_t 
         else if (reason && *reason)
                 snprintf(detail, HEALTH_REASON, "not healthy: %.200s", reason);
         else
-                snprintf(detail, HEALTH_REASON, "not healthy (status %u)", status);
+                snprintf(detail, HEALTH_REASON, "not healthy (HTTP %u)", status);
         json_decref(root);
         return good ? HEALTH_OK : HEALTH_ERROR;
 }
@@ -76,9 +76,9 @@ static void report(struct etcd_probe *p) {
 
         if (p->facts.has_leader == ETCD_FLAG_NO && p->outcome != HEALTH_REFUSED) {
                 p->outcome = HEALTH_ERROR;
-                snprintf(p->detail, sizeof p->detail, "has no leader");
+                snprintf(p->detail, sizeof p->detail, "member has no leader");
         }
-        if (*p->no_room) { /* also where etcd has ended of it */
+        if (*p->no_room) { /* also if etcd has exited because of the full disk */
                 p->outcome = p->outcome == HEALTH_OK ? HEALTH_ERROR : p->outcome;
                 memcpy(p->detail, p->no_room, sizeof p->detail);
         }
@@ -115,7 +115,7 @@ static void on_health(void *userdata, const struct http_result *r) {
 
         p->call = NULL;
         judge_health(p, r);
-        /* The gauges tell a missing leader from an alarm; nobody home has none. */
+        /* The gauges distinguish a missing leader from an alarm. Skip them if the member did not respond. */
         if (r->failure == HTTP_ANSWERED && (p->outcome != HEALTH_OK || now_us() >= p->metrics_due_us) &&
             http_get(p->env.http, &p->metrics, on_metrics, p, &p->call) == 0)
                 return;

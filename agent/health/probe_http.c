@@ -4,11 +4,11 @@
 #include "pki/expiry.h"
 #include <errno.h>
 
-enum { AGAIN_US = 10000, AGAIN_MAX = 3, ACCURACY_US = 1, FLIGHTS = 3 };
+enum { RETRY_US = 10000, RETRY_MAX = 3, ACCURACY_US = 1, FLIGHTS = 3 };
 
-struct flight { /* one question that is not answered yet */
+struct flight { /* a request in flight */
         struct http_probe *probe;
-        struct http_call *call; /* NULL: free */
+        struct http_call *call; /* NULL: the slot is free */
         uint64_t started_us;
 };
 struct http_probe {
@@ -20,8 +20,8 @@ struct http_probe {
         sd_event_source *timer;
         struct flight flight[FLIGHTS];
         struct http_call *held;
-        uint64_t started_us; /* of the last question */
-        unsigned again;      /* quick repetitions in a row */
+        uint64_t started_us; /* of the last request */
+        unsigned retries;    /* consecutive quick retries */
 };
 
 static uint64_t now_us(void) {
@@ -42,7 +42,7 @@ static enum health_outcome outcome(const struct http_result *r) {
         case HTTP_TIMEOUT:
                 return HEALTH_TIMEOUT;
         case HTTP_LOCAL_FILES:
-                return HEALTH_UNKNOWN; /* says nothing about the server: before certificates are made */
+                return HEALTH_UNKNOWN; /* says nothing about the server; the certificates may not exist yet */
         case HTTP_BROKEN:
         case HTTP_UNTRUSTED:
                 break;
@@ -50,9 +50,9 @@ static enum health_outcome outcome(const struct http_result *r) {
         return HEALTH_ERROR;
 }
 
-/* Why the API server does not know us, if that is to be seen from here. It is as small a file as the one that
- * each connection reads. */
-static bool describe_ended(const struct http_probe *p, char detail[HEALTH_REASON]) {
+/* Explains a 401 response if the client certificate has expired. This reads the same small file as every
+ * new connection does. */
+static bool describe_expired(const struct http_probe *p, char detail[HEALTH_REASON]) {
         char when[TIME_TEXT_SIZE];
         time_t end;
 
@@ -60,9 +60,7 @@ static bool describe_ended(const struct http_probe *p, char detail[HEALTH_REASON
                 return false;
         time_text((struct timespec){ .tv_sec = end }, when);
         snprintf(detail, HEALTH_REASON,
-                 "the client certificate %.120s ended at %.10s; `triarch certs renew healthcheck-client` "
-                 "renews "
-                 "it",
+                 "client certificate %.120s expired on %.10s. Run `triarch certs renew healthcheck-client`",
                  p->request.cert_file, when);
         return true;
 }
@@ -72,7 +70,7 @@ struct fault {
         int size;
 };
 
-/* A string of JSON, from behind its first quote. */
+/* Returns the length of a JSON string. `s` points just past the opening quote. */
 static int string_size(const char *s) {
         int n = 0;
 
@@ -81,18 +79,19 @@ static int string_size(const char *s) {
         return n;
 }
 
-/* Of an API server's list of checks the first that failed, "[-]etcd failed: ..."; of its Status in JSON on
- * many lines the message; else the first line. Of a list that ends before what failed: nothing. */
+/* Extracts the fault from a response body. For an API server's list of checks, this is the first failed
+ * check ("[-]etcd failed: ..."), or nothing if the list was truncated before it. For a multi-line JSON
+ * Status, it is the message. Otherwise it is the first line. */
 static struct fault first_fault(const char *body) {
         static const char message[] = "\"message\": \"";
-        const char *at = !strncmp(body, "[-]", 3) ? body : strstr(body, "\n[-]"), *said;
+        const char *at = !strncmp(body, "[-]", 3) ? body : strstr(body, "\n[-]"), *found;
 
         if (at)
                 at += *at == '\n';
         else if (!strncmp(body, "[+]", 3))
                 at = "";
-        else if (!strncmp(body, "{\n", 2) && (said = strstr(body, message)))
-                return (struct fault){ said + strlen(message), string_size(said + strlen(message)) };
+        else if (!strncmp(body, "{\n", 2) && (found = strstr(body, message)))
+                return (struct fault){ found + strlen(message), string_size(found + strlen(message)) };
         else
                 at = body;
         return (struct fault){ at, (int)strcspn(at, "\r\n") };
@@ -106,13 +105,13 @@ static void describe(const struct http_probe *p, const struct http_result *r, ch
         else if (r->failure != HTTP_ANSWERED)
                 snprintf(detail, HEALTH_REASON, "%.100s: %.120s", p->request.url, r->error);
         else if (r->status == 200)
-                snprintf(detail, HEALTH_REASON, "answers 200");
-        else if (r->status != 401 || !describe_ended(p, detail))
-                snprintf(detail, HEALTH_REASON, "%.100s answers %u%s%.*s", p->request.url, r->status,
+                snprintf(detail, HEALTH_REASON, "HTTP 200");
+        else if (r->status != 401 || !describe_expired(p, detail))
+                snprintf(detail, HEALTH_REASON, "%.100s returned HTTP %u%s%.*s", p->request.url, r->status,
                          fault.size ? ": " : "", fault.size, fault.text);
 }
 
-/* Forget what was asked before. */
+/* Cancels the requests that started at or before than_us. */
 static void drop_older(struct http_probe *p, uint64_t than_us) {
         for (size_t i = 0; i < FLIGHTS; i++)
                 if (p->flight[i].call && p->flight[i].started_us <= than_us) {
@@ -121,7 +120,7 @@ static void drop_older(struct http_probe *p, uint64_t than_us) {
                 }
 }
 
-/* A free place; NULL: as many as allowed are under way. */
+/* Returns a free slot, or NULL if the maximum number of requests is in flight. */
 static struct flight *free_flight(struct http_probe *p) {
         for (size_t i = 0; i < FLIGHTS; i++)
                 if (!p->flight[i].call)
@@ -136,20 +135,20 @@ static void on_closed(void *userdata, const struct http_result *r) {
 
         p->held = NULL;
         if (r->failure != HTTP_BROKEN && r->failure != HTTP_REFUSED)
-                return; /* could not be opened: the next probe finds out why */
+                return; /* failed to connect; the next probe finds out why */
         drop_older(p, now_us());
-        p->again = 0;
+        p->retries = 0;
         probe(p);
 }
 
-/* When to ask next, now that one question is answered. */
+/* Returns the time of the next request, after a request has completed. */
 static uint64_t next_us(struct http_probe *p, const struct http_result *r, uint64_t t) {
         uint64_t at_us = p->started_us + p->interval_us;
 
         if (r->failure != HTTP_REFUSED && r->failure != HTTP_BROKEN)
-                p->again = 0;
-        else if (p->again++ < AGAIN_MAX)
-                at_us = t + AGAIN_US;
+                p->retries = 0;
+        else if (p->retries++ < RETRY_MAX)
+                at_us = t + RETRY_US;
         return at_us > t ? at_us : t + 1;
 }
 
@@ -168,7 +167,7 @@ static void on_answer(void *userdata, const struct http_result *r) {
         if (r->failure != HTTP_TIMEOUT)
                 drop_older(p, f->started_us);
         if (p->hold && !p->held && r->failure == HTTP_ANSWERED)
-                (void)http_hold(p->env.http, &p->request, on_closed, p, &p->held); /* else after the next */
+                (void)http_hold(p->env.http, &p->request, on_closed, p, &p->held); /* retried later */
         arm(p, next_us(p, r, t));
         describe(p, r, detail);
         p->env.report(p->env.userdata, p->check, &result);
@@ -178,7 +177,7 @@ static void probe(struct http_probe *p) {
         struct flight *f = free_flight(p);
 
         if (!f) {
-                sd_event_source_set_enabled(p->timer, SD_EVENT_OFF); /* the next answer arms it */
+                sd_event_source_set_enabled(p->timer, SD_EVENT_OFF); /* the next result rearms it */
                 return;
         }
         p->started_us = f->started_us = now_us();
@@ -197,7 +196,7 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-/* The oldest question has waited longest and is told by its time-out last: it makes room. */
+/* If all slots are in use, cancels the oldest request to make room. */
 void http_probe_now(struct http_probe *p) {
         struct flight *oldest = &p->flight[0];
 

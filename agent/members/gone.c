@@ -4,7 +4,7 @@
 #include <endian.h>
 #include <errno.h>
 
-enum { JUMP = 1000 }; /* more generations than the lost machines can have made without us */
+enum { JUMP = 1000 }; /* more generations than the lost machines can have created on their own */
 
 static int machine_from_json(const json_t *o, struct gone_machine *m) {
         const struct vrrp_list_member *own;
@@ -97,7 +97,7 @@ int gone_plan(struct gone *g, const struct vrrp_list *last, const struct vrrp_li
                 const struct vrrp_list_member *m = &last->v[i];
 
                 if (vrrp_ip_equal(&m->address, &self->address)) {
-                        ret->v[0].id = m->id; /* an agent that runs cannot take another */
+                        ret->v[0].id = m->id; /* a running agent cannot change its ID */
                         ret->v[0].witness = m->witness;
                         continue;
                 }

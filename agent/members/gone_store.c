@@ -1,4 +1,4 @@
-/* The list `gone` on disk and in etcd. */
+/* Storage of the list of lost machines, on disk and in etcd. */
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_kv.h"
@@ -23,7 +23,7 @@ int gone_load(const char *root, struct gone *ret, struct error *e) {
             (r = file_read(path, ETCD_VALUE_MAX, &text, &size)) == 0)
                 r = gone_parse(text, size, ret);
         if (r < 0 && r != -ENOENT)
-                return error_errno(e, r, TRIARCH_GONE_FILE, "the list of lost machines cannot be read");
+                return error_errno(e, r, TRIARCH_GONE_FILE, "failed to read the list of lost machines");
         return 0;
 }
 
@@ -33,7 +33,7 @@ int gone_store(const char *root, const struct gone *g, struct error *e) {
         int r = text ? root_path(path, root, TRIARCH_GONE_FILE) : -ENOMEM;
 
         if (r < 0 || (r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
-                return error_errno(e, r, TRIARCH_GONE_FILE, "the list of lost machines cannot be written");
+                return error_errno(e, r, TRIARCH_GONE_FILE, "failed to write the list of lost machines");
         return 0;
 }
 
@@ -47,7 +47,9 @@ int gone_read(const struct etcd_client *client, struct gone *ret, uint64_t *ret_
         if (ret_revision)
                 *ret_revision = v.revision;
         if (v.revision > 0 && (r = gone_parse(v.data, v.size, ret)) < 0)
-                error_set(e, EXIT_FAILED, "etcd's %s is no list of lost machines that this version knows",
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s does not contain a list of lost machines that this version of triarch "
+                          "can read",
                           GONE_KEY);
         return r;
 }
@@ -70,7 +72,7 @@ int gone_forget(const struct etcd_client *client, const char *machine, struct er
                 if ((r = gone_write(client, &g, revision, e)) != 0)
                         return r;
         }
-        error_set(e, EXIT_FAILED, "etcd's %s is changed all the time by others", GONE_KEY);
+        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", GONE_KEY);
         return -EAGAIN;
 }
 
@@ -85,7 +87,7 @@ static int take_newer(const char *path, struct vrrp_list *newest, struct error *
 
 int gone_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
                    struct vrrp_list *ret, struct error *e) {
-        CLEANUP(globfree) glob_t copies = { 0 }; /* the agent has one for each interface */
+        CLEANUP(globfree) glob_t copies = { 0 }; /* the agent keeps one per interface */
         char path[PATH_MAX], name[PATH_MAX], pattern[PATH_MAX];
         int r;
 
@@ -103,9 +105,9 @@ int gone_last_list(const char *root, const struct config *c, const struct vrrp_l
 static int own_member(const struct config *c, struct vrrp_list_member *ret, struct error *e) {
         *ret = (struct vrrp_list_member){ 0 };
         if (!c->advertise_address || vrrp_ip_parse(c->advertise_address, &ret->address) < 0)
-                return error_set(e, EXIT_INPUT, "no address of this machine is known");
+                return error_set(e, EXIT_INPUT, "the node IP of this machine is unknown");
         if (getrandom(&ret->id, sizeof ret->id, 0) != sizeof ret->id)
-                return error_set(e, EXIT_FAILED, "there is no randomness for a member's id");
+                return error_set(e, EXIT_FAILED, "failed to generate a random member ID");
         ret->id = ret->id >> 1 | 1; /* neither 0 nor UINT64_MAX */
         snprintf(ret->name, sizeof ret->name, "%.*s", (int)sizeof ret->name - 1, c->node_name);
         return 0;
@@ -119,16 +121,16 @@ int gone_recover(const char *root, const struct config *c, const struct vrrp_lis
         int r;
 
         if (root_has(root, TRIARCH_RETIRED_FILE))
-                return error_file(
-                        e, -EPERM, TRIARCH_RETIRED_FILE,
-                        "this machine is retired: the cluster went on without it. Run `triarch reset` first");
+                return error_file(e, -EPERM, TRIARCH_RETIRED_FILE,
+                                  "this machine is retired because the cluster continued without it. Run "
+                                  "`triarch reset` first");
         if ((r = own_member(c, &self, e)) < 0 || (r = gone_last_list(root, c, other, &last, e)) < 0 ||
             (r = gone_load(root, &g, e)) < 0)
                 return r;
         if ((r = gone_plan(&g, &last, &self, (uint64_t)time(NULL), &list)) < 0 ||
             (r = root_path(path, root, TRIARCH_MEMBERS_FILE)) < 0)
-                return error_errno(e, r, NULL, "the lost machines cannot be listed");
-        /* First: the new list does not say any more who they were. */
+                return error_errno(e, r, NULL, "failed to build the list of lost machines");
+        /* Store the lost machines first, because the new member list no longer names them. */
         if ((r = gone_store(root, &g, e)) < 0)
                 return r;
         return config_by_majority(c) ? members_store(path, &list, e) : 0;

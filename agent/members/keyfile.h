@@ -1,4 +1,5 @@
-/* The file of the sealed transport's keys (vrrp/protocol/keyring.h has its form) and who may read it. */
+/* The reader of the VIP key file, including its permission checks. vrrp/protocol/keyring.h describes the
+ * format. */
 #ifndef AGENT_MEMBERS_KEYFILE_H
 #define AGENT_MEMBERS_KEYFILE_H
 
@@ -7,9 +8,9 @@
 
 enum { KEYFILE_MAX = 16 * 1024 };
 
-/* A regular file of root's or our own that others than its owner and group may neither read nor write, and
- * its group not write. 0; negative errno with *e that names file and line. *ret is wiped by the caller, also
- * after a failure. Blocks as long as the disk does. */
+/* Loads the keys. The file must be a regular file owned by root or the current user, not writable by its
+ * group, and not accessible to others. Returns 0, or a negative errno with *e, which names the file and
+ * line. The caller wipes *ret, even after a failure. May block on the disk. */
 int keyfile_load(const char *path, struct vrrp_keys *ret, struct error *e);
 
 #endif

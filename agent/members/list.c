@@ -38,7 +38,7 @@ static int member_from_json(const json_t *o, struct vrrp_list_member *m, const c
         return 0;
 }
 
-/* `why`: which field it is, for people. */
+/* Size of `why`, a message that names the invalid field. */
 enum { WHY_SIZE = 128 };
 static int read_list(const json_t *o, struct vrrp_list *ret, char why[WHY_SIZE]) {
         struct vrrp_list list = { 0 };
@@ -54,20 +54,20 @@ static int read_list(const json_t *o, struct vrrp_list *ret, char why[WHY_SIZE])
 
         if (r < 0) {
                 snprintf(why, WHY_SIZE,
-                         r == -EPROTO ? "its \"%s\" is of a newer triarch"
-                                      : "\"%.60s\" is missing or not as it must be",
+                         r == -EPROTO ? "\"%s\" was written by a newer version of triarch"
+                                      : "field \"%.60s\" is missing or invalid",
                          bad);
                 return r;
         }
         list.gen = (uint64_t)gen;
         for (; list.n < json_array_size(members); list.n++)
                 if ((r = member_from_json(json_array_get(members, list.n), &list.v[list.n], &bad)) < 0) {
-                        snprintf(why, WHY_SIZE, "members[%zu]: \"%.60s\" is missing or not as it must be",
-                                 list.n, bad);
+                        snprintf(why, WHY_SIZE, "members[%zu]: field \"%.60s\" is missing or invalid", list.n,
+                                 bad);
                         return r;
                 }
         if (vrrp_list_check(&list) < 0) {
-                snprintf(why, WHY_SIZE, "it is empty, or an id or an address is there twice");
+                snprintf(why, WHY_SIZE, "the list is empty or contains a duplicate ID or address");
                 return -EBADMSG;
         }
         *ret = list;
@@ -98,7 +98,7 @@ json_t *members_to_json(const struct vrrp_list *list) {
         return json_pack("{s:I, s:o}", "gen", (json_int_t)list->gen, "members", members);
 }
 
-/* Somebody may have edited it, in a hurry. */
+/* Accepts any spelling, because the operator may have typed the word or edited the list manually. */
 bool members_is(const struct vrrp_list_member *m, const char *word) {
         struct vrrp_ip address;
 
@@ -113,13 +113,13 @@ int members_parse(const char *text, size_t size, const char *path, struct vrrp_l
         int r;
 
         if (!o) {
-                error_at(e, path, (unsigned)where.line, (unsigned)where.column, "this is no JSON: %s",
+                error_at(e, path, (unsigned)where.line, (unsigned)where.column, "invalid JSON: %s",
                          where.text);
                 return -EBADMSG;
         }
         if ((r = read_list(o, ret, why)) == 0)
                 return 0;
-        return error_file(e, r, path, "this is no list of members: %s", why);
+        return error_file(e, r, path, "invalid member list: %s", why);
 }
 
 int members_load(const char *path, struct vrrp_list *ret, struct error *e) {
@@ -130,7 +130,7 @@ int members_load(const char *path, struct vrrp_list *ret, struct error *e) {
         if (r == -ENOENT)
                 return r;
         if (r < 0)
-                return error_errno(e, r, path, "the list of members cannot be read");
+                return error_errno(e, r, path, "failed to read the member list");
         return members_parse(text, size, path, ret, e);
 }
 
@@ -141,7 +141,7 @@ int members_store(const char *path, const struct vrrp_list *list, struct error *
 
         if (text)
                 r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, path, "the list of members cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the member list") : 0;
 }
 
 int members_id_load(const char *path, uint64_t *ret) {
@@ -161,5 +161,5 @@ int members_id_store(const char *path, uint64_t id, struct error *e) {
 
         snprintf(text, sizeof text, "%016llx\n", (unsigned long long)id);
         r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, path, "the member's id cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the member ID") : 0;
 }

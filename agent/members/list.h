@@ -1,6 +1,6 @@
-/* The member list of the virtual address as a file (lease rule 12), TRIARCH_MEMBERS_FILE by the root services
- * and the agent's own copy: {"gen": N, "members": [{"id": 16 hex digits, "name", "address", "witness"}]},
- * read strictly. */
+/* The file format of the VIP's member list (lease rule 12). It is used for TRIARCH_MEMBERS_FILE, which the
+ * root services write, and for the agent's own copy. It is parsed strictly:
+ * {"gen": N, "members": [{"id": 16 hex digits, "name", "address", "witness"}]} */
 #ifndef AGENT_MEMBERS_LIST_H
 #define AGENT_MEMBERS_LIST_H
 
@@ -10,21 +10,24 @@
 
 enum { MEMBERS_FILE_MAX = 16 * 1024 };
 
-/* Pure. A list that vrrp_list_check() refuses is -EBADMSG. NULL: no memory. */
+/* Pure conversions. The first returns -EBADMSG for a list that vrrp_list_check() rejects. The second
+ * returns NULL if it runs out of memory. */
 int members_from_json(const json_t *o, struct vrrp_list *ret);
 json_t *members_to_json(const struct vrrp_list *list);
-/* Is it whom the operator means: its name in any case, or its address in any spelling? */
+/* Returns true if `word` is the member's name, ignoring case, or its address in any notation. */
 bool members_is(const struct vrrp_list_member *m, const char *word);
-/* A file's text; `path` stands for it in messages. */
+/* Parses the text of a file. `path` is only used in messages. */
 int members_parse(const char *text, size_t size, const char *path, struct vrrp_list *ret, struct error *e);
 
-/* -ENOENT without *e: there is no file; -EBADMSG and others with *e. */
+/* Reads the file. Returns -ENOENT without setting *e if it does not exist. Other errors, such as -EBADMSG,
+ * set *e. */
 int members_load(const char *path, struct vrrp_list *ret, struct error *e);
-/* As a whole and on disk when it returns; mode 0644. Blocks as long as the disk does. */
+/* Writes the file atomically and durably, with mode 0644. May block on the disk. */
 int members_store(const char *path, const struct vrrp_list *list, struct error *e);
 
-/* The id with which a machine that joins will be listed: 16 hex digits. With it its agent is ready to vote
- * from the moment on at which the others count it. 0, -ENOENT, -EBADMSG, other negative errno. */
+/* These read and write the ID under which a joining machine will be listed, as 16 hex digits. It lets the
+ * agent vote as soon as the other members count it. They return 0, -ENOENT, -EBADMSG or another negative
+ * errno. */
 int members_id_load(const char *path, uint64_t *ret);
 int members_id_store(const char *path, uint64_t id, struct error *e);
 

@@ -62,12 +62,14 @@ static int read_list(const struct etcd_client *client, struct etcd_members *ret,
         *ret = (struct etcd_members){ 0 };
         *ret_revision = v.revision;
         if (v.revision > 0 && (r = masters_parse(v.data, v.size, ret)) < 0)
-                error_set(e, EXIT_FAILED, "etcd's %s is no list of masters that this version knows",
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s does not contain a list of masters that this version of triarch can "
+                          "read",
                           MASTERS_KEY);
         return r;
 }
 
-/* 1 written, 0 somebody was faster. */
+/* Returns 1 if the list was written, and 0 after a concurrent change. */
 static int write_list(const struct etcd_client *client, const struct etcd_members *m, uint64_t revision,
                       struct error *e) {
         CLEANUP(freep) char *text = NULL;
@@ -89,19 +91,19 @@ static int own_entry(const struct config *c, struct etcd_member *ret, struct err
         char host[CONFIG_HOST_PORT_SIZE];
 
         if (!c->advertise_address)
-                return error_set(e, EXIT_INPUT, "no address of this machine is known");
+                return error_set(e, EXIT_INPUT, "the node IP of this machine is unknown");
         *ret = (struct etcd_member){ 0 };
         snprintf(ret->name, sizeof ret->name, "%s", c->node_name);
         snprintf(ret->peer_url, sizeof ret->peer_url, "https://%s",
                  config_host_port(c->advertise_address, PORT_ETCD_MEMBERS, host));
         if (getrandom(&ret->id, sizeof ret->id, 0) != sizeof ret->id)
-                return error_set(e, EXIT_FAILED, "there is no randomness for a master's id");
+                return error_set(e, EXIT_FAILED, "failed to generate a random master ID");
         ret->id |= 1;                    /* never 0 */
         ret->id &= ~(UINT64_C(1) << 63); /* never UINT64_MAX */
         return 0;
 }
 
-/* Without the entries at that URL or, if it is not NULL, of that name. */
+/* Removes the entries that have this URL or, unless it is NULL, this name. */
 static void drop(struct etcd_members *m, const char *url, const char *name) {
         size_t kept = 0;
 
@@ -119,7 +121,7 @@ static bool has(const struct etcd_members *m, const struct etcd_member *own) {
 }
 
 static int busy(struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd's %s is changed all the time by others", MASTERS_KEY);
+        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", MASTERS_KEY);
         return -EAGAIN;
 }
 
@@ -166,7 +168,11 @@ static int enlist(const struct config *c, const struct etcd_client *client, bool
                         return r;
                 drop(&m, own.peer_url, own.name);
                 if (m.n == ETCD_MAX_MEMBERS)
-                        return error_set(e, EXIT_FAILED, "there are %zu masters already", m.n), -E2BIG;
+                        return error_set(e, EXIT_FAILED,
+                                         "cannot add this master: the cluster already has the maximum of %zu "
+                                         "masters",
+                                         m.n),
+                               -E2BIG;
                 m.v[m.n++] = own;
                 if ((r = write_list(&there, &m, revision, e)) != 0)
                         return r;
@@ -183,7 +189,7 @@ int masters_enlist_first(const char *root, const struct config *c, const struct 
         return enlist(c, client, !root_has(root, TRIARCH_MASTER_ID), e);
 }
 
-/* What another cluster in this etcd would take for its own. */
+/* Deletes the keys that a later cluster in the same etcd would mistake for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
         static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, ETCD_TENANT_OWNER,
                                             MASTERS_KEY };

@@ -1,8 +1,7 @@
-/* Who the masters are. Where etcd runs on them, its members are; an administrator's etcd knows nothing of
- * them, so they keep a list of their own in it (MASTERS_KEY), each entry in the shape of a member: a random
- * id, the node's name, https://ADDRESS:2380 for the peers' URL, no clients' URL. Blocking, as
- * agent/clients/etcd.h.
- */
+/* The list of masters. With stacked etcd, the masters are etcd's members. An external etcd knows nothing
+ * about the masters, so they keep their own list in it (MASTERS_KEY). Each entry looks like an etcd
+ * member: a random ID, the node name, https://ADDRESS:2380 as the peer URL, and no client URL. The
+ * functions block, like those in agent/clients/etcd.h. */
 #ifndef AGENT_MEMBERS_MASTERS_H
 #define AGENT_MEMBERS_MASTERS_H
 
@@ -10,13 +9,14 @@
 
 #define MASTERS_KEY ETCD_TENANT_MASTERS
 
-/* Errors as in agent/clients/etcd.h. */
+/* Lists the masters. Errors are as in agent/clients/etcd.h. */
 int masters_list(const struct config *c, const struct etcd_client *client, struct etcd_members *ret,
                  struct error *e);
-/* This machine into the list of an external etcd, by c's node name and advertised address; an entry of either
- * is of before and goes. Nothing where etcd runs on the masters. 1: it is new there, 0: it was there. */
+/* Adds this machine to the list in an external etcd, with the node name and advertise address from `c`.
+ * Replaces stale entries that have either of them. Does nothing with stacked etcd. Returns 1 if the
+ * machine was added, and 0 if it was already listed. */
 int masters_enlist(const struct config *c, const struct etcd_client *client, struct error *e);
-/* The same for the first master of a new cluster. If other masters are listed, they belong to another
+/* Does the same for the first master of a new cluster. If other masters are listed, they belong to another
  * cluster, and this one gets its own place in etcd (agent/clients/etcd_tenant.h). A machine that has been
  * listed before is not a first master. */
 int masters_enlist_first(const char *root, const struct config *c, const struct etcd_client *client,
@@ -24,15 +24,15 @@ int masters_enlist_first(const char *root, const struct config *c, const struct 
 /* Records, for a listed master, that its cluster occupies the top place. Earlier releases did not. A failure
  * is ignored: the next reconciliation tries again. */
 void masters_note_owner(const struct etcd_client *client);
-/* Out of it, by the address. The last one takes along what triarch has in this etcd. Removes no member of
- * etcd. *ret_left: how many are left. */
+/* Removes this machine from that list, by its address. The last master also deletes triarch's keys from
+ * this etcd. Does not remove any etcd member. Sets *ret_left to the number of remaining masters. */
 int masters_delist(const struct config *c, const struct etcd_client *client, size_t *ret_left,
                    struct error *e);
-/* Another master, out of that list or out of etcd's members. 0 also when it is not there; -EAGAIN: try again.
- */
+/* Removes another master from that list or from etcd's members. Also returns 0 if the master is not
+ * listed. Returns -EAGAIN if the caller should retry. */
 int masters_remove(const struct config *c, const struct etcd_client *client, uint64_t id, struct error *e);
 
-/* Pure. -EBADMSG, -ENOMEM. */
+/* Pure conversions. They return 0, -EBADMSG or -ENOMEM. */
 int masters_parse(const char *text, size_t size, struct etcd_members *ret);
 int masters_render(const struct etcd_members *m, char **ret);
 

@@ -18,9 +18,9 @@ int reconcile_init(struct reconcile *x, const char *root, const struct config *c
 
         *x = (struct reconcile){ .root = root, .config = config, .endpoint_given = endpoint != NULL };
         if (!config->advertise_address || vrrp_ip_parse(config->advertise_address, &x->self) < 0)
-                return error_set(e, EXIT_INPUT, "no address of this machine is known");
+                return error_set(e, EXIT_INPUT, "the node IP of this machine is unknown");
         if (etcd_own(config, root, &x->files, &own) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+                return error_set(e, EXIT_FAILED, "the path of the certificates directory is too long");
         x->client = etcd_client_with(&x->files, endpoint ? endpoint : own, CALL_TIMEOUT_MS);
         x->client.tenant = etcd_tenant_of(config);
         return 0;
@@ -54,12 +54,13 @@ int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct er
         *ret = (struct reconcile_current){ 0 };
         if ((r = etcd_get(&x->client, VIP_ETCD_MEMBERS, &v, e)) < 0)
                 return r;
-        if (x->at == 0) /* what changes during a look may have been missed by it */
+        if (x->at == 0) /* watch from the start of the pass, which may miss later changes */
                 x->at = v.at;
         if (v.revision == 0)
                 return 0;
         if (vip_record_parse(v.data, v.size, &ret->record) < 0) {
-                error_set(e, EXIT_FAILED, "etcd's %s is no list of members that this version knows",
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s does not contain a member list that this version of triarch can read",
                           VIP_ETCD_MEMBERS);
                 return -EBADMSG;
         }
@@ -67,7 +68,7 @@ int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct er
         return 0;
 }
 
-/* 1 written, 0 somebody was faster. */
+/* Returns 1 if the record was written, and 0 after a concurrent change. */
 static int write_record(struct reconcile *x, const struct vip_record *record, uint64_t revision,
                         struct error *e) {
         CLEANUP(freep) char *text = NULL;
@@ -75,7 +76,7 @@ static int write_record(struct reconcile *x, const struct vip_record *record, ui
         int r = vip_record_render(record, &text, &size);
 
         if (r < 0) {
-                return error_errno(e, r, NULL, "the list of members cannot be written");
+                return error_errno(e, r, NULL, "failed to encode the member list");
         }
         return etcd_put_if(&x->client, VIP_ETCD_MEMBERS, revision, text, size, e);
 }
@@ -113,14 +114,16 @@ static int write_seen(struct reconcile *x, uint64_t id, const struct vip_seen *s
         if (revision > 0 && before.gen == seen->gen && before.keys == seen->keys)
                 return 0;
         if ((r = vip_seen_render(seen, &text, &size)) < 0) {
-                return error_errno(e, r, NULL, "what this machine has seen cannot be written");
+                return error_errno(e, r, NULL,
+                                   "failed to encode the member list generation and key revision that this "
+                                   "machine uses");
         }
         seen_key(id, key);
         r = etcd_put_if(&x->client, key, revision, text, size, e);
-        return r < 0 ? r : 0; /* if somebody was faster, it was a second service of this machine */
+        return r < 0 ? r : 0; /* a concurrent writer can only be another service on this machine */
 }
 
-/* How many of these have at least the generation on disk. */
+/* Counts the members in `ids` that have at least generation `gen` on disk. */
 int reconcile_count_seen(struct reconcile *x, const uint64_t *ids, size_t n, uint64_t gen, size_t *ret,
                          struct error *e) {
         struct vip_seen seen;
@@ -136,7 +139,8 @@ int reconcile_count_seen(struct reconcile *x, const uint64_t *ids, size_t n, uin
         return 0;
 }
 
-/* 1.1 D after the last member of the majority was seen; asked again and again, it is over before long. */
+/* Waits 1.1 D after the last member of the majority has confirmed the list. The wait is short, so it can
+ * be repeated on every attempt. */
 static void pause_settling(const struct reconcile *x) {
         uint64_t longest_us = 0, us;
 
@@ -147,7 +151,8 @@ static void pause_settling(const struct reconcile *x) {
         wait_pause((unsigned)((us + 999) / 1000));
 }
 
-/* 1 published, 0 not yet: the others must have the present list first, or somebody was faster. */
+/* Returns 1 if the list was published. Returns 0 if the other members must load the current list first, or
+ * after a concurrent change. */
 int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, const struct vip_record *next,
                       struct error *e) {
         const struct vip_record *present = &now->record;
@@ -157,17 +162,17 @@ int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, 
         if (r < 0)
                 return r;
         if (!vip_record_settled(present, have)) {
-                error_set(
-                        e, EXIT_FAILED,
-                        "only %zu of the %zu members before the last change have its list (generation %llu)",
-                        have, present->n_previous, (unsigned long long)present->list.gen);
+                error_set(e, EXIT_FAILED,
+                          "only %zu of the %zu members from before the last change have loaded the current "
+                          "member list (generation %llu)",
+                          have, present->n_previous, (unsigned long long)present->list.gen);
                 return 0;
         }
         pause_settling(
-                x); /* also for the first change: an agent that has just started does not vote before D */
+                x); /* also for the first change, because a newly started agent does not vote before D */
         r = write_record(x, next, now->revision, e);
         if (r == 0)
-                error_set(e, EXIT_FAILED, "another master changed the list just now");
+                error_set(e, EXIT_FAILED, "another master changed the member list at the same time");
         return r;
 }
 
@@ -177,7 +182,7 @@ static int members_path(const struct reconcile *x, char out[PATH_MAX], struct er
         return error_set(e, EXIT_FAILED, "--root: the path is too long");
 }
 
-/* This machine's own file; gen 0 when there is none. */
+/* Reads this machine's member list file. The generation is 0 if there is none. */
 static int read_file(const struct reconcile *x, struct vrrp_list *ret, struct error *e) {
         char path[PATH_MAX];
         int r = members_path(x, path, e);
@@ -203,12 +208,12 @@ static int write_file(const struct reconcile *x, const struct vrrp_list *list, s
                 return 0;
         if ((r = members_store(path, list, e)) < 0)
                 return r;
-        reconcile_say(x, "the virtual address has %zu member%s now (generation %llu)", list->n,
+        reconcile_say(x, "the VIP member list now has %zu member%s (generation %llu)", list->n,
                       list->n == 1 ? "" : "s", (unsigned long long)list->gen);
         return 0;
 }
 
-/* The list that init made, or one that etcd has lost by going back to a snapshot. */
+/* Copies the local list to etcd if it is newer: after init, or after etcd was restored from a snapshot. */
 static int push_file(struct reconcile *x, const struct etcd_members *members, struct reconcile_current *now,
                      struct error *e) {
         struct vip_record record;
@@ -221,13 +226,14 @@ static int push_file(struct reconcile *x, const struct etcd_members *members, st
         if ((r = write_record(x, &record, now->revision, e)) < 0)
                 return r;
         if (r == 1)
-                reconcile_say(x, "etcd has the list of generation %llu from here now",
+                reconcile_say(x, "copied member list generation %llu from this machine to etcd",
                               (unsigned long long)file.gen);
         return reconcile_read(x, now, e);
 }
 
-/* `members` were listed before `now` was read: who joined in between is in the record alone, as who has gone.
- * So they are listed again when somebody seems to have gone. */
+/* Removes an entry that is no longer a voting etcd member. `members` was listed before `now` was read, so
+ * a master that joined in between appears only in the record, just like one that has left. The members are
+ * therefore listed again before an entry is removed. */
 static int drop_gone(struct reconcile *x, const struct etcd_members *members, struct reconcile_current *now,
                      struct error *e) {
         int gone = vip_record_gone(&now->record, members), r;
@@ -244,12 +250,13 @@ static int drop_gone(struct reconcile *x, const struct etcd_members *members, st
                 return 0;
         if ((r = reconcile_publish(x, now, &next, e)) <= 0)
                 return r < 0 ? r : 1;
-        reconcile_say(x, "%s is no voting member of etcd any more: taken out of the list",
+        reconcile_say(x, "removed %s from the member list because it is no longer a voting etcd member",
                       now->record.list.v[gone].name);
         return reconcile_read(x, now, e);
 }
 
-/* The present list and keys into this machine's files, and that they are there into etcd. */
+/* Writes the current list and keys to this machine's files, and records in etcd that this machine has
+ * them. */
 int reconcile_settle(struct reconcile *x, const struct vip_record *record, struct error *e) {
         struct vip_seen seen = { .gen = record->list.gen };
         int self = vip_record_find(record, &x->self), r, k;
@@ -258,9 +265,9 @@ int reconcile_settle(struct reconcile *x, const struct vip_record *record, struc
         if ((r = write_file(x, &record->list, e)) < 0 ||
             (r = reconcile_agent_gen(x, record->list.gen, &seen.gen, e)) < 0)
                 return r;
-        if (seen.gen > record->list.gen) /* from another master, ahead of etcd's answer */
+        if (seen.gen > record->list.gen) /* another master sent a newer list than etcd returned */
                 seen.gen = record->list.gen;
-        k = reconcile_keys(x, &seen.keys, &why); /* trouble with the keys holds no list up */
+        k = reconcile_keys(x, &seen.keys, &why); /* a key problem must not block the list */
         if (self >= 0 && (r = write_seen(x, record->list.v[self].id, &seen, e)) < 0)
                 return r;
         if (k < 0)
@@ -279,7 +286,7 @@ int reconcile_once(struct reconcile *x, struct error *e) {
             (r = push_file(x, &members, &now, e)) < 0)
                 return r;
         if (now.revision == 0)
-                return 0; /* no list anywhere: the virtual address is not elected by majority */
+                return 0; /* there is no list, so the VIP is not elected by majority */
         if (vip_record_identify(&now.record, &members) &&
             ((r = write_record(x, &now.record, now.revision, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0))
                 return r;
@@ -303,7 +310,7 @@ int reconcile_fetch(struct reconcile *x, struct error *e) {
         if ((r = reconcile_read(x, &now, e)) < 0)
                 return r;
         if (now.revision == 0) {
-                error_set(e, EXIT_FAILED, "etcd has no list of the virtual address's members yet");
+                error_set(e, EXIT_FAILED, "etcd does not have a VIP member list yet");
                 return -ENOENT;
         }
         if ((r = write_file(x, &now.record.list, e)) < 0)

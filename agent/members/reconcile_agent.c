@@ -19,7 +19,8 @@ int reconcile_agent_standby(const struct reconcile *x, struct error *e) {
         return post(x, "/v1/vip/standby", "{\"on\": true, \"force\": true}", e);
 }
 
-/* The lowest of its groups; `none` where no group is elected by majority yet. */
+/* Returns the lowest generation among the agent's groups, or `none` if no group is elected by majority
+ * yet. */
 static uint64_t lowest_gen(const json_t *report, uint64_t none) {
         const json_t *vips = json_object_get(report, "vips");
         uint64_t lowest = UINT64_MAX;

@@ -21,7 +21,8 @@ static int own_pair(const struct reconcile *x, struct vip_envelope_pair *ret, st
         return vip_envelope_pair(path, ret, e);
 }
 
-/* 1: *ret is the member's public half; 0: it has none, as with a version that does not seal. */
+/* Returns 1 with the member's public key in *ret. Returns 0 if the member has none, for example because
+ * its release does not encrypt the keys. */
 static int read_public(struct reconcile *x, uint64_t id, const struct vip_envelope_pair *own,
                        uint8_t ret[PKI_X25519_SIZE], struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
@@ -38,10 +39,10 @@ static int read_public(struct reconcile *x, uint64_t id, const struct vip_envelo
         if (v.size == HEX && !memcmp(v.data, text, HEX))
                 return 1;
         r = etcd_put_if(&x->client, key, v.revision, text, HEX, e);
-        return r < 0 ? r : 1; /* if somebody was faster, it was a second service of this machine */
+        return r < 0 ? r : 1; /* a concurrent writer can only be another service on this machine */
 }
 
-/* *ret_all: every listed member can open what is sealed. */
+/* Collects the public keys of the listed members. Sets *ret_all if every member has one. */
 static int read_listed(struct reconcile *x, const struct vip_envelope_pair *own, struct vip_envelope_to *ret,
                        bool *ret_all, bool *ret_self, struct error *e) {
         struct reconcile_current now;
@@ -98,12 +99,13 @@ int reconcile_envelope_read(struct reconcile *x, struct reconcile_envelope *ret,
         if (v.revision == 0)
                 ret->to.n = all ? ret->to.n : 0;
         else if ((r = vip_envelope_read_to(v.data, v.size, &to)) == -EPROTO)
-                error_set(e, EXIT_FAILED, "etcd's %s is of a newer triarch than this machine's",
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s was written by a newer version of triarch than this machine runs",
                           VIP_ETCD_KEYS);
         else if (r < 0)
                 r = take_plain(ret, &v, all);
         else if ((r = open_sealed(ret, &v, &to, &own, listed)) < 0)
-                error_set(e, EXIT_FAILED, "etcd's %s cannot be opened: %s", VIP_ETCD_KEYS, strerror(-r));
+                error_set(e, EXIT_FAILED, "failed to decrypt etcd key %s: %s", VIP_ETCD_KEYS, strerror(-r));
         secret_wipe(&own, sizeof own);
         return r < 0 ? r : 0;
 }
@@ -114,10 +116,10 @@ int reconcile_envelope_write(struct reconcile *x, const struct reconcile_envelop
         size_t n;
         int r;
 
-        if (b->to.n == 0) /* a listed member of an older version reads plain text only */
+        if (b->to.n == 0) /* a listed member runs an older release, which only reads plain text */
                 return etcd_put_if(&x->client, VIP_ETCD_KEYS, b->revision, text, size, e);
         if ((r = vip_envelope_seal(&b->to, text, size, &sealed, &n)) < 0) {
-                return error_errno(e, r, NULL, "the keys of the virtual address cannot be sealed");
+                return error_errno(e, r, NULL, "failed to encrypt the VIP keys");
         }
         return etcd_put_if(&x->client, VIP_ETCD_KEYS, b->revision, sealed, n, e);
 }

@@ -1,10 +1,12 @@
-/* The list `gone` kept in step. Each look takes one step; its write to etcd brings about the next look. */
+/* Reconciliation of the list of lost machines. Each pass performs one step, and its write to etcd triggers
+ * the next pass. */
 #include "agent/members/gone.h"
 #include "agent/members/reconcile_priv.h"
 #include <errno.h>
 
-/* The newer of etcd's and this machine's, into both. 1: *ret is what etcd has at *ret_revision. */
-static int level(struct reconcile *x, struct gone *ret, uint64_t *ret_revision, struct error *e) {
+/* Copies the newer of etcd's list and the local list over the other. Returns 1 if *ret is what etcd has at
+ * *ret_revision. */
+static int sync_list(struct reconcile *x, struct gone *ret, uint64_t *ret_revision, struct error *e) {
         struct gone file;
         int k = gone_load(x->root, &file, e), r = gone_read(&x->client, ret, ret_revision, e);
 
@@ -20,14 +22,16 @@ static int level(struct reconcile *x, struct gone *ret, uint64_t *ret_revision, 
 static int drop_replaced(struct reconcile *x, struct gone *g, const struct vrrp_list *list) {
         for (size_t i = 0; i < g->n; i++)
                 if (vrrp_list_at(list, &g->v[i].member.address)) {
-                        reconcile_say(x, "a new master has the address of the lost %s", g->v[i].member.name);
+                        reconcile_say(x, "a new master now has the node IP of the lost machine %s",
+                                      g->v[i].member.name);
                         gone_drop(g, i);
                         return 1;
                 }
         return 0;
 }
 
-/* The key is named first, so that all masters work at one rotation. 1: *g was changed. */
+/* Advances the key rotation. The old key's ID is recorded first, so that all masters work on the same
+ * rotation. Returns 1 if *g was changed. */
 static int change_key(struct reconcile *x, struct gone *g, struct error *e) {
         bool named = g->old_key != GONE_KEY_DUE;
         int r = named ? reconcile_keys_replace(x, (uint16_t)g->old_key, e) : reconcile_keys_newest(x, e);
@@ -41,12 +45,12 @@ static int change_key(struct reconcile *x, struct gone *g, struct error *e) {
 
 int reconcile_gone(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
                    struct error *e) {
-        bool joining = members->n > list->n; /* who is not listed yet would not get a new key */
+        bool joining = members->n > list->n; /* a master that is not listed yet would miss the new key */
         uint64_t revision = 0;
         struct gone g;
-        int r = level(x, &g, &revision, e);
+        int r = sync_list(x, &g, &revision, e);
 
-        if (r <= 0 || list->gen < g.since) /* a recovery that has not written its list yet */
+        if (r <= 0 || list->gen < g.since) /* a recovery has not written its member list yet */
                 return r < 0 ? r : 0;
         r = g.n == 0 && g.old_key != 0 && !joining ? change_key(x, &g, e) : drop_replaced(x, &g, list);
         if (r > 0)
@@ -61,9 +65,9 @@ int reconcile_gone_none(struct reconcile *x, struct error *e) {
         if (r < 0 || g.n == 0)
                 return r;
         error_set(e, EXIT_FAILED,
-                  "the key stays for now: the lost machine %s may come back, and it hears only this key. If "
-                  "it is wiped, run `triarch master remove %s --old-machine-destroyed`. The key changes by "
-                  "itself when no lost machine is left",
+                  "cannot rotate the VIP key: the lost machine %s may come back, and it only accepts the "
+                  "current key. If the machine has been wiped, run `triarch master remove %s "
+                  "--old-machine-destroyed`. The key is rotated automatically when no lost machines remain",
                   g.v[0].member.name, g.v[0].member.name);
         return -EBUSY;
 }

@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <openssl/rand.h>
 
-enum { WAIT_S = 60, PAUSE_MS = 300, LOOKS = 4 };
+enum { WAIT_S = 60, PAUSE_MS = 300, PASSES = 4 };
 
 static int put_file(const struct reconcile *x, const char *path, const struct reconcile_envelope *b,
                     struct error *e) {
@@ -21,7 +21,7 @@ static int put_file(const struct reconcile *x, const char *path, const struct re
         if (r < 0)
                 return r;
         r = file_write(path, VIP_KEY_MODE, gid, b->text, b->size, 0);
-        return r < 0 ? error_errno(e, r, path, "the key of the virtual address cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the VIP key") : 0;
 }
 
 static int parse(const struct reconcile_envelope *b, struct vrrp_keys *ret, struct error *e) {
@@ -30,7 +30,7 @@ static int parse(const struct reconcile_envelope *b, struct vrrp_keys *ret, stru
 
         if (vrrp_keys_parse(b->text, b->size, ret, &line, &problem) == 0)
                 return 0;
-        error_set(e, EXIT_FAILED, "etcd's %s, line %u: %s", VIP_ETCD_KEYS, line, problem);
+        error_set(e, EXIT_FAILED, "etcd key %s, line %u: %s", VIP_ETCD_KEYS, line, problem);
         return -EBADMSG;
 }
 
@@ -41,27 +41,29 @@ static int adopt(struct reconcile *x, const char *path, const struct reconcile_e
         vrrp_keys_wipe(&keys);
         if (r < 0 || (r = put_file(x, path, b, e)) < 0)
                 return r;
-        reconcile_say(x, "the keys of the virtual address were changed");
+        reconcile_say(x, "updated the VIP keys from etcd");
         return 0;
 }
 
-/* 1: etcd's were written just now, by this machine or a faster one; 0: nothing is left to do. */
-static int look(struct reconcile *x, const char *path, const char *own, size_t size, uint64_t *ret_revision,
-                struct error *e) {
+/* Runs one pass. Returns 1 if this machine or another one has just written the keys in etcd, and 0 if
+ * nothing is left to do. */
+static int sync_keys(struct reconcile *x, const char *path, const char *own, size_t size,
+                     uint64_t *ret_revision, struct error *e) {
         CLEANUP(reconcile_envelope_done) struct reconcile_envelope b;
         bool same;
         int r = reconcile_envelope_read(x, &b, e);
 
         if (r < 0)
                 return r;
-        if (b.revision == 0 || b.lost) { /* this machine's */
+        if (b.revision == 0 || b.lost) { /* publish this machine's keys */
                 r = own ? reconcile_envelope_write(x, &b, own, size, e) : 0;
                 return r < 0 ? r : own != NULL;
         }
-        if (!b.text) /* who has them will see that this machine is listed */
+        if (!b.text) /* a master that has the keys will notice that this machine is listed */
                 return 0;
         same = own && size == b.size && !memcmp(own, b.text, size);
-        /* The agent is asked also when the file is right: the last try may have ended before that. */
+        /* Reload the agent even if the file is up to date, because the last attempt may have been
+         * interrupted before the reload. */
         if ((r = same ? 0 : adopt(x, path, &b, e)) < 0 || (r = reconcile_agent_reload(x, e)) < 0)
                 return r;
         *ret_revision = b.revision;
@@ -78,20 +80,20 @@ int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e)
         *ret_revision = 0;
         if (root_path(path, x->root, TRIARCH_VIP_KEY) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
-        for (unsigned i = 0; i < LOOKS && r == 1; i++) {
+        for (unsigned i = 0; i < PASSES && r == 1; i++) {
                 char *own = NULL;
                 size_t size = 0;
 
                 r = file_read(path, (size_t)VRRP_KEYS_TEXT * 4, &own, &size);
-                r = r < 0 && r != -ENOENT
-                            ? error_errno(e, r, path, "the key of the virtual address cannot be read")
-                            : look(x, path, own, size, ret_revision, e);
+                r = r < 0 && r != -ENOENT ? error_errno(e, r, path, "failed to read the VIP key")
+                                          : sync_keys(x, path, own, size, ret_revision, e);
                 secret_free(own);
         }
         return r < 0 ? r : 0;
 }
 
-/* 1: every listed member's agent has the keys of this revision; 0: `missing` has not. */
+/* Returns 1 if every listed member's agent has the keys of this revision. Otherwise returns 0 and names a
+ * member in `missing`. */
 static int all_have(struct reconcile *x, uint64_t revision, char missing[VRRP_LIST_NAME], struct error *e) {
         struct reconcile_current now;
         uint64_t seen_revision, own;
@@ -113,7 +115,7 @@ static int all_have(struct reconcile *x, uint64_t revision, char missing[VRRP_LI
         return 1;
 }
 
-/* Every listed member's agent has the keys of this revision, or -ETIMEDOUT. */
+/* Waits until every listed member's agent has the keys of this revision. Returns 0 or -ETIMEDOUT. */
 static int wait_for_all(struct reconcile *x, uint64_t revision, struct error *e) {
         struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), PAUSE_MS);
 
@@ -125,16 +127,16 @@ static int wait_for_all(struct reconcile *x, uint64_t revision, struct error *e)
                         return r < 0 ? r : 0;
                 if (!wait_more(&w)) {
                         error_set(e, EXIT_FAILED,
-                                  "%s has not read the keys within %d s (does triarch-reconcile.service run "
-                                  "there?); nothing is "
-                                  "lost: run this again when it does",
+                                  "%s did not load the VIP keys within %d s. Check that "
+                                  "triarch-reconcile.service is running on that master, then run this "
+                                  "command again. It is safe to retry",
                                   missing, WAIT_S);
                         return -ETIMEDOUT;
                 }
         }
 }
 
-/* -ENOENT: etcd has none. */
+/* Returns -ENOENT if etcd has no keys. */
 static int keys_revision(struct reconcile *x, uint64_t *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(&x->client, VIP_ETCD_KEYS, &v, e);
@@ -143,13 +145,13 @@ static int keys_revision(struct reconcile *x, uint64_t *ret, struct error *e) {
         if (r < 0 || v.revision > 0)
                 return r;
         error_set(e, EXIT_FAILED,
-                  "etcd has no keys of the virtual address; `triarch reconcile` brings this machine's");
+                  "etcd has no VIP keys. Run `triarch reconcile` to copy them from this machine");
         return -ENOENT;
 }
 
-/* What the next step of a rotation is, by what is there: one key: another is accepted; a newer key beside the
- * one to send with: it is sent with; an older one: it is dropped. 1: *keys was changed, 2: that was the last
- * step. */
+/* Applies the next step of a rotation, which the current keys determine. With one key, it adds a new key
+ * to accept. If a key is newer than the sending key, it switches to that key. Otherwise it drops the old
+ * keys. Returns 1 if *keys was changed, or 2 if that was the last step. */
 static int next_step(struct vrrp_keys *keys, const char **ret_what, struct error *e) {
         uint8_t fresh[VRRP_KEY_SIZE];
         uint16_t id = 0;
@@ -158,25 +160,25 @@ static int next_step(struct vrrp_keys *keys, const char **ret_what, struct error
         if (keys->n == 1) {
                 r = RAND_bytes(fresh, sizeof fresh) == 1 ? vrrp_keys_add(keys, fresh, &id) : -EIO;
                 OPENSSL_cleanse(fresh, sizeof fresh);
-                *ret_what = "a new key is accepted";
+                *ret_what = "added a new VIP key to the accepted keys";
                 if (r < 0)
-                        error_set(e, EXIT_FAILED, "a key cannot be made: %s", strerror(-r));
+                        error_set(e, EXIT_FAILED, "failed to generate a VIP key: %s", strerror(-r));
                 return r < 0 ? r : 1;
         }
-        /* Keys are in the order in which they came. */
+        /* Keys are ordered from oldest to newest. */
         if (keys->send != keys->n - 1) {
-                *ret_what = "the new key is sent with";
+                *ret_what = "switched to sending with the new VIP key";
                 keys->send = keys->n - 1;
                 return 1;
         }
-        *ret_what = "the old key is dropped";
+        *ret_what = "dropped the old VIP key";
         while (keys->n > 1)
                 if ((r = vrrp_keys_drop(keys, keys->v[keys->send == 0].id)) < 0)
                         return r;
         return 2;
 }
 
-/* One step: 1 done, 2 done and the last, 0 another command was faster. */
+/* Performs one step. Returns 1, 2 if it was the last step, or 0 if another command changed the keys first. */
 static int write_step(struct reconcile *x, const struct reconcile_envelope *b, struct error *e) {
         char text[VRRP_KEYS_TEXT];
         struct vrrp_keys keys;
@@ -202,12 +204,12 @@ static int rotate_step(struct reconcile *x, struct error *e) {
         if ((r = keys_revision(x, &revision, e)) < 0 || (r = wait_for_all(x, revision, e)) < 0 ||
             (r = reconcile_envelope_read(x, &b, e)) < 0)
                 return r;
-        if (b.revision != revision || !b.text) /* they were sealed anew while it waited */
+        if (b.revision != revision || !b.text) /* the keys were re-encrypted during the wait */
                 return 0;
         return write_step(x, &b, e);
 }
 
-/* How many there are; none where this machine cannot read them. */
+/* Reads the key IDs and returns their number, which is 0 if this machine cannot decrypt the keys. */
 static int read_ids(struct reconcile *x, struct reconcile_envelope *b, uint16_t ret[VRRP_KEYS],
                     struct error *e) {
         struct vrrp_keys keys;

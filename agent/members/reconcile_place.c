@@ -1,4 +1,4 @@
-/* A machine's place in the list: entering, leaving, being taken out, and coming back to it. */
+/* A machine's entry in the member list: joining, leaving, removal by another master, and rejoining. */
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/config/context.h"
@@ -16,7 +16,7 @@ int reconcile_note_id(struct reconcile *x, struct error *e) {
         if ((r = reconcile_masters(x, &members, e)) < 0)
                 return r;
         if (!(own = vip_record_voter(&members, &x->self))) {
-                error_set(e, EXIT_FAILED, "this machine is no voting member of etcd");
+                error_set(e, EXIT_FAILED, "this machine is not a voting etcd member");
                 return -EAGAIN;
         }
         if (root_path(path, x->root, TRIARCH_MEMBER_ID) < 0)
@@ -36,8 +36,8 @@ int reconcile_enter(struct reconcile *x, struct error *e) {
                 return r == -EAGAIN ? 0 : r;
         if (!(own = vip_record_voter(&members, &x->self)) || now.revision == 0) {
                 error_set(e, EXIT_FAILED,
-                          own ? "etcd has no list of the virtual address's members yet"
-                              : "this machine is no voting member of etcd");
+                          own ? "etcd does not have a VIP member list yet"
+                              : "this machine is not a voting etcd member");
                 return 0;
         }
         self = vip_record_find(&now.record, &x->self);
@@ -45,11 +45,11 @@ int reconcile_enter(struct reconcile *x, struct error *e) {
                 r = reconcile_settle(x, &now.record, e);
                 return r < 0 ? r : 1;
         }
-        /* An entry of this address that is another member's is of before: it goes first. */
+        /* An entry with this address but a different etcd member is stale, and is removed first. */
         r = self >= 0 ? vip_record_without(&now.record, (size_t)self, &next)
                       : vip_record_with(&now.record, own, &next);
         if (r < 0) {
-                return error_errno(e, r, NULL, "this machine cannot be listed");
+                return error_errno(e, r, NULL, "failed to add this machine to the member list");
         }
         if (self < 0)
                 next.list.v[next.list.n - 1].witness = x->config->witness;
@@ -60,8 +60,8 @@ int reconcile_enter(struct reconcile *x, struct error *e) {
         return r < 0 ? r : 1;
 }
 
-/* 1 when a majority of the record's members has it on disk. */
-static int followed(struct reconcile *x, const struct vip_record *record, struct error *e) {
+/* Returns 1 if a majority of the record's members has the record on disk. */
+static int majority_has(struct reconcile *x, const struct vip_record *record, struct error *e) {
         uint64_t ids[VRRP_LIST_MEMBERS];
         size_t have;
         int r;
@@ -72,7 +72,8 @@ static int followed(struct reconcile *x, const struct vip_record *record, struct
                 return r;
         if (have > record->list.n / 2)
                 return 1;
-        error_set(e, EXIT_FAILED, "%zu of the %zu members that stay have the new list", have, record->list.n);
+        error_set(e, EXIT_FAILED, "only %zu of the %zu remaining members have loaded the new member list",
+                  have, record->list.n);
         return 0;
 }
 
@@ -88,10 +89,11 @@ int reconcile_leave(struct reconcile *x, struct error *e) {
         if (now.revision == 0 || (self >= 0 && now.record.list.n == 1))
                 return 1;
         if (self < 0)
-                return (r = reconcile_settle(x, &now.record, e)) < 0 ? r : followed(x, &now.record, e);
+                return (r = reconcile_settle(x, &now.record, e)) < 0 ? r : majority_has(x, &now.record, e);
         if (vip_record_without(&now.record, (size_t)self, &next) < 0)
                 return 1;
-        /* While it is listed the others hear whom it names as successor. It leaves without that, too. */
+        /* Hand the VIP over while this machine is still listed, so that the other members accept the
+         * successor that it names. A failure does not prevent leaving. */
         (void)reconcile_agent_standby(x, e);
         r = reconcile_publish(x, &now, &next, e);
         if (r == 1)
@@ -112,15 +114,16 @@ int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e) {
                         continue;
                 if ((r = vip_record_without(&now.record, i, &next)) < 0)
                         return error_file(e, r, NULL,
-                                          "only %s can have the virtual address; let the join of another "
-                                          "master end first",
+                                          "%s is the only master that can hold the VIP. Wait for another "
+                                          "master to finish joining first",
                                           now.record.list.v[i].name);
-                return (r = reconcile_publish(x, &now, &next, e)) <= 0 ? r : followed(x, &next, e);
+                return (r = reconcile_publish(x, &now, &next, e)) <= 0 ? r : majority_has(x, &next, e);
         }
-        return now.revision == 0 ? 1 : followed(x, &now.record, e);
+        return now.revision == 0 ? 1 : majority_has(x, &now.record, e);
 }
 
-/* Neither did anybody take it out, nor is it on its way in or out: then its place was lost. */
+/* Returns 1 if this machine has lost its entry: it is a voting member that is neither listed nor marked
+ * for removal. */
 static int is_missing(struct reconcile *x, struct error *e) {
         const struct etcd_member *own;
         struct reconcile_current now;
@@ -132,7 +135,7 @@ static int is_missing(struct reconcile *x, struct error *e) {
         if (now.revision == 0 || vip_record_find(&now.record, &x->self) >= 0 ||
             !(own = vip_record_voter(&members, &x->self)))
                 return 0;
-        r = reconcile_marked(&x->client, own->id, e); /* read last, as it is written first */
+        r = reconcile_marked(&x->client, own->id, e); /* read the mark last, because it is written first */
         return r < 0 ? r : !r;
 }
 
@@ -144,11 +147,12 @@ int reconcile_return(struct reconcile *x, struct error *e) {
                 return r;
         if (phase_lock_try(x->root, &lock, e) < 0)
                 return 0;
-        /* Again: who had the lock may just have changed it. */
+        /* Check again, because the previous holder of the lock may just have changed the list. */
         if ((r = is_missing(x, e)) <= 0 || (r = reconcile_note_id(x, e)) < 0)
                 return r;
         if ((r = reconcile_enter(x, e)) <= 0)
                 return r < 0 ? r : 1;
-        reconcile_say(x, "this machine votes in etcd and had lost its place in the list: it has one again");
+        reconcile_say(x, "restored this machine's entry in the member list: it is a voting etcd member but "
+                         "was not listed");
         return 0;
 }

@@ -1,79 +1,83 @@
-/* What reconcile.c (the list), reconcile_place.c and reconcile_keys.c share. */
+/* Internal declarations that reconcile.c and the reconcile_*.c files share. */
 #ifndef AGENT_MEMBERS_RECONCILE_PRIV_H
 #define AGENT_MEMBERS_RECONCILE_PRIV_H
 
 #include "agent/members/reconcile.h"
 #include "agent/members/vip_envelope.h"
 
-/* The record as etcd has it. */
+/* The record as stored in etcd. */
 struct reconcile_current {
         struct vip_record record;
-        uint64_t revision; /* 0: etcd has none */
+        uint64_t revision; /* 0: etcd has no record */
 };
 int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct error *e);
-/* What a member has on disk; all zero when it never said. */
+/* Reads what a member has on disk. *ret is all zero if the member has never reported it. */
 int reconcile_seen(struct reconcile *x, uint64_t id, struct vip_seen *ret, uint64_t *ret_revision,
                    struct error *e);
-/* Before each piece of work: an external etcd's endpoint may have gone. */
+/* Selects the etcd endpoint. Call it before each operation, because an external etcd endpoint may have
+ * become unreachable. */
 void reconcile_pick(struct reconcile *x);
 void reconcile_say(const struct reconcile *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* reconcile.c */
 int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct error *e);
-/* How many of these have at least the generation on disk. */
+/* Counts the members in `ids` that have at least generation `gen` on disk. */
 int reconcile_count_seen(struct reconcile *x, const uint64_t *ids, size_t n, uint64_t gen, size_t *ret,
                          struct error *e);
-/* 1 published, 0 not yet: the others must have the present list first, or somebody was faster. */
+/* Returns 1 if the list was published. Returns 0 if the other members must load the current list first, or
+ * after a concurrent change. */
 int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, const struct vip_record *next,
                       struct error *e);
-/* The present list and keys into this machine's files, and that they are there into etcd. */
+/* Writes the current list and keys to this machine's files, and records in etcd that this machine has
+ * them. */
 int reconcile_settle(struct reconcile *x, const struct vip_record *record, struct error *e);
 
-/* reconcile_removed.c: is this machine still wanted? */
-/* The masters; beside an external etcd this machine is put among them. -EOWNERDEAD: reconcile_ask_others().
- */
+/* reconcile_removed.c: checks whether this machine still belongs to the cluster. */
+/* Lists the masters. With an external etcd, adds this machine to them. Returns -EOWNERDEAD as
+ * reconcile_ask_others() does. */
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e);
-/* 1: the operator takes the master of this id out. */
+/* Returns 1 if the operator has marked the master with this ID for removal. */
 int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e);
 
-/* reconcile_gone.c: the list `gone` between etcd and the disk, and the new key after its last entry. */
+/* reconcile_gone.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP
+ * key once the list is empty. */
 int reconcile_gone(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
                    struct error *e);
-/* -EBUSY while it has entries. */
+/* Returns -EBUSY while that list has entries. */
 int reconcile_gone_none(struct reconcile *x, struct error *e);
 
-/* reconcile_keys.c: a rotation that waits for nobody. */
-/* The id of the newest key; 0: this machine cannot read them yet. */
+/* reconcile_keys.c: a key rotation that does not block. */
+/* Returns the ID of the newest key, or 0 if this machine cannot read the keys yet. */
 int reconcile_keys_newest(struct reconcile *x, struct error *e);
-/* One step, if all have the one before. 1: that key is not there any more; 0: call again when etcd has
- * changed. */
+/* Performs one step, if all members have loaded the previous one. Returns 1 if key `id` no longer exists,
+ * or 0 if the caller should call again after a change in etcd. */
 int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e);
 
-/* reconcile_envelope.c: the keys as they lie in etcd. */
+/* reconcile_envelope.c: the VIP keys as stored in etcd. */
 struct reconcile_envelope {
-        uint64_t revision; /* 0: etcd has none */
-        char *text;        /* NULL: sealed, and not to this machine */
+        uint64_t revision; /* 0: etcd has no keys */
+        char *text;        /* NULL: encrypted, but not for this machine */
         size_t size;
-        struct vip_envelope_to
-                to;     /* who they are to be sealed to; none while somebody listed cannot open them */
-        bool due, lost; /* they are sealed to others than that; to nobody who is listed */
+        struct vip_envelope_to to; /* the intended recipients; empty while a listed member cannot decrypt */
+        bool due, lost;            /* due: the actual recipients differ; lost: none of them is listed */
 };
 void reconcile_envelope_done(struct reconcile_envelope *b);
-/* This machine's public half is in etcd afterwards, if it is listed. */
+/* Reads the keys. If this machine is listed, also stores its public key in etcd. */
 int reconcile_envelope_read(struct reconcile *x, struct reconcile_envelope *ret, struct error *e);
-/* In the place of what was read. 1 written, 0 somebody was faster. */
+/* Replaces the keys that were read into *b. Returns 1 if they were written, and 0 after a concurrent
+ * change. */
 int reconcile_envelope_write(struct reconcile *x, const struct reconcile_envelope *b, const char *text,
                              size_t size, struct error *e);
 
-/* reconcile_agent.c: this machine's agent. Where none runs there is nothing to do, and it will begin with the
- * files. */
-/* It has read its key file again. */
+/* reconcile_agent.c: requests to the local agent. If no agent is running, they do nothing, because the
+ * agent reads the files when it starts. */
+/* Makes the agent reload its key file. */
 int reconcile_agent_reload(const struct reconcile *x, struct error *e);
-/* The generation that it goes by, as soon as that is `gen`, or after a short while whatever it is; `gen`
- * where none runs: a list that is on disk but not adopted must not count, or its owner could go on by the old
- * one (lease rule 12). */
+/* Gets the generation that the agent uses, after a short wait for it to reach `gen`. Gets `gen` if no
+ * agent is running. A list that is on disk but not yet adopted must not count, because the VIP owner could
+ * still act on the old one (lease rule 12). */
 int reconcile_agent_gen(const struct reconcile *x, uint64_t gen, uint64_t *ret, struct error *e);
-/* It gives up what it has and takes nothing more. */
+/* Puts the agent in standby: it releases its VIPs and acquires no more. */
 int reconcile_agent_standby(const struct reconcile *x, struct error *e);
 
 #endif

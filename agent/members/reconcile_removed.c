@@ -1,6 +1,6 @@
-/* Whether the cluster goes on without this machine. Only an etcd with a quorum can say so, by an entry that
- * an operator's command made. A list without this machine is not enough: joins and resets have those, too,
- * and whoever has the agents' key can forge one. */
+/* Detection that the cluster continues without this machine. The only valid evidence is an entry that an
+ * operator's command created, read from an etcd with quorum. A member list without this machine is not
+ * enough: joins and resets also produce such lists, and anyone with the VIP key can forge one. */
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
@@ -12,9 +12,9 @@
 #include "agent/members/retired.h"
 #include <errno.h>
 
-enum { OTHER_TIMEOUT_MS = 1500 }; /* a master that is off holds this one's work up for so long */
+enum { OTHER_TIMEOUT_MS = 1500 }; /* how long a powered-off master delays this one */
 
-/* What this machine's disk says; zero where it says nothing. */
+/* The state on this machine's disk. Missing values are zero. */
 struct known {
         struct vrrp_list list;
         uint64_t id;
@@ -51,7 +51,8 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
         return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
 }
 
-/* A new machine at a lost one's address has no list, or one from after the recovery. */
+/* Retires this machine if a recovery has removed it. A new machine at a lost machine's address has no
+ * list, or a list from after the recovery. */
 static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
                       struct error *e) {
         struct gone g;
@@ -63,7 +64,8 @@ static int check_lost(const struct reconcile *x, const struct etcd_client *clien
         return retire(x, client, "the cluster was recovered without it", e);
 }
 
-/* While it is a member, the quorum may need it. */
+/* Retires this machine if the operator has removed it. It keeps running while it is still a member,
+ * because the quorum may depend on it. */
 static int check_removed(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
                          struct error *e) {
         struct etcd_members members;
@@ -84,8 +86,9 @@ static int check(const struct reconcile *x, const struct etcd_client *client, co
         return r < 0 ? r : check_removed(x, client, k, e);
 }
 
-/* The lost machines are off as a rule, and not worth the wait. But an agent that is ahead of the disk may
- * have heard from one of them, which was recovered later than this one. */
+/* Adds the lost machines to those that are asked, but only if the agent's list is newer than the one on
+ * disk. The agent may then have received it from a lost machine that was recovered later than this one.
+ * Otherwise the lost machines are usually powered off and not worth waiting for. */
 static void add_lost(const struct reconcile *x, struct vrrp_list *asked) {
         struct error unused;
         struct gone g;
@@ -122,7 +125,7 @@ int reconcile_ask_others(struct reconcile *x, struct error *e) {
         return silent;
 }
 
-/* A member that was removed cannot ask its etcd who it was. */
+/* Stores the master's ID on disk, because a removed member can no longer get it from its own etcd. */
 static int note_id(const struct reconcile *x, const struct etcd_member *own, const struct known *k,
                    struct error *e) {
         char path[PATH_MAX];
@@ -147,8 +150,8 @@ int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error
         if ((r = retired_refuse(x->root, e)) < 0 || (r = reconcile_masters(x, ret, e)) < 0)
                 return r;
         load_known(x, &k);
-        /* In this order: the mark is written before the entry goes. Without a mark, etcd has lost what came
-         * last. */
+        /* The order matters: the mark is written before the entry is removed. A missing entry without a
+         * mark means that etcd has lost its latest changes. */
         if (!vip_record_voter(ret, &x->self) &&
             ((r = check(x, &x->client, &k, e)) < 0 || (r = enlist(x, &k, e)) < 0 ||
              (r = reconcile_masters(x, ret, e)) < 0))

@@ -31,7 +31,7 @@ int retired_load(const char *root, struct retired *ret, struct error *e) {
         *ret = (struct retired){ 0 };
         if ((r = root_path(path, root, TRIARCH_RETIRED_FILE)) < 0 ||
             (r = file_read(path, FILE_MAX, &text, &size)) < 0 || (r = retired_parse(text, size, ret)) < 0)
-                return error_errno(e, r, TRIARCH_RETIRED_FILE, "it cannot be read");
+                return error_errno(e, r, TRIARCH_RETIRED_FILE, "failed to read the file");
         return 0;
 }
 
@@ -45,7 +45,7 @@ int retired_store(const char *root, const struct retired *r, struct error *e) {
 
         if (k < 0 || (k = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
                 return error_errno(e, k, TRIARCH_RETIRED_FILE,
-                                   "this machine must retire, but cannot note it");
+                                   "failed to record that this machine is retired");
         return 0;
 }
 
@@ -54,8 +54,9 @@ int retired_refuse(const char *root, struct error *e) {
 
         if (!root_has(root, TRIARCH_RETIRED_FILE))
                 return 0;
-        error_set(e, EXIT_FAILED,
-                  "this machine is retired: %s. To use it again, run `triarch reset`, then join",
-                  retired_load(root, &r, e) == 0 ? r.reason : TRIARCH_RETIRED_FILE " is there");
+        error_set(
+                e, EXIT_FAILED,
+                "this machine is retired: %s. To use it again, run `triarch reset` and then join the cluster",
+                retired_load(root, &r, e) == 0 ? r.reason : TRIARCH_RETIRED_FILE " exists");
         return -EOWNERDEAD;
 }

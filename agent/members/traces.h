@@ -1,5 +1,5 @@
-/* What Kubernetes keeps of a machine that is no master any more. Blocking. What is not there is no error, so
- * both calls may be repeated. */
+/* Cleanup of the Kubernetes state that a former master leaves behind. The functions block. A missing
+ * object is not an error, so both may be repeated. */
 #ifndef AGENT_MEMBERS_TRACES_H
 #define AGENT_MEMBERS_TRACES_H
 
@@ -7,13 +7,13 @@
 #include "agent/clients/kube.h"
 #include "agent/config/settings.h"
 
-/* Its Node, that one's Lease, the mirrors of its static pods, and its kubelet's requests for certificates
- * that nobody has decided. Not for a name that another machine has by now. Errors as in agent/clients/kube.h.
- */
+/* Deletes the machine's Node, the Node's Lease, its mirror pods, and its kubelet's pending certificate
+ * signing requests. Do not call it for a name that another machine has reused. Errors are as in
+ * agent/clients/kube.h. */
 int traces_remove_node(struct kube *k, const char *name, struct error *e);
-/* The entry from which the API servers make an endpoint of the service `kubernetes`. It ends by itself only
- * while etcd has its lease. Not for an address that another master has by now. Errors as in
- * agent/clients/etcd.h. */
+/* Deletes the entry from which the API servers derive an endpoint of the `kubernetes` Service. The entry
+ * only expires by itself if etcd still has its lease. Do not call it for an address that another master
+ * has reused. Errors are as in agent/clients/etcd.h. */
 int traces_remove_endpoint(const struct config *c, const struct etcd_client *client, const char *address,
                            struct error *e);
 

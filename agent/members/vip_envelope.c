@@ -25,9 +25,9 @@ int vip_envelope_pair(const char *path, struct vip_envelope_pair *ret, struct er
 
         if (r == -ENOENT && (r = make_pair(path, ret)) != -EEXIST)
                 return r < 0 ? error_errno(e, r, path,
-                                           "the key that opens the virtual address's cannot be made")
+                                           "failed to create the private key that decrypts the VIP keys")
                              : 0;
-        if (r == -EEXIST) /* somebody was faster */
+        if (r == -EEXIST) /* another process created it first */
                 r = file_read(path, HEX + 1, &text, &size);
         if (r == 0 && size == HEX + 1 && text[HEX] == '\n')
                 text[HEX] = '\0';
@@ -37,9 +37,8 @@ int vip_envelope_pair(const char *path, struct vip_envelope_pair *ret, struct er
         if (r == 0)
                 r = pki_x25519_public(ret->private, ret->public);
         return r < 0 ? error_errno(e, r, path,
-                                   "the key that opens the virtual address's cannot be read; remove the "
-                                   "file, and "
-                                   "another is made")
+                                   "failed to read the private key that decrypts the VIP keys (remove the "
+                                   "file to have a new one generated)")
                      : 0;
 }
 
@@ -57,8 +56,9 @@ bool vip_envelope_same(const struct vip_envelope_to *a, const struct vip_envelop
         return a->n == b->n;
 }
 
-/* {"sealed": [{"to": public half, "box": what pki_bundle_seal() makes}]}, both in hex digits. Nothing but the
- * pair is shared beforehand: what else goes into the box's key is fixed. */
+/* The format is {"sealed": [{"to": public key, "box": output of pki_bundle_seal()}]}, with both values in
+ * hex. There is no pre-shared secret, so all inputs of the key derivation except the key pair are
+ * constant. */
 
 static const uint8_t nothing_shared[PKI_KP_SIZE];
 
@@ -107,7 +107,7 @@ int vip_envelope_seal(const struct vip_envelope_to *to, const char *plain, size_
         return 0;
 }
 
-/* The whole is borrowed from *ret_o. */
+/* Parses the envelope. *ret_list is borrowed from *ret_o. */
 static int read_list(const char *text, size_t size, json_t **ret_o, json_t **ret_list) {
         const struct jread_field fields[] = {
                 { .name = "sealed", .type = JREAD_ARRAY, .target = ret_list, .size = VRRP_LIST_MEMBERS },

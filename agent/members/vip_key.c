@@ -13,13 +13,14 @@ int vip_key_add(struct vrrp_keys *k, uint16_t *ret_id, struct error *e) {
 
         if (RAND_priv_bytes(key, sizeof key) != 1) {
                 ERR_clear_error();
-                error_set(e, EXIT_FAILED, "there is no randomness for a key");
+                error_set(e, EXIT_FAILED, "failed to generate a random VIP key");
                 return -EIO;
         }
         r = vrrp_keys_add(k, key, ret_id);
         OPENSSL_cleanse(key, sizeof key);
         if (r < 0)
-                error_set(e, EXIT_FAILED, "there are %d keys already; drop the old ones first", VRRP_KEYS);
+                error_set(e, EXIT_FAILED, "the maximum of %d VIP keys is reached. Drop the old keys first",
+                          VRRP_KEYS);
         return r;
 }
 
@@ -49,7 +50,7 @@ static int put(const char *path, gid_t gid, const struct vrrp_keys *k, unsigned 
 int vip_key_create(const char *path, gid_t gid, const struct vrrp_keys *k, struct error *e) {
         int r = put(path, gid, k, FILE_EXCL);
 
-        return r < 0 ? error_errno(e, r, path, "the key cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the VIP key") : 0;
 }
 
 int vip_key_replace(const char *path, const struct vrrp_keys *k, struct error *e) {
@@ -57,21 +58,21 @@ int vip_key_replace(const char *path, const struct vrrp_keys *k, struct error *e
         int r;
 
         if (lstat(path, &st) < 0)
-                return error_errno(e, -errno, path, "the key cannot be replaced");
+                return error_errno(e, -errno, path, "failed to replace the VIP key");
         r = put(path, st.st_gid, k, 0);
-        return r < 0 ? error_errno(e, r, path, "the key cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write the VIP key") : 0;
 }
 
-/* A key that the agent cannot read is as good as none. */
+/* Checks that the agent's group can read the key file. */
 static int check_group(const char *path, gid_t gid, struct error *e) {
         struct stat st;
 
         if (gid == (gid_t)-1 || stat(path, &st) < 0 || (st.st_gid == gid && (st.st_mode & 0040)))
                 return 0;
-        return error_file(
-                e, -EINVAL, path,
-                "cannot be read by the agent: group %u, mode %04o; chown it to root:%u and chmod it to 0640",
-                (unsigned)st.st_gid, (unsigned)st.st_mode & 07777, (unsigned)gid);
+        return error_file(e, -EINVAL, path,
+                          "the agent cannot read this file (group %u, mode %04o). Run `chown root:%u` and "
+                          "`chmod 0640` on it",
+                          (unsigned)st.st_gid, (unsigned)st.st_mode & 07777, (unsigned)gid);
 }
 
 int vip_key_check(const char *path, gid_t gid, struct error *e) {

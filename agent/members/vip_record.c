@@ -20,7 +20,7 @@ int vip_record_address(const struct etcd_member *m, struct vrrp_ip *ret) {
         return vrrp_ip_parse(text, ret);
 }
 
-/* A member has no name until it has started; names of the list are cut to fit. */
+/* An etcd member has no name until it has started. Names in the member list may be truncated. */
 static bool same_name(const struct etcd_member *m, const struct vrrp_list_member *entry) {
         return !*m->name || !strncmp(m->name, entry->name, sizeof entry->name - 1);
 }
@@ -43,7 +43,7 @@ static bool has_id(const struct etcd_members *members, uint64_t id) {
         return false;
 }
 
-static bool made_anew(const struct vip_record *r, const struct etcd_members *members) {
+static bool was_recreated(const struct vip_record *r, const struct etcd_members *members) {
         size_t known = 0;
 
         for (size_t i = 0; i < r->list.n; i++) {
@@ -55,7 +55,7 @@ static bool made_anew(const struct vip_record *r, const struct etcd_members *mem
 }
 
 bool vip_record_identify(struct vip_record *r, const struct etcd_members *members) {
-        bool changed = made_anew(r, members);
+        bool changed = was_recreated(r, members);
 
         if (changed)
                 memset(r->etcd, 0, sizeof r->etcd);
@@ -77,8 +77,8 @@ void vip_record_first(const struct vrrp_list *list, const struct etcd_members *m
         vip_record_identify(ret, members);
 }
 
-/* By etcd's id: a machine that came again at the same address is another member. One without an id may still
- * come, unless a machine of another name has its place. */
+/* Compares etcd member IDs, because a machine that rejoined at the same address is a different member. An
+ * entry without an ID may still join, unless a machine with a different name has its address. */
 int vip_record_gone(const struct vip_record *r, const struct etcd_members *members) {
         for (size_t i = 0; i < r->list.n; i++) {
                 const struct etcd_member *m =
@@ -108,7 +108,7 @@ int vip_record_find(const struct vip_record *r, const struct vrrp_ip *address) {
         return -1;
 }
 
-static void follow(const struct vip_record *r, struct vip_record *ret) {
+static void next_generation(const struct vip_record *r, struct vip_record *ret) {
         *ret = *r;
         ret->list.gen++;
         ret->n_previous = r->list.n;
@@ -119,7 +119,7 @@ static void follow(const struct vip_record *r, struct vip_record *ret) {
 int vip_record_without(const struct vip_record *r, size_t i, struct vip_record *ret) {
         if (i >= r->list.n || r->list.n == 1)
                 return -EINVAL;
-        follow(r, ret);
+        next_generation(r, ret);
         ret->list.n--;
         memmove(&ret->list.v[i], &ret->list.v[i + 1], (ret->list.n - i) * sizeof ret->list.v[0]);
         memmove(&ret->etcd[i], &ret->etcd[i + 1], (ret->list.n - i) * sizeof ret->etcd[0]);
@@ -137,7 +137,7 @@ int vip_record_with(const struct vip_record *r, const struct etcd_member *m, str
         if (vip_record_find(r, &entry.address) >= 0)
                 return -EEXIST;
         snprintf(entry.name, sizeof entry.name, "%.*s", (int)sizeof entry.name - 1, m->name);
-        follow(r, ret);
+        next_generation(r, ret);
         ret->etcd[ret->list.n] = m->id;
         ret->list.v[ret->list.n++] = entry;
         return vrrp_list_check(&ret->list);
@@ -147,7 +147,7 @@ bool vip_record_settled(const struct vip_record *r, size_t have) {
         return 2 * have >= r->n_previous;
 }
 
-/* {"members": {...}, "etcd": [ids], "previous": [ids]}; ids are 16 hex digits. */
+/* The record is {"list": {...}, "etcd": [IDs], "previous": [IDs]}. IDs are 16 hex digits. */
 
 static json_t *ids_to_json(const uint64_t *ids, size_t n) {
         json_t *list = json_array();

@@ -6,10 +6,11 @@
 #include <grp.h>
 #include <unistd.h>
 
-/* ---- what the members say ---- */
+/* ---- the members' reports ---- */
 
 static int not_a_report(struct error *e) {
-        return error_set(e, EXIT_FAILED, "the agent's report names no members of the sealed transport");
+        return error_set(e, EXIT_FAILED,
+                         "the agent's status does not list any valid members of the sealed transport");
 }
 
 static int read_member(const json_t *o, struct vip_rotate_member *m) {
@@ -52,17 +53,17 @@ static bool accepts(const struct vip_rotate_member *m, uint16_t id) {
 
 /* ---- the steps ---- */
 
-/* Keys are in the order in which they came: the newest is the last. */
+/* Keys are ordered from oldest to newest. */
 static const struct vrrp_key *newest(const struct vrrp_keys *k) {
         return &k->v[k->n - 1];
 }
 
 static int step_new(struct vrrp_keys *k, uint16_t *ret_id, struct error *e) {
         if (k->n > 1)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "a rotation is under way: there are %zu keys; go on with --send, then --drop-old",
-                        k->n);
+                return error_set(e, EXIT_FAILED,
+                                 "a key rotation is already in progress (there are %zu keys). Continue with "
+                                 "--send, then --drop-old",
+                                 k->n);
         return vip_key_add(k, ret_id, e);
 }
 
@@ -71,15 +72,16 @@ static int step_send(const struct vip_rotate_view *view, struct vrrp_keys *k, ui
         uint16_t id = newest(k)->id;
 
         if (k->send == k->n - 1)
-                return error_set(e, EXIT_FAILED, "key %u, the newest, is sent with already%s", id,
-                                 k->n == 1 ? "; --new makes another" : "; go on with --drop-old");
+                return error_set(
+                        e, EXIT_FAILED, "this member already sends with key %u, the newest key%s", id,
+                        k->n == 1 ? ". Use --new to create another key" : ". Continue with --drop-old");
         for (size_t i = 0; i < view->n; i++)
                 if (!accepts(&view->v[i], id))
-                        return error_set(
-                                e, EXIT_FAILED,
-                                "%s does not say that it accepts key %u, and would hear nothing; its key "
-                                "file needs the line \"accept %u ...\" of this one, and its agent a reload",
-                                view->v[i].name, id, id);
+                        return error_set(e, EXIT_FAILED,
+                                         "%s does not report that it accepts key %u, so it would reject this "
+                                         "member's messages. Copy the line \"accept %u ...\" from this key "
+                                         "file to that member's key file, then reload its agent",
+                                         view->v[i].name, id, id);
         *ret_id = id;
         return vrrp_keys_send(k, id);
 }
@@ -90,15 +92,18 @@ static int step_drop(const struct vip_rotate_view *view, struct vrrp_keys *k, ui
         int r = 0;
 
         if (k->n == 1)
-                return error_set(e, EXIT_FAILED, "key %u is the only one; there is nothing to drop", keep);
+                return error_set(e, EXIT_FAILED, "key %u is the only key, so there is nothing to drop", keep);
         if (k->send != k->n - 1)
-                return error_set(e, EXIT_FAILED, "key %u is still sent with here; --send comes first", keep);
+                return error_set(
+                        e, EXIT_FAILED,
+                        "this member still sends with the old key %u. Run the command with --send first",
+                        keep);
         for (size_t i = 0; i < view->n; i++)
                 if (view->v[i].sends != keep)
                         return error_set(
                                 e, EXIT_FAILED,
-                                "%s does not say that it sends with key %u, and might not be heard any "
-                                "more; run `triarch vip rotate-key --send` there",
+                                "%s does not report that it sends with key %u, so this member might reject "
+                                "its messages. Run `triarch vip rotate-key --send` on that member",
                                 view->v[i].name, keep);
         while (k->n > 1 && r == 0)
                 r = vrrp_keys_drop(k, k->v[k->send == 0].id);
@@ -122,24 +127,21 @@ static int ask(const char *socket_path, struct vip_rotate_view *ret, struct erro
         return r < 0 ? r : vip_rotate_read(report, ret, e);
 }
 
-static void say(enum vip_rotate_step step, uint16_t id, const char *path) {
+static void print_next_step(enum vip_rotate_step step, uint16_t id, const char *path) {
         switch (step) {
         case VIP_ROTATE_NEW:
-                printf("key %u is accepted here; now copy %s, with its mode and owner, to every other "
-                       "member, "
-                       "reload the agents there (systemctl reload triarch-agent), then run `triarch vip "
-                       "rotate-key "
-                       "--send` on each member\n",
+                printf("this member now accepts key %u. Next, copy %s to every other member, keeping its "
+                       "mode and owner. Reload their agents (systemctl reload triarch-agent), then run "
+                       "`triarch vip rotate-key --send` on each member\n",
                        id, path);
                 break;
         case VIP_ROTATE_SEND:
-                printf("key %u is sent with here; when that is so on every member, run `triarch vip "
-                       "rotate-key "
-                       "--drop-old` on each\n",
+                printf("this member now sends with key %u. When all members do, run `triarch vip rotate-key "
+                       "--drop-old` on each of them\n",
                        id);
                 break;
         default:
-                printf("key %u is the only one here\n", id);
+                printf("key %u is now the only key on this member\n", id);
                 break;
         }
 }
@@ -149,11 +151,12 @@ static int reload(const char *socket_path, struct error *e) {
 
         if (r != -ENOENT)
                 return r;
-        printf("no agent runs at %s: the next one that starts reads the keys\n", socket_path);
+        printf("no agent is listening on %s. The agent will load the keys when it starts\n", socket_path);
         return 0;
 }
 
-/* The first key of members that are listed by hand. The agent's group, where there is one, reads it. */
+/* Creates the first key for manually configured members. The agent's group, if it exists, can read the
+ * file. */
 static int make_first(const char *path, struct error *e) {
         struct group g, *found = NULL;
         char buffer[4096];
@@ -164,7 +167,8 @@ static int make_first(const char *path, struct error *e) {
                 found = NULL;
         if ((r = vip_key_ensure(path, found ? found->gr_gid : (gid_t)-1, &made, e)) < 0)
                 return r;
-        printf("made %s; copy it, with its mode and owner, to every other member before their agents start\n",
+        printf("created %s. Copy it to every other member, keeping its mode and owner, before you start "
+               "their agents\n",
                path);
         return 0;
 }
@@ -185,6 +189,6 @@ int vip_rotate(enum vip_rotate_step step, const char *path, const char *socket_p
         vrrp_keys_wipe(&k);
         if (r < 0 || (r = reload(socket_path, e)) < 0)
                 return r;
-        say(step, id, path);
+        print_next_step(step, id, path);
         return 0;
 }

@@ -1,12 +1,12 @@
-# What Debian wants of the tree that is packaged: a changelog, which for these sources is their history, both it and the
-# manual compressed, and everything to be read by all, whatever the umask is. cmake_install.cmake has set `doc`, `man` and `build`.
+# Finishes the staged tree as Debian policy requires: adds a changelog that refers to the commit history, compresses it and the
+# man page, and makes all files world-readable regardless of the umask. cmake_install.cmake has set `doc`, `man` and `build`.
 set(root "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}")
 include(${build}/version.cmake)
 set(ENV{SOURCE_DATE_EPOCH} ${time})
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(WRITE ${root}/${doc}/changelog "triarch (${version}) unstable; urgency=medium
 
-  * Made from the sources of that time; their commits tell what has changed.
+  * Built from the sources of this date. See the commit history for changes.
 
  -- triarch developers <dev@triarch.dev>  ${date}
 ")

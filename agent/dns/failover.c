@@ -91,7 +91,7 @@ static int mark_not_ready(struct kube *k, const struct dns_pod *pod, struct erro
         CLEANUP(jread_decref)
         json_t *patch = json_pack("{s:{s:[{s:s, s:s, s:s, s:s, s:o}]}}", "status", "conditions", "type",
                                   "Ready", "status", "False", "reason", "NodeUnreachable", "message",
-                                  "triarch gets no answer from the machine of this pod", "lastTransitionTime",
+                                  "triarch cannot reach the node of this pod", "lastTransitionTime",
                                   dns_timestamp(time(NULL)));
         int r = patch ? kube_patch_status(k, &ref, patch, e) : error_memory(e);
 

@@ -88,7 +88,7 @@ static int set_metadata(struct kube *k, const char *pod, const char *map, const 
         return patch ? kube_patch(k, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
 }
 
-/* Detects that the ReplicaSet has still to delete a pod, as it has right after an adoption. */
+/* Checks whether the ReplicaSet still has to delete a pod, as it does right after an adoption. */
 static bool has_surplus(const struct dns_pods *pods, const char *name, const json_t *replica_set) {
         json_int_t n = 0;
 
@@ -147,10 +147,10 @@ static void describe(const struct dns_plan *plan, struct error *e) {
                           "cannot move CoreDNS pod %s: its replacement %s %s. See `kubectl -n " DNS_NAMESPACE
                           " get events`",
                           p->replaces, p->name,
-                          p->unschedulable ? "fits on no node" : "did not become ready");
+                          p->unschedulable ? "cannot be scheduled on any node" : "did not become ready");
         else if (plan->action == DNS_EVICT || plan->action == DNS_CORDON)
-                error_set(e, EXIT_FAILED, "evicting CoreDNS pod %s, because no other node can take it",
-                          p->name);
+                error_set(e, EXIT_FAILED,
+                          "evicting CoreDNS pod %s, because it cannot be moved to another node", p->name);
         else if (plan->action == DNS_STAYS)
                 error_set(e, EXIT_FAILED,
                           "no other node can run CoreDNS, so DNS lookups in pods fail while %s is down",

@@ -11,10 +11,10 @@
 
 #include "agent/dns/plan.h"
 
-enum { DNS_EVACUATE_S = 180 }; /* how long planned work waits for CoreDNS at most */
+enum { DNS_EVACUATE_S = 180 }; /* maximum time that planned work waits for CoreDNS */
 
-/* Builds the surge pod for a DNS_SURGE plan. Pure. Returns NULL without memory, or if the ReplicaSet has no
- * pod template. */
+/* Builds the surge pod for a DNS_SURGE plan. Pure. Returns NULL if memory runs out, or if the ReplicaSet
+ * has no pod template. */
 json_t *dns_surge_pod(const struct dns_pods *pods, const struct dns_plan *plan, const json_t *replica_set);
 
 /* Performs one step of a plan. Returns 1 if it changed the cluster, else 0. In both cases e->message
@@ -22,7 +22,7 @@ json_t *dns_surge_pod(const struct dns_pods *pods, const struct dns_plan *plan, 
 int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e);
 
 /* Performs the next step that moves CoreDNS off a node, and returns its enum dns_action. The evacuation is
- * over with DNS_DONE and DNS_STAYS. e->message describes every action except DNS_DONE. */
+ * finished when that is DNS_DONE or DNS_STAYS. e->message describes every action except DNS_DONE. */
 int dns_evacuate_step(struct kube *k, const char *node, struct error *e);
 
 /* Moves CoreDNS off a node that is about to leave the cluster, and cordons the node if a pod has to move.

@@ -30,7 +30,7 @@ struct dns_plan {
         const char *avoid[2]; /* node names; NULL or "": unused */
 };
 
-/* Returns false if dns_plan_spread() would return DNS_DONE whatever the nodes are. */
+/* Returns false if dns_plan_spread() would return DNS_DONE for any set of nodes. */
 bool dns_needs_spreading(const struct dns_pods *pods);
 /* Plans to have ready pods on two nodes. `nodes` is the array of Node objects. `busy` is the node that holds
  * the maintenance lock, or "". Never returns DNS_EVICT, DNS_CORDON or DNS_STAYS. */
@@ -41,7 +41,7 @@ struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
 
-/* Checks whether a rolling update of the Deployment has still to stop pods that may answer queries. */
+/* Checks whether a rolling update of the Deployment still has to stop pods that may answer queries. */
 bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment);
 
 #endif

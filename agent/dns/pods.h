@@ -49,7 +49,7 @@ struct dns_node dns_node_parse(const json_t *object);
  * surge pod. */
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod);
 
-/* Formats a time as the API server does: RFC 3339 in whole seconds. Returns NULL without memory. */
+/* Formats a time as the API server does: RFC 3339 in whole seconds. Returns NULL if memory runs out. */
 json_t *dns_timestamp(time_t t);
 
 #endif

@@ -21,7 +21,7 @@ static la_ssize_t on_write(struct archive *archive, void *userdata, const void *
 static int failed(const struct archive_file *a, struct error *e) {
         const char *why = a->archive ? a->lib.archive_error_string(a->archive) : NULL;
 
-        return error_set(e, EXIT_FAILED, "the archive cannot be made: %s", why ? why : "out of memory");
+        return error_set(e, EXIT_FAILED, "failed to create the archive: %s", why ? why : "out of memory");
 }
 
 int archive_file_new(const char *dir, struct archive_file **ret, struct error *e) {
@@ -73,7 +73,8 @@ int archive_file_write(struct archive_file *a, const char *path, size_t *ret_siz
         r = file_write(path, 0600, (gid_t)-1, a->data, a->size, FILE_EXCL);
         if (r < 0) {
                 error_at(e, path, 0, 0, "%s",
-                         r == -EEXIST ? "is there already; give another name" : file_why(r, path, why));
+                         r == -EEXIST ? "the file already exists. Choose another file name"
+                                      : file_why(r, path, why));
                 return r;
         }
         *ret_size = a->size;

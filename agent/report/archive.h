@@ -1,5 +1,6 @@
-/* Archives of files, tar with gzip, written by libarchive. The library is loaded when the first archive is
- * made: the agent is the same program, and would pay for it in memory and at each start. */
+/* A writer for gzip-compressed tar archives, based on libarchive. The library is loaded only when the
+ * first archive is created. The agent is the same program, and would otherwise use more memory and start
+ * more slowly. */
 #ifndef AGENT_REPORT_ARCHIVE_H
 #define AGENT_REPORT_ARCHIVE_H
 
@@ -9,12 +10,14 @@
 
 struct archive_file;
 
-/* In memory; every name in it begins with DIR/ ("" for none). *e says which package is missing. */
+/* Creates an archive in memory. Every name in it starts with DIR/, unless dir is "". If libarchive cannot
+ * be loaded, *e names the missing package. */
 int archive_file_new(const char *dir, struct archive_file **ret, struct error *e);
-/* A regular file of mode 0600. Copies. */
+/* Adds a regular file with mode 0600. The data is copied. */
 int archive_file_add(struct archive_file *a, const char *name, const void *data, size_t size, time_t mtime,
                      struct error *e);
-/* What has been added, to `path`: a new file of mode 0600, whole or not at all (-EEXIST: it is there). */
+/* Writes the archive atomically to `path`, as a new file with mode 0600. Returns -EEXIST if the file
+ * exists. */
 int archive_file_write(struct archive_file *a, const char *path, size_t *ret_size, struct error *e);
 void archive_file_free(struct archive_file *a);
 DEFINE_CLEANUP(struct archive_file *, archive_file_free)

@@ -39,7 +39,7 @@ void report_missing(struct report_writer *s, const char *name, const char *fmt, 
 
 /* ---- files ---- */
 
-/* Whole, as "files/PATH". */
+/* Files that are included in full, as "files/PATH". */
 static const char *const files[] = {
         "/etc/os-release",
         "/etc/hosts",
@@ -74,7 +74,7 @@ static const char *const files[] = {
 };
 
 static int read_any(const char *path, char **ret, size_t *ret_size) {
-        CLEANUP(closep) int fd = file_open(path); /* the agent's files are not root's */
+        CLEANUP(closep) int fd = file_open(path); /* the agent's files are not owned by root */
         CLEANUP(fclosep) FILE *f = fd < 0 ? NULL : fdopen(fd, "re");
         CLEANUP(freep) char *text = malloc(FILE_MAX);
 
@@ -110,7 +110,7 @@ static int add_file(struct report_writer *s, const char *path, struct error *e) 
         return report_add(s, name, mounts, size, e);
 }
 
-/* ---- what is there ---- */
+/* ---- directory listings ---- */
 
 static const char *const trees[] = {
         TRIARCH_CONFIG_DIR,    KUBE_DIR,          TRIARCH_STATE_DIR,     (PKI_KUBELET_DIR),
@@ -125,7 +125,7 @@ static void print_entry(FILE *f, const struct stat *st, const char *path) {
                 (unsigned)st->st_gid, (intmax_t)st->st_size, time_text(st->st_mtim, when), path);
 }
 
-/* nftw() has no argument to hand on: this is the one walk of the program. */
+/* nftw() passes no user data to its callback, so the output stream is kept here. */
 static _Thread_local FILE *walk_out;
 
 static int on_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
@@ -152,7 +152,7 @@ static int add_listing(struct report_writer *s, struct error *e) {
         return r < 0 ? r : report_add(s, "listing.txt", text, size, e);
 }
 
-/* ---- what triarch itself says ---- */
+/* ---- triarch's own status ---- */
 
 static int add_json(struct report_writer *s, const char *name, json_t *o, struct error *e) {
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
@@ -180,7 +180,7 @@ static void print_members(FILE *f, const struct etcd_members *m) {
                         m->v[i].peer_url, m->v[i].client_url);
 }
 
-/* Asked as the configuration says: an etcd may be the administrator's. */
+/* Adds the etcd member list. The endpoints come from the configuration, because etcd may be external. */
 static int add_etcd(struct report_writer *s, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL;

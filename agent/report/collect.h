@@ -1,7 +1,9 @@
-/* What a report for support holds: each piece is collected alone, so that what is broken keeps nothing else
- * out, and goes through scrub() whatever it is. Private keys, the key of the virtual address and the tokens
- * are never opened; of every file there is its name, owner, mode, size and time. Two nets, for a log line or
- * an operator's file can have anything in it. */
+/* The collector of the support report. Each item is collected independently, so one failure does not
+ * affect the other items.
+ *
+ * Secrets are protected in two ways. Private keys, the VIP key and tokens are never opened; the report
+ * lists only the name, owner, mode, size and modification time of such files. In addition, every item
+ * passes through scrub(), because a log line or an operator's file can contain anything. */
 #ifndef AGENT_REPORT_COLLECT_H
 #define AGENT_REPORT_COLLECT_H
 
@@ -9,20 +11,20 @@
 
 struct report_writer {
         struct archive_file *archive;
-        const char *root;                      /* "" or DIR: then only what is on its disk */
-        const char *socket_path, *config_file; /* the latter says where etcd is */
-        unsigned journal_lines;                /* of each unit, the last */
+        const char *root;                      /* "", or a directory: collect only files below it */
+        const char *socket_path, *config_file; /* config_file gives the etcd endpoints */
+        unsigned journal_lines;                /* number of most recent lines per unit */
         unsigned n_pieces, n_missing;
-        char *missing; /* why pieces are not there: one line each; owned */
+        char *missing; /* one line per missing item, with the reason; owned */
         size_t missing_size;
         FILE *missing_stream;
 };
 
-/* Collects everything into the archive; what cannot be had is a line in errors.txt. Fails only when the
- * archive itself does. */
+/* Collects all items into the archive. An item that cannot be collected gets a line in errors.txt. Fails
+ * only if the archive cannot be written. */
 int report_collect(struct report_writer *s, struct error *e);
 
-/* One piece, scrubbed; for the collectors. */
+/* Scrubs one item and adds it to the archive. Used by the collectors. */
 int report_add(struct report_writer *s, const char *name, const char *text, size_t size, struct error *e);
 void report_missing(struct report_writer *s, const char *name, const char *fmt, ...) PRINTF_LIKE(3, 4);
 int report_journal(struct report_writer *s, struct error *e);

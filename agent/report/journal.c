@@ -1,4 +1,4 @@
-/* The last lines of the units that matter, by libsystemd's reader. */
+/* The units whose most recent journal lines are collected, using libsystemd's reader. */
 #include "agent/base/time_text.h"
 #include "agent/clients/unit.h"
 #include "agent/report/collect.h"
@@ -60,7 +60,7 @@ static int match_unit(sd_journal *j, const char *unit) {
         return sd_journal_add_match(j, "_PID=1", 0);
 }
 
-/* How many lines there are; from the end back, then forward. */
+/* Prints the last `lines` entries of a unit in chronological order, and returns their number. */
 static unsigned print_unit(FILE *f, sd_journal *j, const char *unit, unsigned lines) {
         unsigned n = 0;
 
@@ -88,7 +88,8 @@ static int add_unit(struct report_writer *s, sd_journal *j, const struct journal
         snprintf(name, sizeof name, "journal/%s.txt", unit->name);
         if (n == 0 && !unit->optional)
                 report_missing(s, name,
-                               "no entries, or they may not be read (root and group systemd-journal may)");
+                               "no journal entries, or permission denied. Reading the journal requires root "
+                               "or the group systemd-journal");
         return n == 0 ? 0 : report_add(s, name, text, size, e);
 }
 

@@ -1,4 +1,5 @@
-/* Interfaces and their addresses, the routing and neighbour tables as the kernel prints them. */
+/* The report lists the interfaces and their addresses, and these routing and neighbor tables in the
+ * kernel's format. */
 #include "agent/report/collect.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -71,7 +72,7 @@ int report_network(struct report_writer *s, struct error *e) {
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);
         if (getifaddrs(&list) < 0)
-                report_missing(s, "network.txt", "the interfaces cannot be listed: %m");
+                report_missing(s, "network.txt", "failed to list the network interfaces: %m");
         for (const struct ifaddrs *i = list; i; i = i->ifa_next)
                 print_address(f, i);
         if (list)

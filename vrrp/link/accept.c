@@ -13,11 +13,11 @@
 enum {
         HEAD_SIZE = 1024, /* begin, table, chain, end */
         RULE_SIZE = 1024,
-        RULES = 3, /* of one address, at most */
+        RULES = 3, /* maximum per address */
         ANSWER_SIZE = 8192,
         IPV4_DESTINATION = 16, /* offsets in the IP headers */
         IPV6_DESTINATION = 24,
-        BEFORE_OTHERS = -310, /* the hook's priority: even before connections are tracked */
+        BEFORE_OTHERS = -310, /* hook priority: even before connection tracking */
 };
 static const char chain_name[] = "input";
 
@@ -52,7 +52,7 @@ static void done(struct batch *b) {
         b->used += NLMSG_ALIGN(b->last->nlmsg_len);
 }
 
-static void put_limit(struct batch *b, uint16_t type) {
+static void put_delimiter(struct batch *b, uint16_t type) {
         put(b, type, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
         done(b);
 }
@@ -89,7 +89,7 @@ static void put_chain(struct batch *b) {
         done(b);
 }
 
-/* An expression of a rule: its name, then its own attributes until it is ended. */
+/* An expression of a rule: its name, followed by its attributes until end() is called. */
 struct expression {
         struct nlattr *element, *data;
 };
@@ -125,7 +125,7 @@ static void load_payload(struct nlmsghdr *h, uint32_t base, uint32_t offset, uin
         end(h, e);
 }
 
-/* What was loaded must be this, or the rule does not match. */
+/* Makes the rule match only if the loaded value equals `value`. */
 static void expect(struct nlmsghdr *h, const void *value, size_t size) {
         struct expression e = begin(h, "cmp");
         struct nlattr *data;
@@ -155,7 +155,7 @@ static void decide(struct nlmsghdr *h, uint32_t verdict) {
         end(h, e);
 }
 
-/* icmp_type 0: of whatever is in the packet. */
+/* Adds one rule. icmp_type 0 matches every packet to the VIP. */
 static void put_rule(struct batch *b, const struct vrrp_ip *vip, uint8_t icmp_type, uint32_t verdict) {
         struct nlmsghdr *h = put_change(b, NFT_MSG_NEWRULE, NLM_F_APPEND);
         bool ipv6 = vip->family == AF_INET6;
@@ -203,7 +203,7 @@ static void on_answer(const struct vrrp_nl *m, void *userdata) {
                 a->error = m->error;
 }
 
-/* All of the batch or nothing takes effect; each change is answered. */
+/* Sends the batch, which takes effect atomically. The kernel acknowledges each change. */
 static int send_batch(struct mnl_socket *nl, const struct batch *b, uint32_t changes) {
         _Alignas(struct nlmsghdr) uint8_t buf[ANSWER_SIZE];
         struct answers a = { .left = changes };
@@ -225,17 +225,17 @@ static int fill(struct mnl_socket *nl, const char *table, const struct vrrp_ip *
 
         if (!buf)
                 return -ENOMEM;
-        put_limit(&b, NFNL_MSG_BATCH_BEGIN);
+        put_delimiter(&b, NFNL_MSG_BATCH_BEGIN);
         put_table(&b);
         put_chain(&b);
         for (size_t i = 0; i < n; i++)
                 put_rules(&b, &vips[i]);
-        put_limit(&b, NFNL_MSG_BATCH_END);
+        put_delimiter(&b, NFNL_MSG_BATCH_END);
         return send_batch(nl, &b, b.seq - 2);
 }
 
 int vrrp_accept_deny(const char *table, const struct vrrp_ip *vips, size_t n, struct vrrp_accept **ret) {
-        struct timeval limit = { .tv_sec = 1 }; /* never reached: the kernel answers within send() */
+        struct timeval limit = { .tv_sec = 1 }; /* never reached: the kernel replies within send() */
         struct vrrp_accept *a = calloc(1, sizeof *a);
         int r;
 

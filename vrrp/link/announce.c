@@ -2,8 +2,8 @@
 
 static const uint64_t gaps_us[] = { 5000, 50000, 200000, 1000000 };
 enum { GAPS = sizeof gaps_us / sizeof gaps_us[0], REFRESH_US = 30000000 };
-/* From one burst to the next at least; short beside an interval, so that neighbours who believed the other
- * one have us back soon. */
+/* The minimum time between two bursts. It is short compared with an advertisement interval, so that
+ * neighbors that learned the other owner are corrected soon. */
 enum { AGAIN_US = 20000, AGAIN_PER_ADDRESS_US = 2000 };
 
 void vrrp_announce_start(struct vrrp_announce *a, uint64_t now_us) {
@@ -24,7 +24,7 @@ void vrrp_announce_again(struct vrrp_announce *a, size_t n, uint64_t now_us) {
                 return;
         if (now_us >= again)
                 vrrp_announce_start(a, now_us);
-        else if (a->due_us > again) /* else what comes before then serves as well */
+        else if (a->due_us > again) /* otherwise an earlier announcement is already due */
                 vrrp_announce_start(a, again);
 }
 

@@ -6,7 +6,7 @@
 /* Offsets in the frame: Ethernet, then ARP with addresses of 6 and 4 bytes. */
 enum { TYPE = 12, ARP = 14, OPERATION = 20, SENDER_MAC = 22, SENDER = 28, TARGET_MAC = 32, TARGET = 38 };
 
-/* Ethernet, IPv4, lengths 6 and 4: what stands before the operation. */
+/* The fields before the operation: Ethernet, IPv4, and the address lengths 6 and 4. */
 static const uint8_t arp_head[] = { 0, 1, 8, 0, 6, 4 };
 static const uint8_t broadcast[6] = { 0xff, 0xff, 0xff, 0xff, 0xff, 0xff };
 

@@ -14,7 +14,7 @@ uint64_t vrrp_now_us(void) {
 }
 
 int64_t vrrp_suspended_us(void) {
-        /* Between the two reads the thread may be preempted: only a large change means anything. */
+        /* The thread may be preempted between the two reads, so only a large change is significant. */
         uint64_t awake = read_us(CLOCK_MONOTONIC);
 
         return (int64_t)(read_us(CLOCK_BOOTTIME) - awake);
@@ -28,5 +28,5 @@ void vrrp_clock_arm(sd_event_source *timer, uint64_t at_us) {
                 return;
         }
         sd_event_source_set_time(timer, read_us(CLOCK_MONOTONIC) + (at_us > now ? at_us - now : 0));
-        sd_event_source_set_enabled(timer, SD_EVENT_ONESHOT); /* one that has fired is off */
+        sd_event_source_set_enabled(timer, SD_EVENT_ONESHOT); /* a timer that has fired is disabled */
 }

@@ -1,4 +1,5 @@
-/* The one clock of vrrp/: CLOCK_MONOTONIC_RAW (lease rule 1). The loop's timers have CLOCK_MONOTONIC. */
+/* The clock that all of vrrp/ uses: CLOCK_MONOTONIC_RAW (lease rule 1). The event loop's timers use
+ * CLOCK_MONOTONIC. */
 #ifndef VRRP_LINK_CLOCK_H
 #define VRRP_LINK_CLOCK_H
 
@@ -7,12 +8,15 @@
 
 #define VRRP_NEVER UINT64_MAX
 
-/* Microseconds of CLOCK_MONOTONIC_RAW, read anew: a loop's cached time may be old. */
+/* Reads CLOCK_MONOTONIC_RAW, in microseconds. The event loop's cached time is not used, because it may be
+ * stale. */
 uint64_t vrrp_now_us(void);
-/* BOOTTIME - MONOTONIC: changes only when the machine was suspended (lease rule 1). Microseconds. */
+/* Returns BOOTTIME - MONOTONIC in microseconds. The value changes only when the machine was suspended
+ * (lease rule 1). */
 int64_t vrrp_suspended_us(void);
-/* Arm a one-shot CLOCK_MONOTONIC timer for at_us of vrrp_now_us(); VRRP_NEVER: off. May fire early by the
- * difference in rate of the two clocks: the handler reads the clock and arms again. */
+/* Arms a one-shot CLOCK_MONOTONIC timer for the time at_us of vrrp_now_us(). VRRP_NEVER disables it. The
+ * timer may fire early because the two clocks run at different rates, so the handler must read the clock
+ * and arm it again. */
 void vrrp_clock_arm(sd_event_source *timer, uint64_t at_us);
 
 #endif

@@ -5,7 +5,7 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-/* Nothing is told of those by an end, or they are nobody's connection. */
+/* Excludes the states in which an abort notifies no process, or the socket is not a connection. */
 enum { CONNECTED = 0xfff & ~(1 << TCP_LISTEN | 1 << TCP_CLOSE | 1 << TCP_TIME_WAIT) };
 
 static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
@@ -62,8 +62,8 @@ static struct nlmsghdr *request(void *buf, uint16_t type, uint16_t flags, uint32
         return h;
 }
 
-/* One condition: the local or the remote address; met, the end is reached exactly, else jumped beyond, which
- * refuses. */
+/* Builds bytecode with one condition on the local or the remote address. On a match it jumps exactly to
+ * the end, which accepts the socket. Otherwise it jumps past the end, which rejects it. */
 static size_t address_is(uint8_t which, const struct vrrp_ip *ip, uint8_t code[64]) {
         struct inet_diag_hostcond cond = { .family = ip->family, .prefix_len = vrrp_ip_bits(ip), .port = -1 };
         uint8_t size = (uint8_t)(sizeof(struct inet_diag_bc_op) + sizeof cond + vrrp_ip_size(ip));

@@ -1,4 +1,4 @@
-/* Socket filters: programs by which the kernel drops what nobody is to read. */
+/* Socket filters: BPF programs that make the kernel drop unwanted packets. */
 #ifndef VRRP_LINK_FILTER_H
 #define VRRP_LINK_FILTER_H
 
@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-/* In the place of the one before. 0 or negative errno. */
+/* Attaches a filter, replacing the previous one. Returns 0 or a negative errno. */
 static inline int vrrp_filter_attach(int fd, struct sock_filter *code, size_t n) {
         struct sock_fprog program = { .len = (unsigned short)n, .filter = code };
 

@@ -5,9 +5,10 @@
 #include <errno.h>
 #include <net/if.h>
 
-/* 1 and *who: the filter lets through only what carries the VRID. Any version counts: a VRRPv2 router with
- * our VRID would fight for the virtual MAC all the same. */
-static int who_sent(int fd, struct vrrp_ip *who) {
+/* Reads the sender of a queued packet. Returns 1 and sets *who, 0 if nothing is queued, or a negative
+ * errno. The filter passes only packets with the VRID. Any version counts, because a VRRPv2 router with
+ * the same VRID would also compete for the virtual MAC. */
+static int read_sender(int fd, struct vrrp_ip *who) {
         struct sockaddr_storage from;
         socklen_t size = sizeof from;
         char byte;
@@ -44,7 +45,7 @@ int vrrp_port_heard(int fd, unsigned timeout_ms, struct vrrp_ip *who) {
         int r;
 
         do
-                r = who_sent(fd, who);
+                r = read_sender(fd, who);
         while (r == 0 && (r = vrrp_wait_readable(fd, end)) > 0);
         return r;
 }

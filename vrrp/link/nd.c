@@ -3,7 +3,7 @@
 #include <net/ethernet.h>
 #include <string.h>
 
-/* Offsets in the frame: Ethernet, IPv6, ICMPv6; an advertisement's and a solicitation's agree. */
+/* Offsets in the frame: Ethernet, IPv6, ICMPv6. They are the same for advertisements and solicitations. */
 enum {
         SOURCE_MAC = 6,
         TYPE = 12,
@@ -25,8 +25,8 @@ enum { TARGET_LINK_LAYER = 2, OPTION_UNIT = 8, MAC_OPTION = 8 };
 
 static const uint8_t all_nodes[16] = { 0xff, 2, [15] = 1 };
 
-/* Of source, destination, length and next header, then the message; 0xffff when it fits (RFC 8200
- * section 8.1). */
+/* Sums the pseudo-header (source, destination, length and next header) and the message. Returns 0xffff if
+ * the checksum is correct (RFC 8200 section 8.1). */
 static uint16_t icmpv6_sum(const uint8_t *frame, size_t length) {
         uint32_t sum = ICMPV6_PROTOCOL + (uint32_t)length;
 
@@ -37,7 +37,8 @@ static uint16_t icmpv6_sum(const uint8_t *frame, size_t length) {
         return (uint16_t)sum;
 }
 
-/* Everything but source, target and what follows it; the group decides the destination's MAC. */
+/* Writes all fields except the source address, the target and the options. The destination MAC is derived
+ * from the group. */
 static void put_headers(uint8_t *frame, const uint8_t mac[6], const uint8_t group[16], uint8_t type,
                         size_t length) {
         memset(frame, 0, VRRP_ND_FRAME);
@@ -85,7 +86,8 @@ void vrrp_nd_build_probe(const uint8_t mac[6], const struct vrrp_ip *target, uin
         memcpy(frame, whole, VRRP_ND_PROBE);
 }
 
-/* RFC 4861 section 4.6: an option of length 0, or one that does not fit, spoils the message. */
+/* Reads the options. An option that has length 0 or is truncated makes the message invalid (RFC 4861
+ * section 4.6). */
 static bool read_options(const uint8_t *p, size_t left, struct vrrp_nd *ret) {
         for (size_t size; left > 0; p += size, left -= size) {
                 if (left < 2 || p[1] == 0 || (size = (size_t)p[1] * OPTION_UNIT) > left)

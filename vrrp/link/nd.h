@@ -1,5 +1,5 @@
-/* Neighbour advertisements (RFC 4861 sections 4.4 and 7.2.6, RFC 9568 section 8.2.2) as Ethernet frames.
- * Pure. */
+/* The codec for neighbor advertisements (RFC 4861 sections 4.4 and 7.2.6, RFC 9568 section 8.2.2), as
+ * Ethernet frames. Pure. */
 #ifndef VRRP_LINK_ND_H
 #define VRRP_LINK_ND_H
 
@@ -7,21 +7,21 @@
 
 enum {
         VRRP_ND_FRAME = 86, /* Ethernet, IPv6, advertisement with one option */
-        VRRP_ND_PROBE = 78, /* the same of a solicitation without */
+        VRRP_ND_PROBE = 78, /* Ethernet, IPv6, solicitation without options */
 };
 
 struct vrrp_nd {
-        uint8_t mac[6];        /* of the target link-layer address option; else of the frame */
-        struct vrrp_ip target; /* whose owner the sender says to be */
+        uint8_t mac[6];        /* from the target link-layer address option, or else from the frame */
+        struct vrrp_ip target; /* the address that the sender claims to own */
         bool router, override;
 };
-/* From the target itself to ff02::1, so not as an answer. */
+/* Builds an unsolicited advertisement from the target address to ff02::1. */
 void vrrp_nd_build(const struct vrrp_nd *nd, uint8_t frame[VRRP_ND_FRAME]);
-/* A valid neighbour advertisement (RFC 4861 section 7.1.2): hop limit 255, checksum, options; false for
- * anything else, IPv6 extension headers included. */
+/* Parses a neighbor advertisement, and validates its hop limit of 255, checksum and options (RFC 4861
+ * section 7.1.2). Returns false for anything else, including packets with IPv6 extension headers. */
 bool vrrp_nd_parse(const uint8_t *frame, size_t size, struct vrrp_nd *ret);
-/* Who owns the target? Asks its solicited-node group, from the unspecified address: as duplicate address
- * detection does, which disturbs no neighbour cache. */
+/* Builds a solicitation that asks for the owner of the target. Like duplicate address detection, it goes
+ * from the unspecified address to the solicited-node group, and so changes no neighbor cache. */
 void vrrp_nd_build_probe(const uint8_t mac[6], const struct vrrp_ip *target, uint8_t frame[VRRP_ND_PROBE]);
 
 #endif

@@ -17,7 +17,8 @@ enum { ARP_SENDER = 28, IPV6_NEXT_HEADER = 20, ICMPV6_TYPE = 54, NA_TARGET_END =
 enum { ICMPV6 = 58, ADVERTISEMENT = 136 };
 enum { FILTERED_MAX = 1000 }; /* addresses; a filter has at most 4096 instructions */
 
-/* What comes before the comparison of addresses; leaves the address (its last word) in the accumulator. */
+/* Emits the instructions that precede the address comparisons. They leave the last word of the address in
+ * the accumulator. */
 static size_t filter_head(struct sock_filter *code, uint8_t family) {
         static const struct sock_filter ipv6[] = {
                 BPF_STMT(BPF_LD | BPF_B | BPF_ABS, IPV6_NEXT_HEADER),
@@ -74,7 +75,7 @@ static int prepare(int fd, unsigned ifindex, uint8_t family) {
 int vrrp_neighbour_open(unsigned ifindex, uint8_t family, int *ret_fd) {
         int fd, r;
 
-        /* Protocol 0 until the filter is in place: nothing else gets into the queue. */
+        /* Use protocol 0 until the filter is attached, so that no other frames are queued. */
         fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         if (fd < 0)
                 return -errno;

@@ -14,10 +14,10 @@ DEFINE_CLEANUP(struct mnl_socket *, mnl_socket_close)
 
 enum {
         READ_BOUND = 64,       /* datagrams per wake-up */
-        READ_SIZE = 32 * 1024, /* the kernel fills dumps up to this */
-        ACK_SIZE = 512,        /* an error repeats the request */
+        READ_SIZE = 32 * 1024, /* the kernel fills dump messages up to this size */
+        ACK_SIZE = 512,        /* an error reply includes the request */
         EVENTS_BUFFER = 1024 * 1024,
-        DUMP_TRIES = 8 /* of one that others' changes interrupt; the last counts, and an event follows */
+        DUMP_TRIES = 8 /* for interrupted dumps; the last result is used, and an event follows */
 };
 
 static int open_socket(int flags, unsigned groups, struct mnl_socket **ret) {
@@ -30,9 +30,10 @@ static int open_socket(int flags, unsigned groups, struct mnl_socket **ret) {
         return 0;
 }
 
-/* Strict checking makes the kernel filter dumps by interface; older ones send all, so we filter too. */
+/* Opens the socket with strict checking, which makes the kernel filter dumps by interface. Older kernels
+ * send everything, so this file filters too. */
 int vrrp_netlink_open(struct vrrp_netlink *n) {
-        struct timeval limit = { .tv_sec = 1 }; /* never reached: the answer is there after send() */
+        struct timeval limit = { .tv_sec = 1 }; /* never reached: the kernel replies within send() */
         int on = 1, r;
 
         if ((r = open_socket(0, 0, &n->socket)) < 0)
@@ -50,7 +51,7 @@ void vrrp_netlink_close(struct vrrp_netlink *n) {
         n->socket = NULL;
 }
 
-/* 1 read, 0 nothing there (or not within the socket's limit), or negative errno. */
+/* Reads one datagram. Returns 1, 0 if none is queued or the socket timed out, or a negative errno. */
 static int read_one(struct mnl_socket *nl, void *buf, size_t size, vrrp_nl_fn *fn, void *userdata) {
         ssize_t n;
         int r;
@@ -64,7 +65,7 @@ static int read_one(struct mnl_socket *nl, void *buf, size_t size, vrrp_nl_fn *f
         return r < 0 ? r : 1;
 }
 
-/* A request and its whole answer: up to the ACK or the end of the dump. */
+/* A request and its complete reply, up to the ACK or the end of the dump. */
 struct transaction {
         vrrp_nl_fn *fn;
         void *userdata;
@@ -76,7 +77,7 @@ struct transaction {
 static void on_answer(const struct vrrp_nl *m, void *userdata) {
         struct transaction *t = userdata;
 
-        if (m->seq != t->seq) /* of one that was given up */
+        if (m->seq != t->seq) /* a reply to an abandoned request */
                 return;
         t->interrupted |= m->interrupted;
         if (m->kind == VRRP_NL_ACK || m->kind == VRRP_NL_DONE) {
@@ -101,7 +102,7 @@ static int transact(struct vrrp_netlink *n, const void *request, size_t size, st
         return t->error == 0 && t->interrupted ? -EINTR : t->error;
 }
 
-/* Small buffers: the guard thread's stack is small. */
+/* Sends a change. The buffer is small because the guard thread has a small stack. */
 static int change(struct vrrp_netlink *n, const void *request, size_t size) {
         _Alignas(struct nlmsghdr) uint8_t buf[ACK_SIZE];
         struct transaction t = { .seq = n->seq };
@@ -121,7 +122,7 @@ int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a)
         return change(n, buf, vrrp_nl_delete(buf, ++n->seq, a));
 }
 
-static int ask(struct vrrp_netlink *n, const void *request, size_t size, vrrp_nl_fn *fn, void *userdata) {
+static int query(struct vrrp_netlink *n, const void *request, size_t size, vrrp_nl_fn *fn, void *userdata) {
         _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         struct transaction t = { .fn = fn, .userdata = userdata, .seq = n->seq };
 
@@ -156,7 +157,7 @@ static bool grow(struct vrrp_interface *i) {
         return true;
 }
 
-/* Since Linux 5.18. */
+/* Checks whether the kernel supports IFA_PROTO marks (Linux 5.18 or later). */
 static bool has_marks(void) {
         struct utsname u;
         unsigned major, minor;
@@ -165,7 +166,8 @@ static bool has_marks(void) {
                (major == 5 && minor >= 18);
 }
 
-/* Where there are no marks it is by what else it has, which a DHCP client's /32 may have, too. */
+/* Checks whether triarch added the address. On a kernel without marks, the other attributes decide,
+ * although a DHCP client's /32 address may have the same ones. */
 static bool is_ours(const struct vrrp_nl *m) {
         return m->ours || (m->unmarked && !has_marks());
 }
@@ -192,13 +194,13 @@ static int scan(struct vrrp_netlink *n, const char *name, struct vrrp_interface 
         ret->ifindex = 0;
         ret->running = false;
         ret->n_addresses = 0;
-        r = ask(n, buf, vrrp_nl_get_link(buf, ++n->seq, name), scan_link, ret);
+        r = query(n, buf, vrrp_nl_get_link(buf, ++n->seq, name), scan_link, ret);
         if (r < 0)
                 return r == -ENODEV ? 0 : r;
         if (ret->ifindex == 0)
                 return 0;
-        r = ask(n, buf, vrrp_nl_dump_addresses(buf, ++n->seq, ret->ifindex), scan_address, &s);
-        if (r < 0 && r != -ENODEV) /* gone in between: an event says so next */
+        r = query(n, buf, vrrp_nl_dump_addresses(buf, ++n->seq, ret->ifindex), scan_address, &s);
+        if (r < 0 && r != -ENODEV) /* the interface was just removed; an event follows */
                 return r;
         return s.error;
 }
@@ -246,8 +248,8 @@ void vrrp_interface_drop(struct vrrp_interface *i, const struct vrrp_ip *a, uint
                 i->addresses[k] = i->addresses[--i->n_addresses];
 }
 
-/* One notification is one datagram, and its header tells who caused it. */
-static int leave_out(int fd, uint32_t portid) {
+/* Drops the events that portid caused. Each event is one datagram, and its header names the originator. */
+static int filter_own_events(int fd, uint32_t portid) {
         struct sock_filter code[] = {
                 BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_pid)),
                 BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htonl(portid), 0, 1), /* loads are big-endian */
@@ -263,9 +265,9 @@ int vrrp_netlink_open_events(const struct vrrp_netlink *requests, struct mnl_soc
         int size = EVENTS_BUFFER, r;
 
         r = open_socket(SOCK_NONBLOCK, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR, &nl);
-        if (r < 0 || (r = leave_out(mnl_socket_get_fd(nl), requests->portid)) < 0)
+        if (r < 0 || (r = filter_own_events(mnl_socket_get_fd(nl), requests->portid)) < 0)
                 return r;
-        setsockopt(mnl_socket_get_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size); /* if allowed */
+        setsockopt(mnl_socket_get_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size); /* best effort */
         *ret = TAKE_PTR(nl);
         return 0;
 }
@@ -283,7 +285,7 @@ struct search {
         const struct vrrp_ip *vip;
         unsigned ifindex; /* 0: every interface */
         uint8_t prefix;   /* 0: any */
-        bool ours;        /* those alone */
+        bool ours;        /* match only addresses that triarch added */
         struct vrrp_nl_address found[64];
         size_t n;
 };
@@ -297,7 +299,7 @@ static void collect(const struct vrrp_nl *m, void *userdata) {
                 s->found[s->n++] = (struct vrrp_nl_address){ m->ifindex, m->address, m->prefix, 0 };
 }
 
-/* Nothing can be on an interface that does not exist. */
+/* Searches for the VIP. An interface that does not exist gives an empty result. */
 static int search(struct vrrp_netlink *n, struct search *s, const char *interface) {
         _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
         int r;
@@ -309,7 +311,7 @@ static int search(struct vrrp_netlink *n, struct search *s, const char *interfac
         r = -EINTR;
         for (unsigned i = 0; i < DUMP_TRIES && r == -EINTR; i++) {
                 s->n = 0;
-                r = ask(n, buf, vrrp_nl_dump_addresses(buf, ++n->seq, s->ifindex), collect, s);
+                r = query(n, buf, vrrp_nl_dump_addresses(buf, ++n->seq, s->ifindex), collect, s);
         }
         return r == -EINTR ? 0 : r;
 }
@@ -319,7 +321,7 @@ static int remove_found(struct vrrp_netlink *n, const struct search *s, unsigned
         for (size_t i = 0; i < s->n; i++) {
                 int r = vrrp_netlink_delete(n, &s->found[i]);
 
-                if (r < 0 && r != -EADDRNOTAVAIL && r != -ENODEV) /* it went by itself: as wanted */
+                if (r < 0 && r != -EADDRNOTAVAIL && r != -ENODEV) /* it may already be gone */
                         return r;
                 *ret_removed += r == 0;
         }
@@ -361,7 +363,7 @@ int vrrp_address_make_permanent(const struct vrrp_ip *vip, const char *interface
         int r = search(&n, &s, interface);
 
         for (size_t i = 0; r == 0 && i < s.n; i++) {
-                s.found[i].valid_s = UINT32_MAX; /* the kernel's word for it */
+                s.found[i].valid_s = UINT32_MAX; /* infinite lifetime */
                 r = vrrp_netlink_add(&n, &s.found[i]);
         }
         return r;

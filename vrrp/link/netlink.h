@@ -1,23 +1,24 @@
-/* The kernel's addresses and links (rtnetlink through libmnl).
+/* Access to the kernel's addresses and links (rtnetlink through libmnl).
  *
- * Two kinds of sockets: requests, answered by the kernel inside send(), so that the answer is there when the
- * call returns; and events, which are only a hint to look again, so a lost event costs nothing that the next
- * look does not mend. Nothing here waits for another process, only for the kernel's own lock. With libmnl
- * every byte of a request is in sight. */
+ * There are two kinds of sockets. On a request socket, the kernel replies inside send(), so the reply is
+ * available when the call returns. Messages on an event socket are only a hint to scan the interface
+ * again, so the next scan makes up for a lost event. Nothing here waits for another process, only for the
+ * kernel's own lock. libmnl is used because it keeps every byte of a request visible in the code. */
 #ifndef VRRP_LINK_NETLINK_H
 #define VRRP_LINK_NETLINK_H
 
 #include "vrrp/link/nlmsg.h"
 #include <libmnl/libmnl.h>
 
-struct vrrp_netlink { /* requests; one thread at a time */
+struct vrrp_netlink { /* a request socket; use it from one thread at a time */
         struct mnl_socket *socket;
-        uint32_t seq, portid; /* portid: of the events that these requests cause */
+        uint32_t seq, portid; /* portid identifies the events that these requests cause */
 };
-/* 0 or negative errno; vrrp_netlink_close() is fine with a zeroed or closed one. */
+/* Opens the socket. Returns 0 or a negative errno. vrrp_netlink_close() accepts a zeroed or closed struct. */
 int vrrp_netlink_open(struct vrrp_netlink *n);
 void vrrp_netlink_close(struct vrrp_netlink *n);
-/* The kernel's answer, or negative errno. Deleting what is not there: -EADDRNOTAVAIL; -ENODEV. */
+/* Adds or deletes an address. Returns 0 or a negative errno. Deleting returns -EADDRNOTAVAIL if the
+ * address does not exist, and -ENODEV if the interface does not. */
 int vrrp_netlink_add(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
 int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
 
@@ -31,23 +32,27 @@ struct vrrp_interface {
         bool running;
         uint8_t mac[6];
         uint32_t mtu;
-        struct vrrp_found *addresses; /* owned; vrrp_interface_done() */
+        struct vrrp_found *addresses; /* owned; freed by vrrp_interface_done() */
         size_t n_addresses, size;
 };
-/* What the interface is now; *ret is emptied first, its memory is used again. 0 or negative errno. */
+/* Reads the current state of the interface. *ret is cleared first, and its memory is reused. Returns 0 or
+ * a negative errno. */
 int vrrp_netlink_scan(struct vrrp_netlink *n, const char *name, struct vrrp_interface *ret);
 void vrrp_interface_done(struct vrrp_interface *i);
-/* NULL: not there with that prefix length. */
+/* Finds the address with that prefix length, or returns NULL. */
 const struct vrrp_found *vrrp_interface_find(const struct vrrp_interface *i, const struct vrrp_ip *a,
                                              uint8_t prefix);
-/* What is known of our own changes without another look. What there is no memory for, a look finds. */
+/* Records this process's own changes without another scan. If memory runs out, the next scan finds the
+ * change. */
 void vrrp_interface_put(struct vrrp_interface *i, const struct vrrp_ip *a, uint8_t prefix);
 void vrrp_interface_drop(struct vrrp_interface *i, const struct vrrp_ip *a, uint8_t prefix);
 
-/* Events of links and addresses; non-blocking. What `requests` cause is left out by a filter: it is known.
- * The caller owns *ret (mnl_socket_close). 0 or negative errno. */
+/* Opens a non-blocking socket for link and address events. A filter drops the events caused by `requests`,
+ * because those changes are already known. The caller owns *ret (mnl_socket_close). Returns 0 or a
+ * negative errno. */
 int vrrp_netlink_open_events(const struct vrrp_netlink *requests, struct mnl_socket **ret);
-/* Hand all that is queued to fn (at most a bound per call). -ENOBUFS: events were lost, scan. */
+/* Passes the queued events to fn, up to a limit per call. Returns -ENOBUFS if events were lost; the caller
+ * must then scan. */
 int vrrp_netlink_read(struct mnl_socket *events, vrrp_nl_fn *fn, void *userdata);
 
 #endif

@@ -6,7 +6,8 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 
-/* Not mnl_attr_parse(): it reads up to the aligned end, which may be beyond the message's. */
+/* Parses the attributes. mnl_attr_parse() is not used, because it reads up to the aligned end, which may
+ * be beyond the end of the message. */
 static bool attributes(const struct nlmsghdr *h, size_t header, mnl_attr_cb_t fn, void *userdata) {
         return mnl_attr_parse_payload((const uint8_t *)mnl_nlmsg_get_payload(h) + header,
                                       mnl_nlmsg_get_payload_len(h) - header, fn, userdata) == MNL_CB_OK;
@@ -43,11 +44,12 @@ static bool parse_link(const struct nlmsghdr *h, struct vrrp_nl *m) {
         m->kind = VRRP_NL_LINK;
         m->ifindex = (unsigned)info->ifi_index;
         m->running = (info->ifi_flags & IFF_UP) && (info->ifi_flags & IFF_RUNNING);
-        /* A bridge reports its ports in its own family; such a message speaks of the port's membership. */
+        /* A bridge reports its ports in its own family. Such a message describes only the port's
+         * membership. */
         return info->ifi_family == AF_UNSPEC && attributes(h, sizeof *info, link_attribute, m);
 }
 
-static bool take_address(const struct nlattr *a, struct vrrp_ip *ret) {
+static bool read_address(const struct nlattr *a, struct vrrp_ip *ret) {
         size_t size = mnl_attr_get_payload_len(a);
 
         if (size != vrrp_ip_size(ret))
@@ -56,16 +58,16 @@ static bool take_address(const struct nlattr *a, struct vrrp_ip *ret) {
         return true;
 }
 
-static void take_flags(struct vrrp_nl *m, uint32_t flags) {
+static void read_flags(struct vrrp_nl *m, uint32_t flags) {
         bool ipv6 = m->address.family == AF_INET6;
 
-        m->secondary = !ipv6 && flags & IFA_F_SECONDARY; /* the same bit says "temporary" in IPv6 */
+        m->secondary = !ipv6 && flags & IFA_F_SECONDARY; /* the same bit means "temporary" in IPv6 */
         m->unusable = ipv6 && flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED);
 }
 
 struct address_parts {
         struct vrrp_nl *m;
-        struct vrrp_ip local, address; /* zero: not there */
+        struct vrrp_ip local, address; /* zero: the attribute is missing */
         uint32_t flags;
         uint8_t proto;
 };
@@ -75,9 +77,9 @@ static int address_attribute(const struct nlattr *a, void *userdata) {
 
         switch (mnl_attr_get_type(a)) {
         case IFA_LOCAL:
-                return take_address(a, &p->local) ? MNL_CB_OK : MNL_CB_ERROR;
+                return read_address(a, &p->local) ? MNL_CB_OK : MNL_CB_ERROR;
         case IFA_ADDRESS:
-                return take_address(a, &p->address) ? MNL_CB_OK : MNL_CB_ERROR;
+                return read_address(a, &p->address) ? MNL_CB_OK : MNL_CB_ERROR;
         case IFA_FLAGS:
                 if (mnl_attr_validate(a, MNL_TYPE_U32) < 0)
                         return MNL_CB_ERROR;
@@ -92,8 +94,9 @@ static int address_attribute(const struct nlattr *a, void *userdata) {
         return MNL_CB_OK;
 }
 
-/* As vrrp_nl_add() makes them. One without an end was handed over to another program. */
-static void take_maker(struct vrrp_nl *m, const struct address_parts *p) {
+/* Checks whether the address looks like one that vrrp_nl_add() creates. A permanent address does not
+ * count, because it was handed over to another program. */
+static void detect_owner(struct vrrp_nl *m, const struct address_parts *p) {
         bool alike = m->prefix == vrrp_ip_bits(&m->address) && !(p->flags & IFA_F_PERMANENT);
 
         m->ours = alike && p->proto == VRRP_ADDR_PROTO;
@@ -117,10 +120,11 @@ static bool parse_address(const struct nlmsghdr *h, struct vrrp_nl *m) {
         p.flags = info->ifa_flags;
         if (m->prefix > vrrp_ip_bits(&zero) || !attributes(h, sizeof *info, address_attribute, &p))
                 return false;
-        take_flags(m, p.flags);
-        /* With a peer IFA_ADDRESS is the peer's; IPv6 leaves IFA_LOCAL out when there is none. */
+        read_flags(m, p.flags);
+        /* If the address has a peer, IFA_ADDRESS is the peer's address. Without a peer, IPv6 omits
+         * IFA_LOCAL. */
         m->address = vrrp_ip_equal(&p.local, &zero) && zero.family == AF_INET6 ? p.address : p.local;
-        take_maker(m, &p);
+        detect_owner(m, &p);
         return !vrrp_ip_equal(&m->address, &zero);
 }
 
@@ -171,8 +175,9 @@ static struct nlmsghdr *address_request(void *buf, uint16_t type, uint32_t seq,
         return h;
 }
 
-/* With duplicate address detection an answer of the owner that is dying would leave `dadfailed` for ever; and
- * what this host connected to from the address would end with its next move. */
+/* Builds the request to add an address. With duplicate address detection, a reply from the failing owner
+ * would leave an IPv6 address `dadfailed` forever. Without the deprecation, outgoing connections could use
+ * the VIP as their source and would break when it moves. */
 size_t vrrp_nl_add(void *buf, uint32_t seq, const struct vrrp_nl_address *a) {
         struct nlmsghdr *h = address_request(buf, RTM_NEWADDR, seq, a);
         bool ipv6 = a->address.family == AF_INET6;

@@ -1,7 +1,7 @@
-/* The few rtnetlink messages the router reads and writes. Pure: buffers in, values out.
+/* The codec for the rtnetlink messages that the router reads and writes. Pure.
  *
- * Received: links, IPv4 and IPv6 addresses, acknowledgements and the end of a dump; everything else is
- * skipped. A message whose attributes do not fit is skipped too; only what can be read whole is handed on. */
+ * The parser handles links, IPv4 and IPv6 addresses, acknowledgments and the end of a dump. It skips all
+ * other messages, and those with malformed attributes. Only completely parsed messages are delivered. */
 #ifndef VRRP_LINK_NLMSG_H
 #define VRRP_LINK_NLMSG_H
 
@@ -12,27 +12,27 @@ enum vrrp_nl_kind { VRRP_NL_ACK, VRRP_NL_DONE, VRRP_NL_LINK, VRRP_NL_ADDRESS };
 struct vrrp_nl {
         enum vrrp_nl_kind kind;
         uint32_t seq;
-        int error;        /* ACK, DONE: 0 or negative errno */
-        bool interrupted; /* of a dump during which something changed: ask again */
+        int error;        /* ACK, DONE: 0 or a negative errno */
+        bool interrupted; /* something changed during the dump; repeat the request */
         unsigned ifindex; /* LINK, ADDRESS */
         bool removed;
         /* LINK */
-        bool running; /* administratively up, and the carrier is there */
+        bool running; /* administratively up, and has a carrier */
         char name[IF_NAMESIZE];
-        uint8_t mac[6]; /* zero unless the link has one of 6 bytes */
+        uint8_t mac[6]; /* zero unless the link has a 6-byte address */
         uint32_t mtu;
         /* ADDRESS */
         struct vrrp_ip address;
         uint8_t prefix;
-        bool ours;      /* has a triarch's mark; removed: not known */
-        bool unmarked;  /* has no mark, and else what a triarch's has */
-        bool secondary; /* IPv4: goes with the primary address of its network */
+        bool ours;      /* has triarch's mark; unknown if `removed` is set */
+        bool unmarked;  /* has no mark, but otherwise looks like an address added by triarch */
+        bool secondary; /* IPv4: is removed together with the primary address of its network */
         bool unusable;  /* IPv6: tentative, or a duplicate was found */
 };
 typedef void vrrp_nl_fn(const struct vrrp_nl *m, void *userdata);
 
-/* Calls fn for each message in buf (4-byte aligned, as recv() filled it). 0, or -EBADMSG when the rest
- * is no message. */
+/* Calls fn for each message in buf (4-byte aligned, as recv() filled it). Returns 0, or -EBADMSG if the
+ * remaining bytes are not a valid message. */
 int vrrp_nl_parse(const void *buf, size_t size, vrrp_nl_fn *fn, void *userdata);
 
 enum { VRRP_NL_REQUEST_MAX = 128 };
@@ -40,15 +40,18 @@ struct vrrp_nl_address {
         unsigned ifindex;
         struct vrrp_ip address;
         uint8_t prefix;
-        uint32_t valid_s; /* adding: kernel lifetime */
+        uint32_t valid_s; /* lifetime in the kernel; used only when adding */
 };
-/* IPv6 is added without duplicate address detection (an owner that is dying may still answer), and as
- * deprecated: valid, but no source address for what this host connects to. Requests, in buf of
- * VRRP_NL_REQUEST_MAX bytes, 4-byte aligned; they return the length. Adding again renews the lifetime.
- * Deleting matches prefix length and address exactly. Both ask for an ACK. */
+/* The following functions build a request in buf (VRRP_NL_REQUEST_MAX bytes, 4-byte aligned) and return
+ * its length.
+ *
+ * Adding an existing address renews its lifetime. An IPv6 address is added without duplicate address
+ * detection, because a failing owner may still reply. It is also added as deprecated, so that it is valid
+ * but is not used as the source address of outgoing connections. Deleting matches the address and the
+ * prefix length exactly. Both requests ask for an ACK. */
 size_t vrrp_nl_add(void *buf, uint32_t seq, const struct vrrp_nl_address *a);
 size_t vrrp_nl_delete(void *buf, uint32_t seq, const struct vrrp_nl_address *a);
-/* Of both families; ifindex 0: of all. */
+/* Dumps the addresses of both families. ifindex 0 selects all interfaces. */
 size_t vrrp_nl_dump_addresses(void *buf, uint32_t seq, unsigned ifindex);
 size_t vrrp_nl_get_link(void *buf, uint32_t seq, const char *name);
 

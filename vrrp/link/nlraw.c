@@ -10,7 +10,7 @@ struct vrrp_nl_messages vrrp_nl_messages(const void *buf, size_t size) {
 const struct nlmsghdr *vrrp_nl_next(struct vrrp_nl_messages *m) {
         const struct nlmsghdr *h = m->next;
 
-        /* libmnl compares the length as a signed number: one above INT_MAX would pass. */
+        /* libmnl compares the length as a signed number, so a length above INT_MAX would pass its check. */
         if (m->left < (int)sizeof *h || h->nlmsg_len > (unsigned)m->left || !mnl_nlmsg_ok(h, m->left))
                 return NULL;
         m->next = mnl_nlmsg_next(h, &m->left);

@@ -1,5 +1,6 @@
-/* What the router complains of, and how often: each kind once until the state or the sender changes, or after
- * VRRP_NOTICE_AGAIN_US, and for changing senders at most once in VRRP_NOTICE_GAP_US. Pure. */
+/* The kinds of warnings that the router logs, and their rate limit. Pure. A warning of one kind is
+ * repeated only after the state or the sender has changed, or after VRRP_NOTICE_AGAIN_US. If the sender
+ * keeps changing, it is logged at most once per VRRP_NOTICE_GAP_US. */
 #ifndef VRRP_LINK_NOTICE_H
 #define VRRP_LINK_NOTICE_H
 
@@ -33,9 +34,9 @@ struct vrrp_notices {
         } v[VRRP_N_NOTICES];
 };
 
-/* Whether to say it now; remembers that it was. */
+/* Returns true if the warning should be logged now, and records that it was. */
 bool vrrp_notice_due(struct vrrp_notices *n, unsigned kind, const struct vrrp_ip *who, uint64_t now_us);
-/* The state changed: everything may be said again. */
+/* Resets all rate limits after a state change. */
 void vrrp_notice_reset(struct vrrp_notices *n);
 
 #endif

@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 
 enum {
-        BATCH = 16,      /* packets in one system call */
-        WAKE_BOUND = 64, /* packets in one turn of the loop: a flood must not starve the timers */
+        BATCH = 16,      /* packets per system call */
+        WAKE_BOUND = 64, /* packets per loop iteration, so that a flood cannot starve the timers */
         CONTROL = CMSG_SPACE(sizeof(struct in6_pktinfo)) + CMSG_SPACE(sizeof(int)),
 };
 
@@ -32,7 +32,7 @@ struct vrrp_port {
                 struct sockaddr_storage from;
                 _Alignas(struct cmsghdr) uint8_t control[CONTROL];
                 uint8_t data[VRRP_PACKET_MAX];
-        } slots[BATCH]; /* only what is received touches its pages */
+        } slots[BATCH]; /* their pages are touched only when packets are received */
 };
 
 static int on_readable(sd_event_source *s, int fd, uint32_t revents, void *userdata) {
@@ -99,7 +99,7 @@ int vrrp_port_subscribe(struct vrrp_port *port, uint8_t vrid, vrrp_port_fn *fn, 
 void vrrp_port_unsubscribe(struct vrrp_port *port, uint8_t vrid) {
         port->subscribers[vrid].fn = NULL;
         port->vrids.words[vrid / 32] &= ~(UINT32_C(1) << vrid % 32);
-        /* A filter that stays too wide does no harm: what nobody subscribed to is dropped below. */
+        /* A failure here is harmless: dispatch() drops packets that have no subscriber. */
         vrrp_port_filter(port->fd, port->family, &port->vrids);
 }
 
@@ -113,8 +113,8 @@ static void put_control(struct msghdr *m, int level, int type, const void *data,
         m->msg_controllen = CMSG_SPACE(size);
 }
 
-/* The source by control message, not by bind(): that would also keep multicast packets from being received.
- */
+/* Sets the source address with a control message. bind() would also prevent the socket from receiving
+ * multicast packets. */
 static void put_source(struct msghdr *m, const struct vrrp_ip *src, unsigned ifindex) {
         struct in_pktinfo ipv4 = { .ipi_ifindex = (int)ifindex };
         struct in6_pktinfo ipv6 = { .ipi6_ifindex = ifindex };
@@ -146,7 +146,8 @@ int vrrp_port_send(struct vrrp_port *port, const struct vrrp_ip *src, const stru
         return sendmsg(port->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-/* An IPv6 raw socket gives the message alone, and what stood before it as control messages. */
+/* Assembles an IPv6 packet. The raw socket returns only the message, and the header fields as control
+ * messages. */
 static enum vrrp_reject ipv6_packet(const struct slot *s, struct msghdr *m, size_t size,
                                     struct vrrp_packet *ret) {
         struct in6_pktinfo info = { 0 };
@@ -170,7 +171,7 @@ static enum vrrp_reject ipv6_packet(const struct slot *s, struct msghdr *m, size
         return ret->src.family == AF_INET6 ? VRRP_ACCEPT : VRRP_REJECT_LENGTH;
 }
 
-static void hand_on(struct vrrp_port *port, struct slot *s, struct mmsghdr *h) {
+static void dispatch(struct vrrp_port *port, struct slot *s, struct mmsghdr *h) {
         enum vrrp_reject why = VRRP_REJECT_LENGTH;
         struct vrrp_packet p;
         uint8_t vrid;
@@ -215,10 +216,9 @@ void vrrp_port_drain(struct vrrp_port *port, unsigned bound) {
                 wanted = bound < BATCH ? (int)bound : BATCH;
                 n = receive(port, (unsigned)wanted);
                 for (int i = 0; i < n; i++)
-                        hand_on(port, &port->slots[i], &port->headers[i]);
+                        dispatch(port, &port->slots[i], &port->headers[i]);
                 if (n < 0 && errno != EAGAIN)
-                        n = wanted; /* the link went down, or the like: said once, and behind it are packets
-                                     */
+                        n = wanted; /* an error such as link down is reported once; packets may follow */
         }
         port->draining = false;
 }

@@ -9,7 +9,7 @@
 
 enum {
         INTERNET_CONTROL = 0xc0,  /* DSCP CS6 */
-        RECEIVE_BUFFER = 1 << 20, /* the kernel's doubled: some 2500 packets, 25 ms of a flood */
+        RECEIVE_BUFFER = 1 << 20, /* the kernel doubles it: about 2500 packets, or 25 ms of a flood */
 };
 
 struct option {
@@ -18,12 +18,13 @@ struct option {
 static const struct option ipv4_options[] = {
         { IPPROTO_IP, IP_TTL, VRRP_HOPS },
         { IPPROTO_IP, IP_MULTICAST_TTL, VRRP_HOPS },
-        { IPPROTO_IP, IP_MULTICAST_LOOP, 0 }, /* or a second socket of this host hears us */
-        { IPPROTO_IP, IP_MULTICAST_ALL, 0 },  /* only the group joined here, not what others joined */
+        { IPPROTO_IP, IP_MULTICAST_LOOP, 0 }, /* or other sockets on this host would receive our packets */
+        { IPPROTO_IP, IP_MULTICAST_ALL, 0 },  /* receive only the group that this socket joined */
         { IPPROTO_IP, IP_TOS, INTERNET_CONTROL },
         { SOL_SOCKET, SO_PRIORITY, TC_PRIO_CONTROL }, /* after IP_TOS, which sets it too */
 };
-/* Not IPV6_CHECKSUM: with it the kernel would drop what we want to count and tell of. */
+/* IPV6_CHECKSUM is not set, because the kernel would then drop packets that should be counted and
+ * reported. */
 static const struct option ipv6_options[] = {
         { IPPROTO_IPV6, IPV6_UNICAST_HOPS, VRRP_HOPS },  { IPPROTO_IPV6, IPV6_MULTICAST_HOPS, VRRP_HOPS },
         { IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 0 },        { IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0 },
@@ -41,8 +42,9 @@ static int set_options(int fd, const struct option *options, size_t n) {
         return 0;
 }
 
-/* Is bit VRID % 32 set in word VRID / 32? An IPv4 socket's filter sees the IP header first, an IPv6 one's the
- * message. What is too short to have a VRID ends the program, and is dropped. */
+/* Attaches a filter that tests bit VRID % 32 of word VRID / 32. On an IPv4 socket the filter's input
+ * starts with the IP header, and on an IPv6 socket with the message. A packet that is too short to have a
+ * VRID aborts the program and is dropped. */
 int vrrp_port_filter(int fd, uint8_t family, const struct vrrp_vrids *vrids) {
         struct sock_filter code[64];
         size_t n = 0;
@@ -89,7 +91,7 @@ static int membership(int fd, uint8_t family, unsigned ifindex, bool join) {
 }
 
 int vrrp_port_rejoin(int fd, uint8_t family, unsigned ifindex) {
-        membership(fd, family, ifindex, false); /* it may have been left with the link */
+        membership(fd, family, ifindex, false); /* may fail if the membership was lost with the link */
         return membership(fd, family, ifindex, true);
 }
 
@@ -106,7 +108,7 @@ static int multicast_by(int fd, uint8_t family, unsigned ifindex) {
 
 static int prepare(int fd, const struct vrrp_port_params *p) {
         static const struct vrrp_vrids none;
-        const int buffer = p->send_only ? 0 : RECEIVE_BUFFER; /* 0: the least there is */
+        const int buffer = p->send_only ? 0 : RECEIVE_BUFFER; /* 0: the kernel's minimum */
         char waste;
         int r;
 
@@ -115,7 +117,7 @@ static int prepare(int fd, const struct vrrp_port_params *p) {
         if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, p->interface,
                        (socklen_t)strnlen(p->interface, IFNAMSIZ)) < 0)
                 return -errno;
-        /* Beyond net.core.rmem_max with CAP_NET_ADMIN; else as much as that allows. */
+        /* CAP_NET_ADMIN allows exceeding net.core.rmem_max. Without it, use as much as that limit allows. */
         if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer, sizeof buffer) < 0 &&
             setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof buffer) < 0)
                 return -errno;
@@ -127,7 +129,7 @@ static int prepare(int fd, const struct vrrp_port_params *p) {
                 r = multicast_by(fd, p->family, p->ifindex);
         if (r == 0 && p->multicast && !p->send_only)
                 r = membership(fd, p->family, p->ifindex, true);
-        /* What came before the filter was there, perhaps by another interface. */
+        /* Discard packets that arrived before the filter was attached, possibly on another interface. */
         while (recv(fd, &waste, sizeof waste, MSG_DONTWAIT) >= 0)
                 ;
         return r;

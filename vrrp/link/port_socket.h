@@ -1,4 +1,4 @@
-/* The raw socket under a port (port.h): options, group, filter. */
+/* The raw socket of a port (port.h): its options, multicast membership and filter. */
 #ifndef VRRP_LINK_PORT_SOCKET_H
 #define VRRP_LINK_PORT_SOCKET_H
 
@@ -7,11 +7,12 @@
 struct vrrp_vrids {
         uint32_t words[8]; /* bit n % 32 of word n / 32: VRID n */
 };
-/* Non-blocking, bound to the interface, in the group; lets nothing through yet. 0 or negative errno. */
+/* Opens a non-blocking socket that is bound to the interface and has joined the multicast group. Its
+ * filter passes nothing yet. Returns 0 or a negative errno. */
 int vrrp_port_socket(const struct vrrp_port_params *p, int *ret_fd);
-/* Let through what carries one of these VRIDs, whatever else is wrong with it. */
+/* Sets the filter to pass packets with one of these VRIDs, even if they are otherwise invalid. */
 int vrrp_port_filter(int fd, uint8_t family, const struct vrrp_vrids *vrids);
-/* Leave the group and join it again. */
+/* Leaves the multicast group and joins it again. */
 int vrrp_port_rejoin(int fd, uint8_t family, unsigned ifindex);
 
 #endif

@@ -10,12 +10,12 @@
 
 enum {
         TOS_INTERNET_CONTROL = 0xc0,
-        QUEUE_SIZE = 1 << 20, /* over 10 ms of a flood of 100,000 datagrams per second */
-        UDP_HEADER = 8,       /* where the filter's offsets start */
-        SOFT_ERRORS = 16,     /* that one datagram may meet; in a flood of ICMP one call in two does */
+        QUEUE_SIZE = 1 << 20, /* holds over 10 ms of a flood of 100,000 datagrams per second */
+        UDP_HEADER = 8,       /* the filter's offsets include the UDP header */
+        SOFT_ERRORS = 16,     /* retries per datagram; an ICMP flood makes every second call fail */
 };
 
-/* Every word of the envelope that is the same in all of one member's datagrams. */
+/* A filter that checks every header word that is constant in all datagrams of one member. */
 struct filter {
         size_t n;
         struct sock_filter v[40];
@@ -25,7 +25,8 @@ static void emit(struct filter *f, uint16_t code, uint32_t k) {
         f->v[f->n++] = (struct sock_filter){ .code = code, .k = k };
 }
 
-/* Jumps that fail go to the program's end: their distance is filled in there. */
+/* Emits a comparison. On a mismatch it jumps to the end of the program; make_filter() fills in the
+ * distance. */
 static void expect_word(struct filter *f, size_t offset, uint32_t value) {
         emit(f, BPF_LD | BPF_W | BPF_ABS, (uint32_t)(UDP_HEADER + offset));
         emit(f, BPF_JMP | BPF_JEQ | BPF_K, value);
@@ -63,12 +64,13 @@ static int set_filter(int fd, const struct vrrp_sealed_path *p) {
         return vrrp_filter_attach(fd, f.v, f.n);
 }
 
-/* Not SO_REUSEADDR: with that any user of the machine could take the port of one member over. Path MTU: what
- * ICMP says of it is not authentic, the interface's own counts. */
+/* The socket options. SO_REUSEADDR is not used, because it would let any local user take over the port for
+ * one member. The interface's MTU is used instead of the path MTU, because ICMP messages are not
+ * authenticated. */
 static const struct option {
         int family; /* AF_UNSPEC: both */
         int level, name, value;
-        bool optional; /* needs a right that a test may not have, or is best effort */
+        bool optional; /* needs a privilege that a test may lack, or is best effort */
 } options[] = {
         { AF_UNSPEC, SOL_SOCKET, SO_REUSEPORT, 1, false },
         { AF_INET, IPPROTO_IP, IP_TOS, TOS_INTERNET_CONTROL, false },
@@ -104,7 +106,7 @@ static int prepare(int fd, const struct vrrp_sealed_path *p) {
                 return -errno;
         if ((r = set_options(fd, p->own.family)) < 0 || (r = set_filter(fd, p)) < 0)
                 return r;
-        /* The filter is there before the first datagram can arrive. */
+        /* The filter is attached before the first datagram can arrive. */
         if (bind(fd, (struct sockaddr *)&own, own_size) < 0 ||
             connect(fd, (struct sockaddr *)&peer, peer_size) < 0)
                 return -errno;
@@ -152,9 +154,9 @@ uint32_t vrrp_sealed_dropped(int fd) {
                                                                                    : 0;
 }
 
-/* Everything else may be what an ICMP message has left on the socket, even "too big". Anybody can send those,
- * and each spoils one call. */
-static bool is_own(int error) {
+/* Checks whether an error is certainly local. Any other error, even "too big", may have been left on the
+ * socket by an ICMP message. Any host can send those, and each one makes one call fail. */
+static bool is_local_error(int error) {
         return error == EAGAIN || error == ENOBUFS;
 }
 
@@ -162,7 +164,7 @@ int vrrp_sealed_socket_send(int fd, const void *datagram, size_t size) {
         for (unsigned i = 0;; i++) {
                 if (send(fd, datagram, size, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
                         return 0;
-                if (is_own(errno) || i == SOFT_ERRORS)
+                if (is_local_error(errno) || i == SOFT_ERRORS)
                         return -errno;
         }
 }
@@ -185,6 +187,6 @@ size_t vrrp_sealed_socket_receive(int fd, struct vrrp_sealed_batch *b) {
         }
         b->n = n > 0 ? (size_t)n : 0;
         for (size_t i = 0; i < b->n; i++)
-                b->size[i] = m[i].msg_len; /* MSG_TRUNC: the real length, refused when above the maximum */
+                b->size[i] = m[i].msg_len; /* MSG_TRUNC gives the real length; too long is rejected later */
         return b->n;
 }

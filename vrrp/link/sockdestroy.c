@@ -10,7 +10,7 @@
 
 enum {
         QUEUE = 64,
-        BATCH = 128, /* connections of one round; then the kernel is asked again */
+        BATCH = 128, /* connections per round; then the kernel is queried again */
         ROUNDS = 256,
         STACK = 96 * 1024,
         READ_SIZE = 32 * 1024,
@@ -21,19 +21,20 @@ struct vrrp_abort {
         bool running;
         pthread_mutex_t lock;
         pthread_cond_t work;
-        /* under the lock */
+        /* protected by the lock */
         bool stop;
-        struct vrrp_ip queue[QUEUE], current; /* current: none when nothing is being done */
+        struct vrrp_ip queue[QUEUE], current; /* current: none while the thread is idle */
         size_t n;
         struct vrrp_abort_counters counters;
-        /* the thread's own */
+        /* used only by the thread */
         struct mnl_socket *nl;
         uint32_t seq;
         struct vrrp_diag found[BATCH];
         size_t n_found;
 };
 
-/* The loop, of real-time priority, waits for nobody who is not run: who holds the lock is, then. */
+/* Creates a lock with priority inheritance, so that the real-time event loop never waits for a thread that
+ * is not being scheduled. */
 static void init_lock(pthread_mutex_t *lock) {
         pthread_mutexattr_t attr;
 
@@ -91,7 +92,8 @@ static int transact(struct vrrp_abort *a, const void *request, size_t size, cons
         return t.error;
 }
 
-/* Still to be done, unless the address has come back to us meanwhile. */
+/* Returns false if the request was canceled because this host holds the address again, or the worker is
+ * stopping. */
 static bool wanted(struct vrrp_abort *a) {
         bool yes;
 
@@ -101,8 +103,8 @@ static bool wanted(struct vrrp_abort *a) {
         return yes;
 }
 
-/* 1: a full batch, there may be more; 0: all; or negative errno. */
-static int end_batch(struct vrrp_abort *a, uint8_t family, const struct vrrp_ip *address) {
+/* Aborts one batch of connections. Returns 1 if there may be more, 0 if all are done, or a negative errno. */
+static int abort_batch(struct vrrp_abort *a, uint8_t family, const struct vrrp_ip *address) {
         _Alignas(struct nlmsghdr) uint8_t buf[VRRP_DIAG_REQUEST_MAX];
         uint64_t ended = 0;
         int k;
@@ -112,7 +114,7 @@ static int end_batch(struct vrrp_abort *a, uint8_t family, const struct vrrp_ip 
                 return k;
         for (size_t i = 0; i < a->n_found && wanted(a); i++) {
                 k = transact(a, buf, vrrp_diag_destroy(buf, ++a->seq, &a->found[i]), NULL);
-                if (k < 0 && k != -ENOENT) /* it went by itself */
+                if (k < 0 && k != -ENOENT) /* ENOENT: it has already closed */
                         break;
                 ended += k == 0;
         }
@@ -122,16 +124,17 @@ static int end_batch(struct vrrp_abort *a, uint8_t family, const struct vrrp_ip 
         return k < 0 && k != -ENOENT ? k : a->n_found == BATCH;
 }
 
-/* A dual-stack service has its IPv4 connections as mapped IPv6 ones. */
-static int end_all(struct vrrp_abort *a, const struct vrrp_ip *address) {
+/* Aborts all connections of the address. A dual-stack service has its IPv4 connections as IPv4-mapped IPv6
+ * sockets. */
+static int abort_all(struct vrrp_abort *a, const struct vrrp_ip *address) {
         int k = 1;
 
         for (int i = 0; i < ROUNDS && k > 0 && wanted(a) && address->family == AF_INET; i++)
-                k = end_batch(a, AF_INET, address);
+                k = abort_batch(a, AF_INET, address);
         if (k < 0)
                 return k;
         for (int i = 0, more = 1; i < ROUNDS && more > 0 && wanted(a); i++)
-                k = more = end_batch(a, AF_INET6, address);
+                k = more = abort_batch(a, AF_INET6, address);
         return k < 0 ? k : 0;
 }
 
@@ -172,7 +175,7 @@ static void *run(void *arg) {
 
         while (next(a, &address)) {
                 if ((k = open_socket(a)) == 0)
-                        k = end_all(a, &address);
+                        k = abort_all(a, &address);
                 pthread_mutex_lock(&a->lock);
                 a->counters.error = k < 0 ? k : a->counters.error;
                 pthread_mutex_unlock(&a->lock);
@@ -180,7 +183,8 @@ static void *run(void *arg) {
         return NULL;
 }
 
-/* Whatever the policy of who asks: this is nobody's deadline. */
+/* Starts the thread with normal scheduling, regardless of the caller's policy, because this work has no
+ * deadline. */
 static bool start(struct vrrp_abort *a) {
         struct sched_param idle = { 0 };
         sigset_t all, before;

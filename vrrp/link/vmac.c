@@ -18,7 +18,7 @@ DEFINE_CLEANUP(struct mnl_socket *, mnl_socket_close)
 enum { REQUEST_MAX = 512, READ_SIZE = 32 * 1024, STALE_MAX = 512, DUMP_TRIES = 8 };
 
 static const char kind_macvlan[] = "macvlan";
-/* What people see in `ip link`. */
+/* The description that `ip link` shows. */
 static const char alias[] = "triarch: MAC address of a virtual router";
 
 void vrrp_vmac_address(uint8_t family, uint8_t vrid, uint8_t ret_mac[6]) {
@@ -31,7 +31,7 @@ static int name_of(unsigned parent, uint8_t family, uint8_t vrid, char name[IF_N
         char version = family == AF_INET6 ? '6' : '4';
         int n = snprintf(name, IF_NAMESIZE, "vmac%c-%u-%u", version, vrid, parent);
 
-        if (n >= IF_NAMESIZE) /* there is no longer one than vm4-ff-ffffffff */
+        if (n >= IF_NAMESIZE) /* the short form always fits: at most vm4-ff-ffffffff */
                 n = snprintf(name, IF_NAMESIZE, "vm%c-%x-%x", version, vrid, parent);
         return n < IF_NAMESIZE ? 0 : -ENAMETOOLONG;
 }
@@ -47,7 +47,7 @@ static int open_socket(struct mnl_socket **ret) {
         return 0;
 }
 
-/* Send and read until the ACK or the end of the dump. */
+/* Sends a request, and reads until the ACK or the end of the dump. */
 static int transact(struct mnl_socket *nl, const struct nlmsghdr *h, mnl_cb_t fn, void *userdata) {
         _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         ssize_t n;
@@ -75,8 +75,8 @@ static struct nlmsghdr *request(void *buf, uint16_t type, uint16_t flags, unsign
         return h;
 }
 
-/* Bridge mode: in private mode a frame from the same virtual MAC on another host, its advertisement, would
- * reach this macvlan alone and not the parent, where we listen. */
+/* Creates the macvlan in bridge mode. In private mode, an advertisement from another host with the same
+ * virtual MAC would reach only this macvlan, and not the parent, where the router listens. */
 static int create(struct mnl_socket *nl, unsigned parent, const struct vrrp_vmac *v) {
         _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, 0, 0);
@@ -113,7 +113,7 @@ static int set_ipv4(struct mnl_socket *nl, unsigned ifindex, const struct settin
         return transact(nl, h, NULL, NULL);
 }
 
-/* No link-local address: every member would derive the same one from the virtual MAC. */
+/* Disables the link-local address, because every member would derive the same one from the virtual MAC. */
 static int set_no_ipv6_address(struct mnl_socket *nl, unsigned ifindex) {
         _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_SETLINK, 0, ifindex, 0);
@@ -125,7 +125,8 @@ static int set_no_ipv6_address(struct mnl_socket *nl, unsigned ifindex) {
         return transact(nl, h, NULL, NULL);
 }
 
-/* What rtnetlink cannot set. A kernel without IPv6 has no such file, and no need of it. */
+/* Writes a setting that rtnetlink cannot change. A kernel without IPv6 has no such file and does not need
+ * the setting. */
 static int write_ipv6(const char *name, const char *setting, bool on) {
         char path[64 + IF_NAMESIZE];
         CLEANUP(closep) int fd = -1;
@@ -151,30 +152,29 @@ static int set_up(struct mnl_socket *nl, unsigned ifindex) {
         return transact(nl, h, NULL, NULL);
 }
 
-/* Replies take another way than requests came: rp_filter 2 lets them pass whatever conf/all says, where 0
- * would need conf/all to be 0 too. */
+/* Replies leave through a different interface than the requests arrived on. rp_filter 2 allows that
+ * regardless of conf/all, whereas 0 would require conf/all to be 0 too. */
 static const struct setting own_settings[] = {
         { IPV4_DEVCONF_ARP_IGNORE, 1 },
         { IPV4_DEVCONF_RP_FILTER, 2 },
         { IPV4_DEVCONF_PROMOTE_SECONDARIES, 1 },
 };
-/* Answer ARP for own addresses only, and ask by own addresses only: what is sent from a virtual address
- * leaves by the parent, whose question "who has the client, tell the virtual address" would teach the client
- * the parent's MAC. */
+/* Use only the parent's own addresses in ARP replies and requests. Packets from a VIP leave through the
+ * parent, and its request "who has CLIENT, tell VIP" would make the client learn the parent's MAC. */
 static const struct setting parent_settings[] = {
         { IPV4_DEVCONF_ARP_IGNORE, 1 },
         { IPV4_DEVCONF_ARP_ANNOUNCE, 2 },
 };
 
 struct conf {
-        uint32_t values[IPV4_DEVCONF_MAX]; /* the setting n at n - 1 */
+        uint32_t values[IPV4_DEVCONF_MAX]; /* setting n is at index n - 1 */
 };
 
 static int conf_attribute(const struct nlattr *a, void *userdata) {
         size_t size = mnl_attr_get_payload_len(a);
         struct conf *c = userdata;
 
-        switch (mnl_attr_get_type(a)) { /* of IFLA_AF_SPEC, then of AF_INET */
+        switch (mnl_attr_get_type(a)) { /* nested in IFLA_AF_SPEC, then in AF_INET */
         case AF_INET:
                 return mnl_attr_parse_nested(a, conf_attribute, userdata);
         case IFLA_INET_CONF:
@@ -194,7 +194,7 @@ static int conf_link(const struct nlmsghdr *h, void *userdata) {
         return mnl_attr_parse(h, sizeof(struct ifinfomsg), spec_attribute, userdata);
 }
 
-/* A stricter value of the operator's stays. */
+/* Applies parent_settings, but keeps any stricter value that the operator has set. */
 static int set_parent(struct mnl_socket *nl, unsigned parent) {
         _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct conf c = { 0 };
@@ -213,7 +213,7 @@ static int delete_link(struct mnl_socket *nl, unsigned ifindex) {
         return r == -ENODEV ? 0 : r;
 }
 
-/* One link of a dump, as far as it tells whether it is ours. */
+/* The attributes of a link that show whether triarch created it. */
 struct link {
         char name[IF_NAMESIZE];
         uint8_t mac[6];
@@ -289,14 +289,14 @@ static int stale_link(const struct nlmsghdr *h, void *userdata) {
         return MNL_CB_OK;
 }
 
-/* On a socket of its own: what is left of an interrupted dump goes with it. */
+/* Searches on a separate socket, so that closing it discards the rest of an interrupted dump. */
 static int find_stale(struct stale *s) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = NULL;
         _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_GETLINK, NLM_F_DUMP, 0, 0);
         int r = open_socket(&nl);
 
-        h->nlmsg_flags &= (uint16_t)~NLM_F_ACK; /* the end of the dump is the answer */
+        h->nlmsg_flags &= (uint16_t)~NLM_F_ACK; /* the end of the dump is the reply */
         s->n = 0;
         return r < 0 ? r : transact(nl, h, stale_link, s);
 }
@@ -304,7 +304,7 @@ static int find_stale(struct stale *s) {
 static int flush(struct mnl_socket *nl, struct stale *s) {
         int r = -EINTR;
 
-        for (unsigned i = 0; i < DUMP_TRIES && r == -EINTR; i++) /* a link came or went meanwhile */
+        for (unsigned i = 0; i < DUMP_TRIES && r == -EINTR; i++) /* EINTR: the links changed meanwhile */
                 r = find_stale(s);
         for (size_t i = 0; i < s->n && r >= 0; i++)
                 r = delete_link(nl, s->found[i]);
@@ -333,8 +333,9 @@ static int parent_link(const struct nlmsghdr *h, void *userdata) {
         return mnl_attr_parse(h, sizeof(struct ifinfomsg), link_attribute, userdata);
 }
 
-/* The kernel makes the two macvlans neighbours on one device, which does not pass on what comes from another
- * host with the same MAC: nobody would hear the others. */
+/* Rejects a parent that is a macvlan. The kernel would make both macvlans siblings on one device, which
+ * does not deliver frames from another host with the same MAC. No member would then receive the others'
+ * advertisements. */
 static int check_parent(struct mnl_socket *nl, unsigned parent) {
         _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct link l = { 0 };

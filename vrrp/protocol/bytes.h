@@ -1,5 +1,6 @@
-/* Big-endian fields in a buffer, read and written through a cursor: every access checks the bound, after one
- * that failed all further ones fail and `bad` stays, so that a codec looks at it once, at the end. Pure. */
+/* Cursors that read and write big-endian fields in a buffer. Pure. Every access checks the bounds. After
+ * one access has failed, all later ones fail and `bad` stays set, so a codec needs to check it only once,
+ * at the end. */
 #ifndef VRRP_PROTOCOL_BYTES_H
 #define VRRP_PROTOCOL_BYTES_H
 
@@ -19,7 +20,7 @@ struct vrrp_writer {
         bool bad;
 };
 
-/* NULL when there are fewer than n left. */
+/* Consumes n bytes and returns a pointer to them, or NULL if fewer than n are left. */
 static inline const uint8_t *vrrp_read(struct vrrp_reader *r, size_t n) {
         const uint8_t *p = r->p;
 
@@ -32,7 +33,7 @@ static inline const uint8_t *vrrp_read(struct vrrp_reader *r, size_t n) {
         return p;
 }
 
-/* n bytes, at most 8; 0 when they are not there. */
+/* Reads an integer of n bytes, at most 8. Returns 0 if fewer than n are left. */
 static inline uint64_t vrrp_read_uint(struct vrrp_reader *r, size_t n) {
         const uint8_t *p = vrrp_read(r, n);
         uint64_t v = 0;
@@ -58,7 +59,7 @@ static inline uint64_t vrrp_read_u64(struct vrrp_reader *r) {
         return vrrp_read_uint(r, 8);
 }
 
-/* Reserved: whoever sends anything but 0 there says what we don't understand. */
+/* Reads a reserved field. Any value other than 0 sets `bad`, because its meaning is unknown. */
 static inline void vrrp_read_zero(struct vrrp_reader *r, size_t n) {
         const uint8_t *p = vrrp_read(r, n);
 
@@ -75,7 +76,7 @@ static inline void vrrp_read_bytes(struct vrrp_reader *r, void *out, size_t n) {
                 memset(out, 0, n);
 }
 
-/* NULL when there is no room for n. */
+/* Reserves n bytes and returns a pointer to them, or NULL if they do not fit. */
 static inline uint8_t *vrrp_write(struct vrrp_writer *w, size_t n) {
         uint8_t *p = w->p;
 
@@ -102,7 +103,7 @@ static inline void vrrp_write_bytes(struct vrrp_writer *w, const void *from, siz
                 memcpy(p, from, n);
 }
 
-/* Into the midst of a message. */
+/* Writes a value at any position in a message, without a cursor. */
 static inline void vrrp_put_u16(uint8_t *p, uint16_t v) {
         p[0] = (uint8_t)(v >> 8);
         p[1] = (uint8_t)v;

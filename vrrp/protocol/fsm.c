@@ -2,27 +2,29 @@
 
 #include <string.h>
 
-enum { OWNER = 255, SECOND_US = 1000000, ANSWERS = 16 }; /* ANSWERS: at most, in one interval */
+enum { OWNER = 255, SECOND_US = 1000000, ANSWERS = 16 }; /* ANSWERS: maximum replies per interval */
 
 static const char because_silent[] = "no advertisement from an active router";
 static const char because_resigned[] = "the active router gave up (priority 0)";
 static const char because_lower[] = "the active router has a lower priority";
-static const char because_worse[] = "the active router is of a worse class";
+static const char because_worse[] = "the active router has a worse health status";
 
-/* RFC 3768 section 6.1 takes 256ths of a second, RFC 9568 of the interval. Microseconds keep the order of
- * priorities that centiseconds would round away. */
+/* Returns the skew time. RFC 3768 section 6.1 uses 256ths of a second, and RFC 9568 uses 256ths of the
+ * interval. Microseconds preserve the order of priorities, which would be lost by rounding to
+ * centiseconds. */
 static uint64_t skew(const struct vrrp_fsm *f) {
         return vrrp_skew_us(f->prio, f->version == 2 ? SECOND_US : f->active_interval_us);
 }
 
-/* Active_Down_Interval: no backup takes a lost active's place sooner. After priority 0 it waits for the
- * skew alone. */
+/* Returns Active_Down_Interval, the minimum time before a Backup replaces a lost Active. After priority 0,
+ * a Backup waits only for the skew time. */
 static uint64_t down_interval(const struct vrrp_fsm *f) {
         return 3 * (uint64_t)f->active_interval_us + skew(f);
 }
 
-/* A backup misses nothing of an active whose interval is up to three times the bound, so honest routers set
- * differently keep to one owner; a forged 40 s is not waited for. */
+/* Returns the default limit for learned intervals. A Backup does not time out if the Active's interval is
+ * up to three times the limit, so legitimate routers with different settings still have one owner. A
+ * forged interval of 40 s does not delay a failover that long. */
 static uint32_t interval_bound(uint32_t interval_us) {
         uint32_t bound = interval_us > SECOND_US / 2 ? 2 * interval_us : SECOND_US;
 
@@ -72,7 +74,7 @@ static void become_active(struct vrrp_fsm *f, uint64_t now_us, const char *reaso
         f->proven_us = 0;
         f->deadline_us = now_us + f->interval_us;
         out->reason = reason;
-        /* The advertisement first: an old active that hears it drops its addresses before ours answer. */
+        /* Advertise first, so that an old Active drops its VIPs before this host answers for them. */
         advertise(f, now_us, out);
         act(out, VRRP_ACT_CLAIM, 0);
 }
@@ -109,13 +111,13 @@ static void init_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vr
         case VRRP_EV_START:
                 f->active_interval_us = f->interval_us;
                 if (f->prio == OWNER)
-                        become_active(f, ev->now_us, "started as the owner of the address", out);
+                        become_active(f, ev->now_us, "started as the address owner (priority 255)", out);
                 else
                         become_backup(f, ev->now_us, "started", out);
                 break;
         case VRRP_EV_RESUME:
                 f->active_interval_us = f->interval_us;
-                become_active(f, ev->now_us, "started with the address of another program here", out);
+                become_active(f, ev->now_us, "took over the VIP from another program on this node", out);
                 break;
         case VRRP_EV_PRIORITY:
         case VRRP_EV_GIVE_UP:
@@ -129,14 +131,15 @@ static void init_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vr
         }
 }
 
-/* Preempt_Mode, read in Backup only (6.4.2). An owner preempts whatever the mode. */
+/* Applies Preempt_Mode, which only a Backup reads (section 6.4.2). An address owner preempts in every
+ * mode. */
 static bool would_preempt(const struct vrrp_fsm *f, uint8_t heard) {
         if (heard >= f->prio)
                 return false;
         if (f->prio == OWNER)
                 return true;
         switch (f->preempt) {
-        case VRRP_PREEMPT_NEVER: /* from who is as fit as we are */
+        case VRRP_PREEMPT_NEVER: /* never from a router that is equally healthy */
                 return vrrp_class_told(f->prio_configured, heard) >
                        vrrp_class_told(f->prio_configured, f->prio);
         case VRRP_PREEMPT_HEALTH:
@@ -148,7 +151,8 @@ static bool would_preempt(const struct vrrp_fsm *f, uint8_t heard) {
         return true;
 }
 
-/* The delay runs from the first advertisement of a worse active; one that is no worse ends it. */
+/* Decides whether a Backup accepts the Active. The preempt delay starts with the first advertisement from
+ * a worse Active, and an advertisement that is not worse cancels it. */
 static bool backup_accepts(struct vrrp_fsm *f, uint8_t heard, uint64_t now_us) {
         if (!would_preempt(f, heard)) {
                 f->preempt_at_us = VRRP_NEVER;
@@ -168,12 +172,13 @@ static void backup_advert(struct vrrp_fsm *f, const struct vrrp_event *ev) {
                 f->deadline_us = ev->now_us + down_interval(f);
                 f->down_reason = because_silent;
         } else {
-                /* The timer keeps running: that is how preemption happens. */
+                /* The timer keeps running, and its expiry causes the preemption. */
                 f->down_reason = f->preempt == VRRP_PREEMPT_ALWAYS ? because_lower : because_worse;
         }
 }
 
-/* The running timer moves by the difference of the skews: what was already waited still counts. */
+/* Changes a Backup's priority. The running timer moves by the difference between the skew times, so the
+ * time already waited still counts. */
 static void backup_priority(struct vrrp_fsm *f, uint8_t prio, uint64_t now_us) {
         uint64_t before = skew(f), moved;
 
@@ -184,9 +189,10 @@ static void backup_priority(struct vrrp_fsm *f, uint8_t prio, uint64_t now_us) {
         f->deadline_us = moved > now_us + before ? moved - before : now_us;
 }
 
-/* Its next advertisement may just not be due yet. At the lowest priority, which every active answers and none
- * yields to. Who has died does not answer, and is followed one interval later. */
-static bool backup_asks(struct vrrp_fsm *f, uint64_t now_us, struct vrrp_actions *out) {
+/* Queries an Active that advertised a long interval, because its next advertisement may not be due yet.
+ * The query uses the lowest priority, to which every Active replies and none yields. A dead Active does
+ * not reply, and the Backup takes over one interval later. */
+static bool backup_queries_active(struct vrrp_fsm *f, uint64_t now_us, struct vrrp_actions *out) {
         if (!f->doubted || f->asked || f->down_reason != because_silent)
                 return false;
         f->asked = true;
@@ -198,7 +204,7 @@ static bool backup_asks(struct vrrp_fsm *f, uint64_t now_us, struct vrrp_actions
 static void backup_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vrrp_actions *out) {
         switch (ev->type) {
         case VRRP_EV_DEADLINE:
-                if (ev->now_us >= f->deadline_us && !backup_asks(f, ev->now_us, out))
+                if (ev->now_us >= f->deadline_us && !backup_queries_active(f, ev->now_us, out))
                         become_active(f, ev->now_us, f->down_reason, out);
                 break;
         case VRRP_EV_ADVERT:
@@ -219,23 +225,23 @@ static void backup_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct 
         }
 }
 
-/* Our last advertisement left one interval before the deadline, so a backup may have taken over two
- * intervals (and its skew) after it. By the RFC's rules alone who wakes up late would fight for the address
- * by rank. */
+/* Checks whether the Active is so late that a Backup may have taken over. The last advertisement was sent
+ * one interval before the deadline, so that can happen two intervals (plus the skew time) after the
+ * deadline. Under the RFC's rules alone, a router that wakes up late would compete for the VIP by rank. */
 static bool active_overdue(const struct vrrp_fsm *f, uint64_t now_us) {
         return now_us > f->deadline_us && now_us - f->deadline_us >= 2 * (uint64_t)f->interval_us;
 }
 
 static const char *why_yield(const struct vrrp_fsm *f, uint8_t heard) {
         if (heard > f->prio)
-                return "heard a higher priority";
-        return heard == OWNER ? "another owner of the address (priority 255) has a greater address"
-                              : "heard equal priority from a greater address";
+                return "another router has a higher priority";
+        return heard == OWNER ? "another address owner (priority 255) has a higher IP address"
+                              : "another router has the same priority and a higher IP address";
 }
 
-/* What does not make an Active yield it answers: a lower one hears it and yields at once, switches learn
- * where we are. Not each of a flood: whoever became active in spite of our newest advertisement hears the
- * next. */
+/* Replies to an advertisement that does not make the Active yield, so that a lower-priority Active yields
+ * immediately and switches learn this host's port. Replies are rate-limited against floods. A router that
+ * became Active despite the last advertisement receives the next one. */
 static void active_answer(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vrrp_actions *out) {
         if (ev->now_us - f->sent_us >= f->interval_us / ANSWERS && (ev->prio == 0 || f->version > 2)) {
                 if (ev->prio == 0)
@@ -252,7 +258,7 @@ static void active_advert(struct vrrp_fsm *f, const struct vrrp_event *ev, struc
                 learn_interval(f, ev->interval_us); /* before the down interval is computed from it */
                 become_backup(f, ev->now_us, why_yield(f, ev->prio), out);
         } else if (ev->prio > 0 && active_overdue(f, ev->now_us)) {
-                become_backup(f, ev->now_us, "woke up late, another router had taken over", out);
+                become_backup(f, ev->now_us, "woke up late, and another router had taken over", out);
                 backup_advert(f, ev);
         } else {
                 active_answer(f, ev, out);
@@ -279,7 +285,7 @@ static void active_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct 
                         f->prio = ev->prio;
                 f->active_interval_us = f->interval_us;
                 act(out, VRRP_ACT_ADVERTISE, 0);
-                become_backup(f, ev->now_us, "gave up", out);
+                become_backup(f, ev->now_us, "gave up the VIP", out);
                 break;
         case VRRP_EV_STOP:
                 f->state = VRRP_INIT;
@@ -294,14 +300,15 @@ static void active_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct 
         }
 }
 
-/* RFC 3768 section 7.1: an owner hears nobody. RFC 9568 lets two owners elect one (erratum 8298). */
-static bool deaf(const struct vrrp_fsm *f, const struct vrrp_event *ev) {
+/* Checks whether an event must be ignored. In RFC 3768 section 7.1, an address owner discards all
+ * advertisements. RFC 9568 lets two address owners elect one of them (erratum 8298). */
+static bool is_ignored(const struct vrrp_fsm *f, const struct vrrp_event *ev) {
         return ev->type == VRRP_EV_ADVERT && f->version == 2 && f->prio == OWNER;
 }
 
 void vrrp_fsm_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vrrp_actions *out) {
         *out = (struct vrrp_actions){ 0 };
-        if (deaf(f, ev))
+        if (is_ignored(f, ev))
                 return;
         switch (f->state) {
         case VRRP_INIT:

@@ -8,8 +8,8 @@
 
 DEFINE_CLEANUP(EVP_MAC *, EVP_MAC_free)
 
-/* One context per key, made once: to start it again with the key it has takes half the time, and no memory.
- */
+/* Each key has one context that is created once. Reinitializing a context with its existing key takes half
+ * the time and allocates no memory. */
 struct vrrp_keyring {
         size_t n, send;
         struct {

@@ -10,7 +10,8 @@ static const struct vrrp_key *find(const struct vrrp_keys *k, uint16_t id) {
         return NULL;
 }
 
-/* Of one secret with another that the same file or person gave: no need for constant time. */
+/* Checks for a duplicate key. Both secrets come from the same file or operator, so the comparison need not
+ * take constant time. */
 static bool has_key(const struct vrrp_keys *k, const uint8_t key[VRRP_KEY_SIZE]) {
         for (size_t i = 0; i < k->n; i++)
                 if (!memcmp(k->v[i].key, key, VRRP_KEY_SIZE))
@@ -26,7 +27,7 @@ void vrrp_keys_wipe(struct vrrp_keys *k) {
         explicit_bzero(k, sizeof *k);
 }
 
-/* What is left of one line, without its comment. */
+/* The unparsed rest of one line, without its comment. */
 struct line {
         const char *p, *end;
 };
@@ -41,7 +42,7 @@ static struct line cut_comment(const char *p, size_t size) {
         return (struct line){ .p = p, .end = comment ? comment : p + size };
 }
 
-/* The length of the next word; 0 at the end. */
+/* Reads the next word and returns its length, or 0 at the end of the line. */
 static size_t word(struct line *l, const char **ret) {
         while (l->p < l->end && is_blank(*l->p))
                 l->p++;
@@ -55,7 +56,7 @@ static bool word_is(const char *w, size_t size, const char *text) {
         return size == strlen(text) && !memcmp(w, text, size);
 }
 
-/* 1..65535 in plain decimal, else 0. */
+/* Parses a plain decimal number from 1 to 65535. Returns 0 for anything else. */
 static uint16_t parse_id(const char *w, size_t size) {
         unsigned v = 0;
 
@@ -90,21 +91,21 @@ static bool parse_key(const char *w, size_t size, uint8_t key[VRRP_KEY_SIZE]) {
         return true;
 }
 
-/* Reads "send|accept ID KEY" into v. NULL, or what is wrong. */
+/* Parses "send|accept ID KEY" into v. Returns NULL, or an error message. */
 static const char *parse_words(struct line *l, bool *ret_send, struct vrrp_key *v) {
         const char *w;
         size_t size = word(l, &w);
 
         *ret_send = word_is(w, size, "send");
         if (!*ret_send && !word_is(w, size, "accept"))
-                return "a line starts with send or accept";
+                return "invalid line: expected \"send\" or \"accept\" as the first word";
         size = word(l, &w);
         if (!(v->id = parse_id(w, size)))
-                return "the key's id is a number from 1 to 65535";
+                return "invalid key ID: expected a number from 1 to 65535";
         size = word(l, &w);
         if (!parse_key(w, size, v->key))
-                return "the key is 64 hexadecimal digits";
-        return word(l, &w) > 0 ? "there is something after the key" : NULL;
+                return "invalid key: expected 64 hexadecimal digits";
+        return word(l, &w) > 0 ? "unexpected text after the key" : NULL;
 }
 
 static const char *parse_line(struct line l, struct vrrp_keys *k, bool *has_send) {
@@ -116,15 +117,15 @@ static const char *parse_line(struct line l, struct vrrp_keys *k, bool *has_send
         if (word(&rest, &w) == 0)
                 return NULL;
         if (k->n == VRRP_KEYS)
-                return "there are more than 4 keys";
+                return "too many keys: at most 4 are allowed";
         if ((problem = parse_words(&l, &send, v)))
                 return problem;
         if (vrrp_keys_accepts(k, v->id))
-                return "another key has this id";
+                return "duplicate key ID";
         if (has_key(k, v->key))
-                return "this key is there under another id";
+                return "duplicate key: the same key is listed with another ID";
         if (send && *has_send)
-                return "there is another key to send with";
+                return "more than one \"send\" key: exactly one is required";
         if (send)
                 k->send = k->n;
         *has_send = *has_send || send;
@@ -149,7 +150,7 @@ int vrrp_keys_parse(const char *text, size_t size, struct vrrp_keys *ret, unsign
                 text += length + (newline ? 1 : 0);
         }
         if (!*ret_problem && !has_send)
-                *ret_problem = "no key to send with";
+                *ret_problem = "no \"send\" key: exactly one is required";
         if (!*ret_problem)
                 return 0;
         vrrp_keys_wipe(ret);

@@ -72,12 +72,14 @@ bool vrrp_lease_may_stand(const struct vrrp_lease *l) {
                !is_witness(l);
 }
 
-enum { SKEW_STEP_US = 100 }; /* between one priority and the next */
+enum { SKEW_STEP_US = 100 }; /* between consecutive priorities */
 
-/* Half of RFC 9568's (section 6.1): there it also decides who is elected, here only who asks first. Two that
- * ask at once cost a candidature, never a second owner. Backups do not hear one another, so none knows its
- * place among them: its priority stands for that. What a question and its answers take does not shrink with
- * the interval, though: below 51 ms it is more than half, up to 25 ms all of it. */
+/* Returns half of the skew time of RFC 9568 section 6.1. In the RFC the skew also decides who is elected;
+ * here it only decides who probes first. If two members probe at the same time, one candidacy is wasted,
+ * but there is never a second owner. Backups do not exchange messages, so none knows its position among
+ * the others, and its priority is used instead. The round trip of a probe does not shrink with the
+ * interval, however. The result is therefore more than half of the skew time for intervals below 51 ms,
+ * and the full skew time up to 25 ms. */
 uint64_t vrrp_lease_skew_us(const struct vrrp_lease *l) {
         uint8_t p = vrrp_priority_of_class(l->rank.priority, (enum vrrp_class)l->rank.class);
         uint64_t full = vrrp_skew_us(p, l->p.interval_us), apart = (uint64_t)SKEW_STEP_US * (256 - p);
@@ -106,7 +108,7 @@ bool vrrp_lease_ballot_equal(const struct vrrp_ballot *a, const struct vrrp_ball
         return a->num == b->num && a->src == b->src && a->boot == b->boot && a->count == b->count;
 }
 
-/* No event causes more actions than fit: the most are five. */
+/* Appends an action. The array is always large enough: an event causes at most five actions. */
 void vrrp_lease_act(struct vrrp_lease_actions *out, enum vrrp_lease_act what) {
         if (out->n == VRRP_LEASE_ACTIONS)
                 return;
@@ -130,8 +132,8 @@ struct vrrp_lease_msg *vrrp_lease_send(const struct vrrp_lease *l, uint64_t dst,
         return &out->v[i].msg;
 }
 
-/* Lease rule 1: what the time asleep made worthless. What the caller told (standby, link, stopping), the
- * list and the kernel's open answer stay. */
+/* Discards the state that a suspend has invalidated (lease rule 1). Keeps the caller's inputs (standby,
+ * link, stopping), the list, and a pending removal. */
 static void forget(struct vrrp_lease *l) {
         l->state = VRRP_LEASE_BACKUP;
         l->maxnum = l->count = l->k = l->probe = l->probe_first = 0;
@@ -155,7 +157,7 @@ static void start(struct vrrp_lease *l, const struct vrrp_lease_event *ev, struc
                 vrrp_lease_remove(l, out); /* lease rule 1 */
         l->started = true;
         l->boot = ev->boot;
-        /* Lease rule 3: whatever an earlier life promised has run out by then, on anybody's clock. */
+        /* Lease rule 3: by then, any promise made before the restart has expired on every member's clock. */
         l->silent_us = ev->now_us + l->d_us + l->d_us / 500;
         l->down_us = l->silent_us + vrrp_lease_skew_us(l);
         out->reason = "started";
@@ -169,7 +171,7 @@ static void message(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64
                 l->maxnum = m->ballot.num; /* lease rule 6: every message raises it */
         vrrp_lease_heard(l, m, now);
         if (m->type == VRRP_LEASE_RESIGN)
-                vrrp_lease_vote_resign(l, m, now, out); /* lease rule 11: from any generation */
+                vrrp_lease_vote_resign(l, m, now, out); /* lease rule 11: accepted from any generation */
         if (m->gen != l->p.list.gen) {
                 vrrp_lease_other_gen(l, m, now, out);
                 if (LEASE_RULE(GEN_EQUAL)) /* lease rule 12 */
@@ -211,8 +213,9 @@ static void rank(struct vrrp_lease *l, const struct vrrp_lease_event *ev, struct
         if (!failed || l->state != VRRP_LEASE_ACTIVE)
                 return;
         succ = vrrp_lease_successor(l, VRRP_FAILED, ev->now_us);
-        if (succ) /* else the address stays: it must be somewhere */
-                vrrp_lease_give_up(l, succ, ev->now_us, ev->reason ? ev->reason : "this node failed", out);
+        if (succ) /* otherwise keep the VIP, because some member must hold it */
+                vrrp_lease_give_up(l, succ, ev->now_us,
+                                   ev->reason ? ev->reason : "the health status of this node is failed", out);
 }
 
 static void give_up(struct vrrp_lease *l, const struct vrrp_lease_event *ev, struct vrrp_lease_actions *out) {
@@ -225,7 +228,7 @@ static void give_up(struct vrrp_lease *l, const struct vrrp_lease_event *ev, str
                 succ = 0;
         else if (!m || m->witness || succ == l->p.self)
                 succ = vrrp_lease_successor(l, VRRP_FAILED + 1, ev->now_us);
-        vrrp_lease_give_up(l, succ, ev->now_us, ev->reason ? ev->reason : "asked to give up", out);
+        vrrp_lease_give_up(l, succ, ev->now_us, ev->reason ? ev->reason : "asked to give up the VIP", out);
 }
 
 static void withdraw(struct vrrp_lease *l, const struct vrrp_lease_event *ev, const char *reason,
@@ -259,7 +262,7 @@ static void dispatch(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         case VRRP_LEASE_EV_STANDBY:
                 l->standby = ev->on;
                 if (ev->on)
-                        withdraw(l, ev, "on standby", out);
+                        withdraw(l, ev, "in standby", out);
                 break;
         case VRRP_LEASE_EV_LINK:
                 l->link = ev->on;
@@ -282,7 +285,7 @@ static void dispatch(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         }
 }
 
-/* What is due now, whatever event it was that came. */
+/* Performs the work that is due now, regardless of the type of the event. */
 static void tick(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         switch (l->state) {
         case VRRP_LEASE_BACKUP:
@@ -317,7 +320,7 @@ static uint64_t deadline(const struct vrrp_lease *l, uint64_t now) {
         return VRRP_NEVER;
 }
 
-/* Lease rule 13. Where the address has no business to be, it is overdue. */
+/* Returns the guard's deadline (lease rule 13). If the VIP should not be present, its removal is overdue. */
 static uint64_t guard(const struct vrrp_lease *l) {
         if (!LEASE_RULE(LEASE_CHECK) || !(l->adding || l->holds || l->removing))
                 return VRRP_NEVER;
@@ -326,7 +329,7 @@ static uint64_t guard(const struct vrrp_lease *l) {
 
 void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
                      struct vrrp_lease_actions *out) {
-        out->n = 0; /* the rest is written as it is needed: this runs thousands of times a second */
+        out->n = 0; /* v is not cleared, because this runs thousands of times a second */
         out->list = NULL;
         out->reason = NULL;
         vrrp_lease_check(l, ev->now_us, out);

@@ -1,13 +1,15 @@
-/* The majority lease (vrrp/protocol/lease_rules.h) of one group as a value: no clock, socket, log or malloc.
+/* The state machine of one group's majority lease (vrrp/protocol/lease_rules.h). It is pure: it uses no
+ * clock, socket, log or malloc.
  *
- * What it costs: each group's claims go to every member and are acknowledged by it, so that an owner wakes
- * for every answer, and a backup sends, which VRRP's does not.
+ * Cost: each group sends its claims to every member, and every member acknowledges them. The VIP owner
+ * therefore wakes up for every reply, and backups send packets, which they do not in VRRP.
  *
- * Times are microseconds of one CLOCK_MONOTONIC_RAW; each event's now_us was read for it: for a message
- * after it was received, for what sends claims right before they are sent.
- * What this module relies on: vrrp/protocol/session.h (rule 2) lets no replay, duplicate or reordering
- * through; the guard thread (rule 13) removes the address at guard_us whatever happens; at start the caller
- * has removed the address from the interface. */
+ * Times are microseconds of one CLOCK_MONOTONIC_RAW. The caller reads now_us separately for each event:
+ * after a message was received, or immediately before an event that sends claims.
+ *
+ * This module relies on three things. vrrp/protocol/session.h (rule 2) drops replayed, duplicated and
+ * reordered messages. The guard thread (rule 13) always removes the VIP at guard_us. The caller has
+ * removed the VIP from the interface before the start. */
 #ifndef VRRP_PROTOCOL_LEASE_H
 #define VRRP_PROTOCOL_LEASE_H
 
@@ -20,22 +22,22 @@
 #endif
 
 enum {
-        VRRP_LEASE_SENT = 64,         /* claims whose acknowledgement still counts: more than fit in D */
-        VRRP_LEASE_ACTIONS = 8,       /* of one event */
-        VRRP_LEASE_REMOVAL_US = 5000, /* R, at least */
+        VRRP_LEASE_SENT = 64,         /* recorded claims, whose ACKs still count; more than fit in D */
+        VRRP_LEASE_ACTIONS = 8,       /* maximum per event */
+        VRRP_LEASE_REMOVAL_US = 5000, /* minimum of R */
 };
 
-struct vrrp_rank {     /* order of nodes: class, then priority (higher first), then id (higher first) */
+struct vrrp_rank {     /* ordered by class, then priority (higher first), then id (higher first) */
         uint8_t class; /* enum vrrp_class */
         uint8_t priority;
         uint64_t id;
 };
-struct vrrp_ballot { /* names one candidature; num 0: none */
+struct vrrp_ballot { /* identifies one candidacy; num 0: none */
         uint64_t num, src, boot;
-        uint32_t count; /* counts the candidatures of one boot */
+        uint32_t count; /* counts the candidacies of one boot */
 };
 
-/* vrrp/protocol/lease_rules.h has what each says. */
+/* vrrp/protocol/lease_rules.h describes each message type. */
 enum vrrp_lease_type {
         VRRP_LEASE_CLAIM = 1,
         VRRP_LEASE_ACK,
@@ -48,46 +50,47 @@ enum vrrp_lease_type {
 };
 struct vrrp_lease_msg {
         enum vrrp_lease_type type;
-        uint64_t src;              /* the sender's member id; the session vouches for it */
-        uint64_t gen;              /* of the sender's list */
-        struct vrrp_rank rank;     /* the sender's; its id is src */
-        bool standby;              /* the sender never stands: it is on standby or a witness */
-        struct vrrp_ballot ballot; /* CLAIM, ACK, RESIGN: whose; PREEMPT, PROBE with preempt: the Active's */
-        uint32_t k;    /* CLAIM: number within the ballot; ACK: repeated; PROBE, YES: number of the probe */
-        bool active;   /* CLAIM: the sender has the address (or is adding it) */
-        bool preempt;  /* PROBE, YES */
-        uint64_t succ; /* RESIGN: the named successor, 0: none */
-        uint64_t released_src; /* CLAIM: the ballot that was resigned in the sender's favour; 0: none */
+        uint64_t src;              /* the sender's member id, authenticated by the session */
+        uint64_t gen;              /* generation of the sender's list */
+        struct vrrp_rank rank;     /* the sender's rank; its id is src */
+        bool standby;              /* the sender is in standby or a witness, so never a Candidate */
+        struct vrrp_ballot ballot; /* CLAIM, ACK, RESIGN: the claimant's; PREEMPT, preempt PROBE: Active's */
+        uint32_t k;                /* CLAIM, ACK: claim number within the ballot; PROBE, YES: probe number */
+        bool active;               /* CLAIM: the sender holds the VIP, or is adding it */
+        bool preempt;              /* PROBE, YES */
+        uint64_t succ;             /* RESIGN: the named successor, 0: none */
+        uint64_t released_src;     /* CLAIM: the member that resigned in the sender's favor; 0: none */
         struct vrrp_ballot released;
-        const struct vrrp_list *list; /* NACK; sent: the lease's own, received: valid during the step */
+        const struct vrrp_list *list; /* NACK; sent: the lease's own list; received: valid during the step */
 };
 
 enum vrrp_lease_state {
         VRRP_LEASE_BACKUP,
         VRRP_LEASE_CANDIDATE,
         VRRP_LEASE_ACTIVE,
-        VRRP_LEASE_LEAVING, /* gave up; waits for the kernel's answer that the address is gone (rule 10) */
+        VRRP_LEASE_LEAVING, /* has given up, and waits until the kernel has removed the VIP (rule 10) */
 };
 enum vrrp_lease_ev {
-        VRRP_LEASE_EV_START,   /* the address is not on the interface (rule 3). Again after a suspend, with a
-                                  new boot (rule 1): removes the address, forgets all but standby, link, stop */
-        VRRP_LEASE_EV_TIMER,   /* deadline_us was reached, or guard_us, or nothing of that: always harmless */
-        VRRP_LEASE_EV_MESSAGE, /* msg: authentic, in its session, addressed to us */
-        VRRP_LEASE_EV_ADDED,   /* the kernel answered the ADD: error 0 or negative errno, or it was not tried
-                                  because guard_us had passed: any error */
-        VRRP_LEASE_EV_REMOVED, /* the kernel answered the REMOVE: the address is gone, and the ADD before it,
-                                  if one was pending, is answered or will not be */
-        VRRP_LEASE_EV_RANK,    /* class and priority of this node changed */
-        VRRP_LEASE_EV_GIVE_UP, /* as Active: resign, naming succ (0: the best that is known;
-                                  VRRP_LEASE_NOBODY). Else nothing */
-        VRRP_LEASE_EV_STANDBY, /* on: give up and never stand; still votes */
-        VRRP_LEASE_EV_LINK, /* on: the interface is usable (as it is taken to be from init on); off: give up
-                               at once, do not stand */
-        VRRP_LEASE_EV_LIST, /* list, which is on disk by now; adopted when its gen is higher (rule 12) */
-        VRRP_LEASE_EV_GAP,  /* woke up more than A late, and the queued input was discarded (rule 14); comes
-                               before any other event; on: the address is on the interface now */
-        VRRP_LEASE_EV_STOP, /* shutdown: give up, then never stand, never vote again */
-        VRRP_LEASE_EV_GONE, /* on: there are machines that a recovery gave up (rule 16) */
+        VRRP_LEASE_EV_START,   /* The VIP is not on the interface (rule 3). Sent again after a suspend, with a
+                                  new boot (rule 1): removes the VIP and resets all state except standby,
+                                  link and stopping. */
+        VRRP_LEASE_EV_TIMER,   /* deadline_us or guard_us was reached; a spurious event is harmless */
+        VRRP_LEASE_EV_MESSAGE, /* msg is authenticated, valid in its session, and addressed to this node */
+        VRRP_LEASE_EV_ADDED,   /* The kernel replied to ADD; error is 0 or a negative errno. Any error is also
+                                  used if the add was skipped because guard_us had passed. */
+        VRRP_LEASE_EV_REMOVED, /* The kernel replied to REMOVE and the VIP is gone. A pending ADD has either
+                                  been answered or never will be. */
+        VRRP_LEASE_EV_RANK,    /* the class or priority of this node changed */
+        VRRP_LEASE_EV_GIVE_UP, /* An Active resigns and names succ (0: the best known member;
+                                  VRRP_LEASE_NOBODY: no successor). Ignored in other states. */
+        VRRP_LEASE_EV_STANDBY, /* on: give up the VIP and do not become a Candidate, but still vote */
+        VRRP_LEASE_EV_LINK, /* on: the interface is usable, which is the initial state. off: give up the VIP
+                               immediately, and do not become a Candidate. */
+        VRRP_LEASE_EV_LIST, /* list is now on disk; it is adopted if its gen is higher (rule 12) */
+        VRRP_LEASE_EV_GAP,  /* The node woke up more than A late and discarded its queued input (rule 14).
+                               Precedes any other event. on: the VIP is on the interface. */
+        VRRP_LEASE_EV_STOP, /* shutdown: give up the VIP, and never become a Candidate or vote again */
+        VRRP_LEASE_EV_GONE, /* on: there are machines that a recovery removed (rule 16) */
 };
 #define VRRP_LEASE_NOBODY UINT64_MAX
 struct vrrp_lease_event {
@@ -104,17 +107,16 @@ struct vrrp_lease_event {
 };
 
 enum vrrp_lease_act {
-        VRRP_LEASE_SEND,     /* msg to dst (0: every listed member but us; VRRP_LIST_GONE) */
-        VRRP_LEASE_ADD,      /* add the address, if now < guard_us; ADDED answers */
-        VRRP_LEASE_REMOVE,   /* remove it whatever its state, also where an add is pending; REMOVED answers,
-                                once; there is no second REMOVE before the answer */
-        VRRP_LEASE_ANNOUNCE, /* the address is there: announce now and again, each time only before guard_us
-                                (rule 15) */
-        VRRP_LEASE_STORE,    /* copy out->list, write it to disk, then feed LIST; done off the loop: takes any
-                                time */
+        VRRP_LEASE_SEND,     /* send msg to dst (0: all other listed members; or VRRP_LIST_GONE) */
+        VRRP_LEASE_ADD,      /* add the VIP if now < guard_us; reply with ADDED */
+        VRRP_LEASE_REMOVE,   /* Remove the VIP in any state, even if an add is pending. Reply with REMOVED
+                                exactly once. No second REMOVE is issued before the reply. */
+        VRRP_LEASE_ANNOUNCE, /* The VIP is present. Announce it now and repeatedly, each time only before
+                                guard_us (rule 15). */
+        VRRP_LEASE_STORE,    /* Copy out->list, write it to disk, then feed LIST. The write runs outside the
+                                event loop and may take any time. */
 };
-struct vrrp_lease_actions { /* to be performed in order; then re-arm at deadline_us and set the guard to
-                               guard_us */
+struct vrrp_lease_actions { /* perform in order, then re-arm at deadline_us and set the guard to guard_us */
         size_t n;
         struct {
                 enum vrrp_lease_act what;
@@ -126,84 +128,84 @@ struct vrrp_lease_actions { /* to be performed in order; then re-arm at deadline
 };
 
 struct vrrp_lease_params {
-        uint64_t self;        /* member id, in the list unless this node is still to be added to it */
+        uint64_t self;        /* member id; in the list, unless this node has yet to be added */
         uint32_t interval_us; /* A; 10 ms .. 40.95 s */
         uint32_t removal_us;  /* R; at least VRRP_LEASE_REMOVAL_US */
-        uint32_t add_us;      /* budget for an add, at most A: less than this before lease - R nobody becomes
-                                 Active */
+        uint32_t add_us; /* Time budget for an add, at most A. A member does not become Active if less than
+                            this remains before lease - R. */
         uint8_t priority, class;
-        enum vrrp_preempt preempt; /* whom a Backup asks to give up: worse class (health), also lower priority
-                                      in the same class (always), nobody (never) */
-        uint64_t preempt_delay_us; /* on top of the 5 A that a better rank must hold */
-        bool witness;              /* votes, never stands */
-        uint64_t seed;             /* of the random waits (rule 6) */
-        struct vrrp_list list;     /* newest on disk */
+        enum vrrp_preempt preempt; /* Which Active a Backup preempts: one of a worse class (health), also one
+                                      of a lower priority in the same class (always), or none (never). */
+        uint64_t preempt_delay_us; /* added to the 5 A for which a Backup must have been better */
+        bool witness;              /* votes, but never becomes a Candidate */
+        uint64_t seed;             /* for the random waits (rule 6) */
+        struct vrrp_list list;     /* the newest list on disk */
 };
 
-struct vrrp_lease_peer {       /* by position in the list */
-        uint64_t last_us, gen; /* last message; its list's gen */
+struct vrrp_lease_peer {       /* indexed by position in the list */
+        uint64_t last_us, gen; /* time and list generation of its last message */
         struct vrrp_rank rank;
-        uint64_t nack_us; /* when the last NACK left for it, 0: never */
-        uint64_t ack_us;  /* sent[k] of its newest acknowledgement of our ballot, 0: none */
-        uint32_t probe;   /* newest probe it said YES to */
+        uint64_t nack_us; /* when the last NACK was sent to it; 0: never */
+        uint64_t ack_us;  /* sent[k] of the newest claim of our ballot that it acknowledged; 0: none */
+        uint32_t probe;   /* newest probe to which it replied YES */
         bool heard, standby;
 };
 
 struct vrrp_lease {
         struct vrrp_lease_params p; /* p.list is the adopted list */
         uint64_t d_us, e_us;        /* D, e */
-        uint64_t random;            /* state of the generator */
+        uint64_t random;            /* state of the random number generator */
 
         enum vrrp_lease_state state;
         uint64_t boot, maxnum;
         uint32_t count;
         struct vrrp_rank rank;
-        struct vrrp_ballot ballot;         /* own candidature */
+        struct vrrp_ballot ballot;         /* this node's candidacy */
         uint32_t k;                        /* newest claim */
-        uint32_t probe, probe_first;       /* newest probe, first one of its kind in a row */
-        uint64_t sent_us[VRRP_LEASE_SENT]; /* of claim k at k % VRRP_LEASE_SENT */
-        uint64_t lease_us;                 /* end of the lease, 0: none */
-        struct vrrp_ballot released;       /* resigned in our favour; all claims of the ballot say so */
+        uint32_t probe, probe_first;       /* newest probe; first probe whose replies count */
+        uint64_t sent_us[VRRP_LEASE_SENT]; /* send time of claim k, at k % VRRP_LEASE_SENT */
+        uint64_t lease_us;                 /* expiry of the lease; 0: no lease */
+        struct vrrp_ballot released;       /* ballot resigned in our favor; sent with each claim */
         uint64_t released_src;
-        uint64_t stood_us, send_us, next_probe_us; /* candidature since, next claim, next probe */
+        uint64_t stood_us, send_us, next_probe_us; /* start of the candidacy, next claim, next probe */
         bool probe_preempt;
-        uint64_t storing_gen, storing_us; /* newest list that STORE asked for, and when */
-        uint64_t dropped_gen;             /* newest list without us that was heard of */
-        uint64_t gone_us; /* when those that are gone are told next; VRRP_NEVER: there are none */
+        uint64_t storing_gen, storing_us; /* newest list passed to STORE, and when */
+        uint64_t dropped_gen;             /* newest received list that does not contain this node */
+        uint64_t gone_us;                 /* next NACK to the lost machines; VRRP_NEVER: there are none */
 
-        struct { /* whom we acknowledged; src 0: nobody */
+        struct { /* the member that this node acknowledged; src 0: none */
                 uint64_t src;
                 struct vrrp_ballot ballot;
                 uint64_t until_us;
         } promise;
         uint64_t down_us, silent_us;
-        uint64_t better_since_us; /* Backup that outranks the Active, VRRP_NEVER: does not */
-        uint64_t active_id;       /* whose ACTIVE claims we hear, 0: nobody's */
-        uint64_t active_us;       /* the last of them */
+        uint64_t better_since_us; /* since when this Backup outranks the Active; VRRP_NEVER: it does not */
+        uint64_t active_id;       /* sender of the ACTIVE claims that are received; 0: none */
+        uint64_t active_us;       /* time of the last such claim */
         struct vrrp_ballot active_ballot;
         struct vrrp_rank active_rank;
-        uint64_t succ; /* LEAVING: to be named */
+        uint64_t succ; /* LEAVING: the successor to name */
 
         bool started, stopping, standby, link;
-        bool adding, holds, removing; /* ADD not answered; the kernel has it; REMOVE not answered */
+        bool adding, holds, removing; /* ADD is pending; the kernel has the VIP; REMOVE is pending */
         struct vrrp_lease_peer peers[VRRP_LIST_MEMBERS];
         struct vrrp_lease_counters {
                 uint64_t elections, acks, refused_acks, probes, resigns, preempts, nacks, expired,
                         list_changes;
         } counters;
 
-        /* for the caller, after each step */
-        uint64_t deadline_us; /* the one timer; VRRP_NEVER: none */
-        uint64_t guard_us; /* while the address is or may be on the interface: lease - R, 0 without a lease;
-                              else VRRP_NEVER */
+        /* Outputs for the caller, updated by each step. */
+        uint64_t deadline_us; /* the only timer; VRRP_NEVER: none */
+        uint64_t guard_us;    /* While the VIP is or may be on the interface: lease - R, or 0 without a lease.
+                                 Otherwise VRRP_NEVER. */
 };
 
-/* -EINVAL: self is 0, priority is 0, vrrp_list_check() refuses the list, the interval or R is out of range,
- * D - e - R < 2 A, or add_us > A. */
+/* Initializes the lease. Returns -EINVAL if self or priority is 0, vrrp_list_check() rejects the list, the
+ * interval or R is out of range, D - e - R < 2 A, or add_us > A. */
 int vrrp_lease_init(struct vrrp_lease *l, const struct vrrp_lease_params *p);
-/* Consume one event; overwrites *out (of v the first n). Cannot fail. */
+/* Processes one event and overwrites *out (only the first n entries of v). Cannot fail. */
 void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev, struct vrrp_lease_actions *out);
-bool vrrp_rank_better(const struct vrrp_rank *a, const struct vrrp_rank *b); /* strictly */
+bool vrrp_rank_better(const struct vrrp_rank *a, const struct vrrp_rank *b); /* strictly better */
 unsigned vrrp_lease_majority(const struct vrrp_list *list);
 const char *vrrp_lease_state_name(enum vrrp_lease_state s); /* "backup", "candidate", "active", "leaving" */
 

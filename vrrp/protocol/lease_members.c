@@ -16,40 +16,43 @@ void vrrp_lease_heard(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint
         p->standby = m->standby;
 }
 
-static void tell_list(struct vrrp_lease *l, uint64_t dst, struct vrrp_lease_actions *out) {
+static void send_list(struct vrrp_lease *l, uint64_t dst, struct vrrp_lease_actions *out) {
         vrrp_lease_send(l, dst, VRRP_LEASE_NACK, out)->list = &l->p.list;
         l->counters.nacks++;
 }
 
-/* At most one per A/4 and peer, so that two whose disks are slow do not fill the network. */
-static void tell_peer(struct vrrp_lease *l, uint64_t id, uint64_t now, struct vrrp_lease_actions *out) {
+/* Sends the list to one peer, at most once per A/4, so that two members with slow disks do not flood the
+ * network. */
+static void send_list_to_peer(struct vrrp_lease *l, uint64_t id, uint64_t now,
+                              struct vrrp_lease_actions *out) {
         struct vrrp_lease_peer *p = vrrp_lease_peer(l, id);
 
         if (!p || (p->nack_us && now - p->nack_us < l->p.interval_us / 4))
-                return; /* nobody we have an address of, or told just now */
+                return; /* its address is unknown, or the list was just sent to it */
         p->nack_us = now;
-        tell_list(l, id, out);
+        send_list(l, id, out);
 }
 
 void vrrp_lease_tell_gone(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         if (now < l->gone_us)
                 return;
         l->gone_us = now + l->p.interval_us / 2;
-        tell_list(l, VRRP_LIST_GONE, out);
+        send_list(l, VRRP_LIST_GONE, out);
 }
 
-/* Lease rule 16: to do less needs no disk, and that of a machine that boots may take longer than its silence.
- */
-static void heed_dropped(struct vrrp_lease *l, const struct vrrp_list *list, uint64_t now,
-                         struct vrrp_lease_actions *out) {
+/* Withdraws as soon as a newer list lacks this node (lease rule 16). Withdrawing is safe without storing
+ * the list, and the disk of a booting machine may take longer than the silent period. */
+static void withdraw_if_dropped(struct vrrp_lease *l, const struct vrrp_list *list, uint64_t now,
+                                struct vrrp_lease_actions *out) {
         if (!LEASE_RULE(DROPPED) || list->gen <= l->dropped_gen || vrrp_list_find(list, l->p.self))
                 return;
         l->dropped_gen = list->gen;
         if (LEASE_RULE(NOT_LISTED))
-                vrrp_lease_withdraw(l, now, "not in the list of members any more", out);
+                vrrp_lease_withdraw(l, now, "this node is no longer in the member list", out);
 }
 
-/* That generation is on its way to the disk. After D it is asked for again: the disk may have failed. */
+/* Checks whether that generation is being written to disk. After D it is requested again, because the
+ * write may have failed. */
 static bool storing(const struct vrrp_lease *l, uint64_t gen, uint64_t now) {
         return gen <= l->storing_gen && now - l->storing_us < l->d_us;
 }
@@ -64,19 +67,21 @@ static void store(struct vrrp_lease *l, const struct vrrp_list *list, uint64_t n
         out->list = list;
 }
 
-/* Who is behind is told our list. Of who is ahead we want the list: told ours, it sees that we are behind. */
+/* Handles a message from another generation. A peer that is behind gets our list. So does a peer that is
+ * ahead: it then sees that this node is behind, and replies with its own list. */
 void vrrp_lease_other_gen(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now,
                           struct vrrp_lease_actions *out) {
         bool list = m->type == VRRP_LEASE_NACK && m->list && vrrp_list_check(m->list) == 0;
 
         if (list && m->list->gen > l->p.list.gen) {
-                heed_dropped(l, m->list, now, out);
+                withdraw_if_dropped(l, m->list, now, out);
                 store(l, m->list, now, out);
         } else if (m->gen < l->p.list.gen || !storing(l, m->gen, now))
-                tell_peer(l, m->src, now, out);
+                send_list_to_peer(l, m->src, now, out);
 }
 
-/* What we know of those who stay; acknowledgements and answers were given under the old list. */
+/* Keeps the state of the peers that remain listed, except for acknowledgments and probe replies, which
+ * were given under the old list. */
 static void keep_peers(struct vrrp_lease *l, const struct vrrp_list *list) {
         struct vrrp_lease_peer old[VRRP_LIST_MEMBERS];
 
@@ -105,7 +110,8 @@ void vrrp_lease_adopt(struct vrrp_lease *l, const struct vrrp_list *list, uint64
         if (!LEASE_RULE(KEEP_PROMISE))
                 l->promise.src = 0;
         if (LEASE_RULE(NOT_LISTED) && !vrrp_lease_listed(l))
-                vrrp_lease_withdraw(l, now, "not in the list of members any more", out); /* lease rule 10 */
+                vrrp_lease_withdraw(l, now, "this node is no longer in the member list",
+                                    out); /* lease rule 10 */
         if (l->started && list->n > 1)
-                tell_list(l, 0, out);
+                send_list(l, 0, out);
 }

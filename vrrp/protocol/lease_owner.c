@@ -1,8 +1,8 @@
-/* Standing, claiming, the lease, yielding and giving up: lease rules 6, 7, 9, 10, and what 13 to 15 ask of
- * the one who holds the address. */
+/* The Candidate's and the VIP owner's part of the lease: standing for election, claims, renewal, yielding
+ * and giving up (lease rules 6, 7, 9 and 10), and the owner's duties under rules 13 to 15. */
 #include "vrrp/protocol/lease_priv.h"
 
-/* The M-th newest acknowledgement of the listed, 0: not that many. */
+/* Returns the M-th newest acknowledgment among the listed members, or 0 if there are fewer than M. */
 static uint64_t majority_ack(const struct vrrp_lease *l) {
         unsigned m = LEASE_RULE(MAJORITY) ? vrrp_lease_majority(&l->p.list) : 1;
         uint64_t newest[VRRP_LIST_MEMBERS] = { 0 }; /* descending */
@@ -17,7 +17,7 @@ static uint64_t majority_ack(const struct vrrp_lease *l) {
         return newest[m - 1];
 }
 
-/* Lease rule 7. The lease never shrinks. */
+/* Extends the lease (lease rule 7). The lease never becomes shorter. */
 static void renew(struct vrrp_lease *l) {
         uint64_t ack = majority_ack(l), end = ack + l->d_us - (LEASE_RULE(DRIFT) ? l->e_us : 0);
 
@@ -25,7 +25,7 @@ static void renew(struct vrrp_lease *l) {
                 l->lease_us = end;
 }
 
-/* Lease rule 7: now was read before the claim is sent. */
+/* Sends a claim. `now` was read before the claim is sent (lease rule 7). */
 static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         struct vrrp_lease_peer *self = vrrp_lease_peer(l, l->p.self);
         bool active = l->state == VRRP_LEASE_ACTIVE;
@@ -42,7 +42,7 @@ static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions 
         }
         renew(l);
         if (l->p.list.n == 1)
-                return; /* nobody else to tell */
+                return; /* there is no other member to send it to */
         m = vrrp_lease_send(l, 0, VRRP_LEASE_CLAIM, out);
         m->ballot = l->ballot;
         m->k = l->k;
@@ -51,7 +51,7 @@ static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions 
         m->released = l->released;
 }
 
-/* Lease rule 7: the lease must outlast the add and the removal. */
+/* Makes a Candidate Active if the lease leaves enough time to add and remove the VIP (lease rule 7). */
 static void win(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         if (l->state != VRRP_LEASE_CANDIDATE || l->removing || vrrp_lease_hold_us(l) <= now + l->p.add_us)
                 return;
@@ -61,7 +61,7 @@ static void win(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *o
         l->adding = true;
         vrrp_lease_act(out, VRRP_LEASE_ADD);
         claim(l, now, out);
-        out->reason = l->p.list.n == 1 ? "alone in the list of members" : "a majority acknowledged";
+        out->reason = l->p.list.n == 1 ? "this node is the only member" : "elected by a majority";
 }
 
 static void void_ballot(struct vrrp_lease *l) {
@@ -74,7 +74,7 @@ static void void_ballot(struct vrrp_lease *l) {
                 l->promise.src = 0;
 }
 
-/* Lease rule 6. */
+/* Implements lease rule 6. */
 void vrrp_lease_stand(struct vrrp_lease *l, const struct vrrp_ballot *released, uint64_t now,
                       const char *reason, struct vrrp_lease_actions *out) {
         void_ballot(l);
@@ -87,13 +87,13 @@ void vrrp_lease_stand(struct vrrp_lease *l, const struct vrrp_ballot *released, 
         l->stood_us = now;
         out->reason = reason;
         claim(l, now, out);
-        win(l, now, out); /* alone */
+        win(l, now, out); /* the only member wins immediately */
 }
 
-/* Lease rule 6: no lease within D. */
+/* Repeats the claim, or yields if there is no lease within D (lease rule 6). */
 void vrrp_lease_candidate_tick(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         if (LEASE_RULE(STAND_ENDS) && now >= l->stood_us + l->d_us) {
-                vrrp_lease_yield(l, now, "no majority acknowledged in time", out);
+                vrrp_lease_yield(l, now, "the election timed out without a majority", out);
                 l->down_us += vrrp_lease_random(l, l->p.interval_us);
         } else if (now >= l->send_us) {
                 claim(l, now, out);
@@ -106,7 +106,7 @@ void vrrp_lease_active_tick(struct vrrp_lease *l, uint64_t now, struct vrrp_leas
                 claim(l, now, out);
 }
 
-/* Lease rule 7: k of a claim that is remembered, of this ballot. */
+/* Checks that an ACK is for a recorded claim of the current ballot (lease rule 7). */
 static bool counts(const struct vrrp_lease *l, const struct vrrp_lease_msg *m) {
         if (LEASE_RULE(ACK_BALLOT) && !vrrp_lease_ballot_equal(&m->ballot, &l->ballot))
                 return false;
@@ -128,7 +128,7 @@ void vrrp_lease_acked(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint
         win(l, now, out);
 }
 
-static bool tells(const struct vrrp_lease *l) {
+static bool should_send_resign(const struct vrrp_lease *l) {
         if (!LEASE_RULE(YIELD_TELLS) && l->state == VRRP_LEASE_CANDIDATE)
                 return false;
         return l->p.list.n > 1 || !vrrp_lease_listed(l);
@@ -137,7 +137,7 @@ static bool tells(const struct vrrp_lease *l) {
 static void resign(struct vrrp_lease *l, uint64_t succ, struct vrrp_lease_actions *out) {
         struct vrrp_lease_msg *m;
 
-        if (tells(l)) {
+        if (should_send_resign(l)) {
                 m = vrrp_lease_send(l, 0, VRRP_LEASE_RESIGN, out);
                 m->ballot = l->ballot;
                 m->succ = succ;
@@ -147,7 +147,7 @@ static void resign(struct vrrp_lease *l, uint64_t succ, struct vrrp_lease_action
         l->state = VRRP_LEASE_BACKUP;
 }
 
-/* Lease rule 9. */
+/* Implements lease rule 9. */
 void vrrp_lease_yield(struct vrrp_lease *l, uint64_t now, const char *reason,
                       struct vrrp_lease_actions *out) {
         resign(l, 0, out);
@@ -155,7 +155,7 @@ void vrrp_lease_yield(struct vrrp_lease *l, uint64_t now, const char *reason,
         out->reason = reason;
 }
 
-/* Lease rule 10, when the address is gone. */
+/* Completes lease rule 10 after the VIP has been removed. */
 static void leave(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         resign(l, l->succ, out);
         l->down_us = now + vrrp_lease_skew_us(l) + (l->succ ? l->p.interval_us : l->d_us / 2);
@@ -169,7 +169,7 @@ void vrrp_lease_remove(struct vrrp_lease *l, struct vrrp_lease_actions *out) {
         vrrp_lease_act(out, VRRP_LEASE_REMOVE);
 }
 
-/* Lease rule 10, the first half: no claim any more, and the own promise stays. */
+/* Begins lease rule 10: stops sending claims, but keeps this node's promise to itself. */
 void vrrp_lease_give_up(struct vrrp_lease *l, uint64_t succ, uint64_t now, const char *reason,
                         struct vrrp_lease_actions *out) {
         l->state = VRRP_LEASE_LEAVING;
@@ -209,12 +209,12 @@ void vrrp_lease_added(struct vrrp_lease *l, int error, uint64_t now, struct vrrp
         l->adding = false;
         l->holds = !error;
         if (l->state != VRRP_LEASE_ACTIVE)
-                return; /* leaving: the removal that follows is what counts */
+                return; /* Leaving: only the removal that follows matters */
         if (error)
                 vrrp_lease_give_up(l, vrrp_lease_successor(l, VRRP_FAILED + 1, now), now,
-                                   "the kernel did not take the address", out);
+                                   "failed to add the VIP to the interface", out);
         else if (LEASE_RULE(ANNOUNCE) && now >= vrrp_lease_hold_us(l)) /* lease rules 13, 15 */
-                vrrp_lease_give_up(l, 0, now, "the lease ended while the address was added", out);
+                vrrp_lease_give_up(l, 0, now, "the lease expired while the VIP was being added", out);
         else
                 vrrp_lease_act(out, VRRP_LEASE_ANNOUNCE);
 }
@@ -223,11 +223,11 @@ void vrrp_lease_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_ac
         l->removing = l->adding = l->holds = false;
         if (l->state == VRRP_LEASE_LEAVING) {
                 leave(l, now, out);
-                out->reason = "the address is removed";
+                out->reason = "the VIP was removed";
         }
 }
 
-/* Lease rules 13 and 14: before anything else is done with an event. */
+/* Gives up the VIP if the lease has expired. Runs before any event is handled (lease rules 13 and 14). */
 void vrrp_lease_check(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         if (!LEASE_RULE(LEASE_CHECK) || l->state != VRRP_LEASE_ACTIVE || now < vrrp_lease_hold_us(l))
                 return;
@@ -235,7 +235,7 @@ void vrrp_lease_check(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_acti
         vrrp_lease_give_up(l, 0, now, "the lease could not be renewed", out);
 }
 
-/* Lease rule 14; the lease was checked. */
+/* Implements lease rule 14. The lease has already been checked. */
 void vrrp_lease_gap(struct vrrp_lease *l, bool present, uint64_t now, struct vrrp_lease_actions *out) {
         uint64_t down = now + l->p.interval_us + vrrp_lease_skew_us(l);
 

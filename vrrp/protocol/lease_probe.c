@@ -1,4 +1,5 @@
-/* Asking before acting: could I win (lease rule 5), would a majority follow me instead of the Active (8). */
+/* Probes, which ask the members before this node acts: whether it could win an election (lease rule 5),
+ * and whether a majority would vote for it instead of the Active (lease rule 8). */
 #include "vrrp/protocol/lease_priv.h"
 
 enum { BETTER_INTERVALS = 5 };
@@ -21,7 +22,7 @@ void vrrp_lease_compare_active(struct vrrp_lease *l, uint64_t now) {
 
 void vrrp_lease_note_active(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now) {
         if (l->active_id != m->src || !vrrp_lease_ballot_equal(&l->active_ballot, &m->ballot))
-                l->better_since_us = VRRP_NEVER; /* better than this one: from now on */
+                l->better_since_us = VRRP_NEVER; /* a new Active or ballot restarts the wait */
         l->active_id = m->src;
         l->active_us = now;
         l->active_ballot = m->ballot;
@@ -38,14 +39,14 @@ static uint64_t later(uint64_t a, uint64_t b) {
         return a > b ? a : b;
 }
 
-/* Lease rule 5: from when we may ask. */
+/* Returns the earliest time for an election probe (lease rule 5). */
 static uint64_t stand_at(const struct vrrp_lease *l) {
         uint64_t at = LEASE_RULE(SILENT) ? later(l->down_us, l->silent_us) : l->down_us;
 
         return LEASE_RULE(PROMISED_WAITS) && l->promise.src ? later(at, l->promise.until_us) : at;
 }
 
-/* Lease rule 8: from when we may ask. */
+/* Returns the earliest time for a preemption probe (lease rule 8). */
 static uint64_t preempt_at(const struct vrrp_lease *l) {
         if (l->better_since_us == VRRP_NEVER)
                 return VRRP_NEVER;
@@ -54,14 +55,14 @@ static uint64_t preempt_at(const struct vrrp_lease *l) {
                      l->silent_us);
 }
 
-static void ask_active(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
+static void send_preempt(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         vrrp_lease_send(l, l->active_id, VRRP_LEASE_PREEMPT, out)->ballot = l->active_ballot;
         l->counters.preempts++;
-        l->probe_first = l->probe + 1; /* one request per majority */
+        l->probe_first = l->probe + 1; /* each PREEMPT needs a new majority */
         l->next_probe_us = now + l->p.interval_us;
 }
 
-/* Our own answer, which is what another's would be. */
+/* Returns this node's reply to its own probe, by the same rule that the other members use. */
 static bool own_yes(const struct vrrp_lease *l, bool preempt, uint64_t now) {
         return !preempt || !vrrp_lease_promised_beside(l, &l->active_ballot, now);
 }
@@ -70,7 +71,7 @@ static void probe(struct vrrp_lease *l, bool preempt, uint64_t now, struct vrrp_
         struct vrrp_lease_msg *m;
 
         if (preempt != l->probe_preempt || !l->probe)
-                l->probe_first = l->probe + 1; /* answers to the other question do not count */
+                l->probe_first = l->probe + 1; /* replies to the other kind of probe do not count */
         l->probe_preempt = preempt;
         l->next_probe_us = now + l->p.interval_us / 2;
         m = vrrp_lease_send(l, 0, VRRP_LEASE_PROBE, out);
@@ -82,10 +83,10 @@ static void probe(struct vrrp_lease *l, bool preempt, uint64_t now, struct vrrp_
                 vrrp_lease_peer(l, l->p.self)->probe = l->probe;
         l->counters.probes++;
         if (preempt && !LEASE_RULE(PREEMPT_MAJORITY))
-                ask_active(l, now, out);
+                send_preempt(l, now, out);
 }
 
-static const char silence[] = "no active member is heard";
+static const char silence[] = "no active member is reachable";
 
 void vrrp_lease_backup_tick(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         bool vacant, preempt;
@@ -102,7 +103,7 @@ void vrrp_lease_backup_tick(struct vrrp_lease *l, uint64_t now, struct vrrp_leas
                 probe(l, preempt, now, out);
 }
 
-/* What is due was asked by the tick. */
+/* Returns a Backup's next deadline. The tick has already sent any probe that was due. */
 uint64_t vrrp_lease_backup_deadline(const struct vrrp_lease *l, uint64_t now) {
         uint64_t stand = stand_at(l), preempt = preempt_at(l);
 
@@ -115,7 +116,7 @@ uint64_t vrrp_lease_backup_deadline(const struct vrrp_lease *l, uint64_t now) {
         return preempt < stand ? preempt : stand;
 }
 
-/* Who answered one of the last two probes: the older one has waited for A at most. */
+/* Counts the members that replied YES to one of the last two probes. The older probe is at most A old. */
 static unsigned yes_count(const struct vrrp_lease *l) {
         unsigned n = 0;
 
@@ -138,15 +139,16 @@ void vrrp_lease_answered(struct vrrp_lease *l, const struct vrrp_lease_msg *m, u
         if (!m->preempt && now >= stand_at(l))
                 vrrp_lease_stand(l, NULL, now, silence, out);
         else if (m->preempt && now >= preempt_at(l) && now - l->active_us < l->d_us)
-                ask_active(l, now, out);
+                send_preempt(l, now, out);
 }
 
-/* Lease rule 8, the Active's part: class and ballot are checked again. */
+/* Handles PREEMPT on the Active, which checks class and ballot again (lease rule 8). */
 void vrrp_lease_preempted(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now,
                           struct vrrp_lease_actions *out) {
         bool right = vrrp_lease_ballot_equal(&m->ballot, &l->ballot) &&
                      vrrp_lease_outranks(l->p.preempt, &m->rank, &l->rank);
 
         if (l->state == VRRP_LEASE_ACTIVE && (right || !LEASE_RULE(PREEMPT_CHECK)))
-                vrrp_lease_give_up(l, m->src, now, "a better member asked for the address", out);
+                vrrp_lease_give_up(l, m->src, now,
+                                   "preempted by a member with better health or a higher priority", out);
 }

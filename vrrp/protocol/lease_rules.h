@@ -1,224 +1,265 @@
-/* The rules of the lease. The code cites them as "lease rule 7"; docs/lease.md says what they promise. A
- * diskless lease in the manner of PaxosLease (Trencseni et al., 2012) on VRRP's timers (RFC 9568: skew time,
- * the order of nodes, an Active that advertises).
+/* The rules of the majority lease. The code cites them as "lease rule 7", and docs/lease.md describes
+ * their guarantees. The protocol is a diskless lease in the manner of PaxosLease (Trencseni et al., 2012)
+ * that uses VRRP's timers (RFC 9568: skew time, the order of nodes, and an Active that advertises).
  *
- * A rule is changed only together with a simulation that supports the change: `tests/run sim`. lease_sim runs
- * whole groups of these modules on virtual time, in random schedules of everything that can go wrong, and
- * looks for two leases or two owners after every event. lease_mutants leaves out each rule, by the table
- * below: some schedules must then violate a claim.
+ * Change a rule only together with a simulation that supports the change: `tests/run sim`. lease_sim runs
+ * whole groups of these modules on virtual time, with random schedules of all possible faults, and checks
+ * for two leases or two VIP owners after every event. lease_mutants disables each rule in turn, using the
+ * table below. Some schedules must then violate a guarantee.
  *
- * Rules and their files, in vrrp/protocol unless said otherwise:
+ * The rules are implemented in these files, in vrrp/protocol unless another folder is given:
  *
- *   1, 3, the step         lease.c
+ *   1, 3, event dispatch   lease.c
  *   1 and 14: waking up    vrrp/router/host.c
  *   2                      session.h
- *   4, 5 and 11: answers   lease_vote.c
- *   5, 8: asking first     lease_probe.c
+ *   4, 5 and 11: replies   lease_vote.c
+ *   5, 8: sending probes   lease_probe.c
  *   6, 7, 9, 10, 14, 15    lease_owner.c
- *   12, 16                 lease_members.c, list.h; what is published: agent/members/reconcile.h
+ *   12, 16                 lease_members.c, list.h; publishing a list: agent/members/reconcile.h
  *   13                     vrrp/router/guard.h; before each add: vrrp/router/group_address.c
  *   15, each repetition    vrrp/router/group_announce.c
  *
- * What docs/lease.md promises, as the simulations look at it:
+ * The guarantees of docs/lease.md, as the simulations check them:
  *
- *   S1  never two leases at once
- *   S2  two members have the address at once only while its holder is frozen, or until rules 13 and 14 act
- *       after its thaw. V and the kernel's slack bound that time
- *   S5  after a recovery no lost machine gets a lease, if from its start on it can talk with a member at an
- *       address that it knows. One that was cut off has none 2 D after it can, and never again
- *   L   where a majority of the newest list can hear one another, and nothing fails for 2 D + A, there is one
- *       owner; after preemption it is of the best class that is reachable. Who hears only a part of that
- *       majority can split the votes with a candidate that it does not hear. Such a round costs D + 2 A more
- *       (seen in one of a million random schedules), and the random wait of rule 6 ends it
+ *   S1  There are never two leases at the same time.
+ *   S2  Two members have the VIP at the same time only while its owner is frozen, or until rules 13 and 14
+ *       take effect after it resumes. V and the kernel's expiry delay limit that time.
+ *   S5  After a recovery, a lost machine does not get a lease if, from the moment it starts, it can
+ *       communicate with a member at an address that it knows. A lost machine that was partitioned has no
+ *       lease 2 D after it can do so, and never gets one again.
+ *   L   If a majority of the newest list can reach one another, and nothing fails for 2 D + A, there is
+ *       one owner. After preemption, the owner has the best class that is reachable. A member that
+ *       receives messages from only a part of that majority can split the vote with a candidate that it
+ *       receives nothing from. Such a round costs another D + 2 A (seen in one of a million random
+ *       schedules), and the random wait of rule 6 ends it.
  *
  * Constants:
  *
  *   A           the advertisement interval, 10 ms to 40.95 s
  *   D           3 A: how long a promise lasts
- *   e           2 % of D + 1 ms: by how much clocks may differ in D
- *   R           removalBudget: how long the kernel may take to remove the address, at least 5 ms
- *   V           valid_lft of the address
- *   M           majority of the list: half of it, rounded down, plus 1
- *   skew        by how much a member of a lower class or priority asks later: vrrp_lease_skew_us()
- *   add budget  how long an add may take, at most A
+ *   e           2 % of D + 1 ms: how far clocks may drift apart during D
+ *   R           removalBudget: how long the kernel may take to remove the VIP, at least 5 ms
+ *   V           valid_lft of the VIP
+ *   M           the majority of the member list: half of its size, rounded down, plus 1
+ *   skew        how much later a member of a worse class or lower priority probes: vrrp_lease_skew_us()
+ *   add budget  how long adding the VIP may take, at most A
  *
- * Where D - e - R < 2 A the configuration is refused. A claim, or what acknowledges it, may be lost without
- * the address being lost if the next round trip is shorter than D - e - R - 2 A.
+ * A configuration with D - e - R < 2 A is rejected. The owner keeps the VIP despite the loss of one claim
+ * or its acknowledgments if the next round trip is shorter than D - e - R - 2 A.
  *
- * Messages (vrrp/protocol/lease_wire.h) carry the generation of the sender's list, its rank = (class,
- * priority, id), and whether it is on standby or a witness. A ballot = (num, src, boot, count) names one
- * candidature:
+ * Every message (vrrp/protocol/lease_wire.h) carries the generation of the sender's member list, the
+ * sender's rank = (class, priority, id), and whether the sender is in standby or a witness. The class is
+ * the health status (class.h). A ballot = (num, src, boot, count) identifies one candidacy.
  *
- *   CLAIM(ballot, k, ACTIVE, released)  I stand, or hold the address (ACTIVE); the k-th claim of the ballot
- *   ACK(ballot, k)                      I promise: nobody else for D
- *   PROBE(n)                            could I win? With preempt and a ballot: would you follow me instead
- *                                       of its holder?
- *   YES(n)                              you could, as far as I am concerned
- *   RESIGN(ballot, succ)                the ballot is over and its address gone; succ may follow at once
- *   PREEMPT(ballot)                     a majority would follow me, who am better than you
- *   NACK(list)                          this is my list of members
- *   CHALLENGE, RESPONSE                 sessions, rule 2
+ *   CLAIM(ballot, k, ACTIVE, released)  The sender is a candidate, or holds the VIP (ACTIVE). This is
+ *                                       the k-th claim of the ballot.
+ *   ACK(ballot, k)                      The sender promises to vote for no other member for D.
+ *   PROBE(n)                            Asks whether the sender could win. With preempt and a ballot, it
+ *                                       asks whether the receiver would vote for the sender instead of
+ *                                       the holder of that ballot.
+ *   YES(n)                              The sender would vote for the member that probed.
+ *   RESIGN(ballot, succ)                The ballot is void and the sender has removed the VIP. succ may
+ *                                       take over immediately.
+ *   PREEMPT(ballot)                     The sender is better than the receiver, and a majority would
+ *                                       vote for it.
+ *   NACK(list)                          Carries the sender's member list.
+ *   CHALLENGE, RESPONSE                 Establish a session (rule 2).
  *
- * A member is Backup, Candidate, Active, or Leaving: it gave up and waits until the kernel has removed the
- * address. It keeps boot, maxnum (the highest num it heard of), the newest list (on disk; its generation
- * never decreases), its ballot, its promise (holder, ballot, until), sent[k] (when claim k left), ack[m]
- * (sent[k] of the newest claim that m acknowledged), lease (its end), down and silent (before which it does
- * not stand), and per peer the session, when it was heard last, with which rank and generation.
+ * A member is Backup, Candidate, Active or Leaving. A Leaving member has given up the VIP and waits until
+ * the kernel has removed it. Each member keeps this state:
  *
- * 1. Clock. Times are microseconds of CLOCK_MONOTONIC_RAW: chrony slews CLOCK_MONOTONIC by up to 83,333 ppm
- *    by default, and e covers 2 %. The time of a claim is read before it is sent, the time of what is
- *    received after it was received; no cached time decides anything. So whatever the network takes in
- *    between is on the safe side. Timers are hints: when one fires the clock is read again. If BOOTTIME -
- *    MONOTONIC changed since the last wake-up the machine was suspended: remove the address, forget
- *    everything volatile, act as started, with a new boot.
+ *   boot          the random ID of its process (session.h)
+ *   maxnum        the highest ballot num that it has seen
+ *   list          the newest member list; it is stored on disk, and its generation never decreases
+ *   ballot        its own ballot
+ *   promise       (holder, ballot, until)
+ *   sent[k]       the time when claim k was sent
+ *   ack[m]        sent[k] of the newest claim that member m acknowledged
+ *   lease         the time when its lease expires
+ *   down, silent  the times before which it does not become a Candidate
+ *   per peer      the session, and the time, rank and generation of the last message
  *
- * 2. Session. Only datagrams of a boot that was proven count, each once and in order: session.h.
+ * 1. Clock. Times are microseconds of CLOCK_MONOTONIC_RAW, because chrony slews CLOCK_MONOTONIC by up to
+ *    83,333 ppm by default and e covers only 2 %. The time of a claim is read before the claim is sent,
+ *    and the time of a received message is read after it was received. No decision uses a cached time. Any
+ *    network delay therefore errs on the safe side. Timers are only hints: when one fires, the clock is
+ *    read again. If BOOTTIME - MONOTONIC has changed since the last wake-up, the machine was suspended.
+ *    The member then removes the VIP, discards all volatile state, and acts as if it had just started,
+ *    with a new boot.
  *
- * 3. Start. Addresses marked as ours are removed. silent = now + 1.002 D, down = silent + skew. While silent,
- *    a member handles sessions, generations and RESIGN; it sends no ACK and no YES, and does not stand: it
- *    may have promised something in an earlier life.
+ * 2. Session. Only datagrams from a verified boot are accepted, each at most once and in order. See
+ *    session.h.
  *
- * 4. Vote. On CLAIM(b, k) from a listed member of equal generation:
- *    - if `released` matches the own promise, that is cleared (never one to oneself): the successor's claim
- *      may overtake the resignation on its way here;
- *    - silent, or promised to another and unexpired, or Active or Leaving: no acknowledgement;
- *    - a Candidate ignores the claim, unless it has ACTIVE or comes from a higher rank: then the Candidate
- *      yields (rule 9), and goes on;
- *    - promise = (src, b, now + D), down = now + D + skew, ACK(b, k).
- *    Voting ignores class and standby: the address must be somewhere. Who is shutting down, or not in its own
- *    list, votes for nobody.
+ * 3. Start. The member removes the addresses that carry triarch's mark, and sets silent = now + 1.002 D
+ *    and down = silent + skew. While it is silent, it handles sessions, generations and RESIGN. It sends
+ *    no ACK and no YES and does not become a Candidate, because it may have made a promise before it
+ *    restarted.
  *
- * 5. Probe. When down and silent have passed and no promise to another is unexpired: PROBE every A/2. A
- *    member answers YES, which changes nothing with it, unless it would refuse a claim by rule 4 or is a
- *    Candidate of higher rank. With YES from a majority (itself included) to one of its last two probes a
- *    member stands. A list of one needs no probe. Without probes a member that hears nobody, but is heard,
- *    would make everyone yield to a node that can never win.
+ * 4. Vote. On CLAIM(b, k) from a listed member of the same generation:
+ *    - If `released` matches the receiver's promise, that promise is cleared, because the successor's
+ *      claim may arrive before the RESIGN. A member's promise to itself is never cleared in this way.
+ *    - The receiver does not acknowledge the claim if it is silent, has an unexpired promise to another
+ *      member, or is Active or Leaving.
+ *    - A Candidate ignores the claim, unless the claim has ACTIVE or comes from a higher rank. In that
+ *      case the Candidate yields (rule 9) and continues with the next step.
+ *    - The receiver sets promise = (src, b, now + D) and down = now + D + skew, and sends ACK(b, k).
+ *    Voting ignores class and standby, because some member must hold the VIP. A member that is shutting
+ *    down, or is not in its own list, does not vote.
  *
- * 6. Stand. A new ballot, num = ++maxnum (every message heard raises maxnum), no acknowledgements; CLAIM at
- *    once and every A/4. No lease within D: yield, then wait skew + random(0..A). On standby, as a witness,
- *    without a usable link, not in the list, while shutting down, or while a removal is unanswered, a member
- *    does not stand.
+ * 5. Probe. When down and silent have passed, and the member has no unexpired promise to another member,
+ *    it sends PROBE every A/2. A receiver replies YES, unless it would refuse a claim under rule 4 or is a
+ *    Candidate of higher rank. The reply does not change the receiver's state. A member becomes a
+ *    Candidate when a majority (including itself) has replied YES to one of its last two probes. The only
+ *    member of a list needs no probe. Without probes, a member that can send but not receive would make
+ *    all others yield to a node that can never win.
  *
- * 7. Lease. With each claim k: sent[k] = its time s, ack[self] = s, promise = (self, b, s + D). An ACK counts
- *    if its ballot and generation are the own ones and claim k is remembered. lease = max(lease, M-th newest
- *    ack + D - e). When lease - R > now + add budget a Candidate becomes Active: it adds the address, claims
- *    with ACTIVE at once and then every A.
+ * 6. Stand for election. The new Candidate creates a ballot with num = ++maxnum (every received message
+ *    raises maxnum) and no acknowledgments. It sends CLAIM immediately and then every A/4. If it gets no
+ *    lease within D, it yields and then waits for skew + random(0..A). A member does not become a
+ *    Candidate if it is in standby, is a witness, has no usable link, is not in the list, is shutting
+ *    down, or waits for the kernel's reply to a removal.
  *
- * 8. Preempt. A Backup that is better than the Active for 5 A (BETTER_INTERVALS, and the configured delay)
- *    sends PROBE with preempt and the Active's ballot every A/2. Members answer YES if nothing but the
- *    promise to that ballot stands in the way, the Active if the ballot is its own and the sender is better.
- *    With a majority the Backup sends PREEMPT(ballot) to the Active, which checks both again and gives up
- *    naming it. Better is, with `preempt: health`, a better class; with `always`, a better class or a higher
- *    priority in the same class (the id does not count); with `never`, nothing. Nobody ever breaks a promise
- *    for class or rank.
+ * 7. Lease. With each claim k, sent at time s, the member sets sent[k] = s, ack[self] = s and promise =
+ *    (self, b, s + D). An ACK counts if its ballot and generation are the member's own and claim k is
+ *    still recorded. Then lease = max(lease, M-th newest ack + D - e). When lease - R > now + add budget,
+ *    a Candidate becomes Active: it adds the VIP, and sends CLAIM with ACTIVE immediately and then every
+ *    A.
  *
- * 9. Yield (there is no address). Ballot, acknowledgements and own promise are void; RESIGN(ballot); down =
- *    now + skew.
+ * 8. Preempt. A Backup that has been better than the Active for 5 A (BETTER_INTERVALS) plus the configured
+ *    delay sends PROBE with preempt and the Active's ballot every A/2. A member replies YES if nothing
+ *    except a promise to that ballot prevents it from voting for the sender. The Active replies YES if the
+ *    ballot is its own and the sender is better. With a majority, the Backup sends it PREEMPT(ballot).
+ *    The Active checks both conditions again, gives up the VIP, and names the Backup as its successor.
+ *    With `preempt: health`, "better" means a better class. With `always`, it means a better class, or a
+ *    higher priority in the same class (the id does not count). With `never`, no member is better. A
+ *    member never breaks a promise because of class or rank.
  *
- * 10. Give up. When lease - R is reached, on shutdown, standby, request, preemption, when the link goes, when
- *     the kernel refuses the address, when not in the list any more, on an ACTIVE claim of a higher num, and
- *     when the class falls to failed while a member of better class was heard within D. Claim no more; remove
- *     the address; wait for the kernel's answer, also where an add is still pending; then clear the own
- *     promise, void the ballot, RESIGN(ballot, succ), down = now + skew + (A if a successor is named, else
- *     D/2). The own promise stays until the address is gone, and who is Leaving votes as little as the
- *     Active. The successor is the one that was asked for, else the highest rank among those listed that are
- *     of equal generation, neither on standby nor witnesses, and were heard within D; when the class is the
- *     reason, only one of better class. Where somebody else is Active, nobody is named, nor where the lease
- *     ran out: who could not reach a majority should not choose.
+ * 9. Yield. This applies to a Candidate, which does not have the VIP. It discards its ballot, its
+ *    acknowledgments and its promise to itself, sends RESIGN(ballot), and sets down = now + skew.
  *
- * 11. Resign. RESIGN clears a promise only if holder and ballot both match; then down = min(down, now + skew,
- *     and A/4 more if a successor is named). The named one, if it may stand (rule 6), is not silent, and has
- *     made no other promise, stands at once with released = (src, ballot), which all claims of that ballot
- *     carry. RESIGN is accepted whatever the generation.
+ * 10. Give up. The Active gives up the VIP when:
+ *     - lease - R is reached;
+ *     - it shuts down, enters standby, is asked to give up, or is preempted;
+ *     - its link goes down, or the kernel refuses to add the VIP;
+ *     - it is no longer in the list;
+ *     - it receives an ACTIVE claim with a higher num; or
+ *     - its class drops to failed, and it has received a message from a member of a better class within D.
+ *     It stops sending claims, removes the VIP, and waits for the kernel's reply, even if an add is still
+ *     pending. Then it clears its promise to itself, discards the ballot, sends RESIGN(ballot, succ), and
+ *     sets down = now + skew + (A if a successor is named, else D/2). The promise to itself stays until
+ *     the VIP is removed, and a Leaving member refuses to vote just as the Active does.
+ *     The successor is the member that was requested. Otherwise it is the listed member of the highest
+ *     rank that has the same generation, is neither in standby nor a witness, and from which a message was
+ *     received within D. If the class is the reason for giving up, the successor must have a better class.
+ *     No successor is named if another member is Active. None is named if the lease expired either,
+ *     because a member that could not reach a majority should not choose.
  *
- * 12. Members. Lists differ by one member per generation. Of messages of another generation only RESIGN and
- *     lists count.
- *    - On a list of higher generation: store it on disk, then adopt it: the promise and the lease's end stay,
- *      acknowledgements and answers to probes are forgotten. One NACK to all tells it on.
- *    - On a message of lower generation: NACK with the own list. On a message of higher generation without
- *      list: the same, so that the other sees who is behind and answers with its list. At most one NACK per
- *      A/4 and peer; a list that is being stored is not asked for again within D.
- *    - Generation g + 2 is published only when at least half of the list of g go by g + 1 or later, and 1.1 D
- *      have passed since. The rest is no majority of g. More cannot be asked: who left a list of two is off.
- *    - A member that has run for D before it is listed votes at once. If the second member is started only
- *      then, the two have no majority until its silence ends: about 1.2 A without an owner.
- *    - An owner that is removed from the list resigns to members that do not hear it any more: they wait for
- *      the end of their promises. To remove it without a gap, move the address first.
+ * 11. Resign. RESIGN clears a promise only if both the holder and the ballot match. The receiver then sets
+ *     down = min(down, now + skew + (A/4 if a successor is named)). The named successor immediately
+ *     becomes a Candidate if rule 6 allows it, it is not silent, and it has made no other promise. It sets
+ *     released = (src, ballot), which all claims of its new ballot carry. RESIGN is accepted from any
+ *     generation.
  *
- * 13. Guard. A thread with nothing else to do removes the address at lease - R, whatever the main loop does.
- *     Adds and refreshes (every V/3) are issued only before lease - R. After every add the clock is read:
- *     past lease - R rule 10 comes before any announcement. An address where none should be (after a suspend,
- *     or found by rule 14) is the guard's at once. valid_lft has whole seconds: 1 left the interface after
- *     1.02 to 1.22 s, 2 after 2.01 to 2.33 s (Linux 6.18).
+ * 12. Members. Consecutive generations of the list differ by one member. Of the messages from another
+ *     generation, only RESIGN and lists are accepted.
+ *     - A member that receives a list of a higher generation stores it on disk and then adopts it. The
+ *       promise and the lease's expiry time stay; acknowledgments and replies to probes are discarded. The
+ *       member passes the list on with one NACK to all members.
+ *     - A member replies to a message of a lower generation with a NACK that carries its own list. It does
+ *       the same for a message of a higher generation that carries no list, so that the sender sees that
+ *       the member is behind and replies with its list. A member sends at most one NACK per A/4 and peer,
+ *       and does not request a list that it is storing again within D.
+ *     - Generation g + 2 is published only when at least half of the members of g use g + 1 or later, and
+ *       1.1 D have passed since then. The remaining members are not a majority of g. More cannot be
+ *       required, because the member that left a list of two is switched off.
+ *     - A member that has run for D before it is listed votes immediately. If the second member starts
+ *       only when it is listed, the two have no majority until its silent period is over. The VIP then has
+ *       no owner for about 1.2 A.
+ *     - If the owner is removed from the list, the members no longer accept its messages, including its
+ *       RESIGN, so they wait until their promises expire. To remove the owner without an outage, move the
+ *       VIP first.
  *
- * 14. Gap. After a wake-up more than A late, in this order: check the lease; drain the socket, keeping only
- *     sequence numbers; compare the kernel's addresses with the state (Active under a valid lease: add again
- *     what is missing; else remove what is there); a Backup sets down = max(down, now + A + skew).
+ * 13. Guard. A dedicated thread removes the VIP at lease - R, regardless of what the main loop is doing.
+ *     Adds and refreshes (every V/3) are issued only before lease - R. The clock is read after every add:
+ *     if lease - R has passed, rule 10 applies before any announcement. If the VIP is present when it
+ *     should not be (after a suspend, or found by rule 14), the guard removes it immediately. valid_lft is
+ *     in whole seconds: with a value of 1 the kernel removed the address after 1.02 to 1.22 s, and with 2
+ *     after 2.01 to 2.33 s (Linux 6.18).
  *
- * 15. Announce only while now < lease - R, each repetition separately; again when a foreign ARP or ND message
- *     for the address is heard.
+ * 14. Gap. A member that wakes up more than A late takes these steps, in this order:
+ *     - It checks the lease.
+ *     - It drains the socket, and keeps only the sequence numbers.
+ *     - It compares the kernel's addresses with its state. An Active with a valid lease adds the missing
+ *       VIPs again; any other member removes the VIPs that are present.
+ *     - If it is a Backup, it sets down = max(down, now + A + skew).
  *
- * 16. Gone. A recovery makes a list of the survivor alone, with a generation beyond all that the lost
- * machines can have. The operator says that they are off. They stay in a list `gone` (agent/members/gone.h).
- *    - Every A/2 a member sends NACK to each of them, under the id that the lost one knows for the member's
- *      address. It does not wait to be asked: who starts is silent, and must know before that ends.
- *    - Of a lost machine only NACK is heard: it may have been the survivor of a later recovery.
- *    - Who hears of a newer list without itself counts as not listed at once, before that list is on disk. */
+ * 15. Announce. The VIP is announced only while now < lease - R, which is checked separately for each
+ *     repetition. It is announced again when another host's ARP or ND message for the VIP is received.
+ *
+ * 16. Gone. A recovery creates a list that contains only the survivor, with a generation higher than any
+ *     that the lost machines can have. The operator confirms that they are switched off. They stay
+ *     recorded in the list `gone` (agent/members/gone.h).
+ *     - Every A/2, a member sends NACK to each lost machine, using the id that the lost machine knows for
+ *       the member's address. It does not wait for a request, because a machine that starts is silent and
+ *       must learn the list before its silent period is over.
+ *     - Only NACK is accepted from a lost machine, which may have been the survivor of a later recovery.
+ *     - A member that receives a newer list that does not contain it counts as not listed immediately,
+ *       even before that list is on disk. */
 #ifndef VRRP_PROTOCOL_LEASE_RULES_H
 #define VRRP_PROTOCOL_LEASE_RULES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The rules that a test can leave out, one by one or together: a simulation that finds nothing wrong proves
- * something only if it finds what goes wrong without each rule. In the product LEASE_RULE(NAME) is the
- * constant true, and nothing of this is compiled. With VRRP_LEASE_SWITCHES it asks the test's mask; only
- * tests are built so.
+/* The rules that a test can disable, individually or together. A simulation that finds no violation is
+ * meaningful only if it does find one when each rule is disabled. In the product, LEASE_RULE(NAME) is the
+ * constant true, and the switches are not compiled. With VRRP_LEASE_SWITCHES, which only tests define, it
+ * reads the test's mask.
  *
- * name, rule, what happens without it */
+ * Columns: name, rule number, behavior without the rule. */
 #define VRRP_LEASE_RULES(X)                                                                                  \
-        X(RESTART, 1, "a member forgets nothing when it is restarted after a suspend")                       \
-        X(SESSION_PROOF, 2, "a boot is believed without a challenge")                                        \
-        X(SESSION_ORDER, 2, "repeated and reordered messages count")                                         \
-        X(SILENT, 3, "a member votes at once after its start")                                               \
-        X(RELEASED, 4, "a claim that shows a resignation does not free the promise")                         \
-        X(LISTED, 4, "who is not in the list is answered as who is")                                         \
-        X(REFUSE_OTHERS, 4, "an unexpired promise refuses nobody")                                           \
-        X(ACTIVE_REFUSES, 4, "the Active acknowledges others")                                               \
-        X(CANDIDATE_YIELDS, 4, "a Candidate yields to nobody")                                               \
-        X(ANY_CLASS, 4, "a member votes for no class worse than its own")                                    \
-        X(DOWN_TIMER, 4, "a vote does not put off the own candidature")                                      \
-        X(PROMISED_WAITS, 5, "an own promise to another does not put off the own candidature")               \
-        X(PROBE, 5, "a member stands without asking whether it could win")                                   \
-        X(STAND_ENDS, 6, "a Candidate that gets no lease goes on claiming")                                  \
-        X(OWN_PROMISE, 7, "a claim does not bind the claimant's own vote")                                   \
-        X(ACK_BALLOT, 7, "acknowledgements of other ballots count")                                          \
-        X(ACK_SENT, 7, "the lease counts from the receipt of the acknowledgement")                           \
-        X(MAJORITY, 7, "the newest acknowledgement of anybody makes the lease")                              \
+        X(RESTART, 1, "a member keeps its state when it restarts after a suspend")                           \
+        X(SESSION_PROOF, 2, "a boot ID is accepted without a challenge")                                     \
+        X(SESSION_ORDER, 2, "replayed and reordered messages are accepted")                                  \
+        X(SILENT, 3, "a member votes immediately after it starts")                                           \
+        X(RELEASED, 4, "a claim that reports a resignation does not clear the promise")                      \
+        X(LISTED, 4, "an unlisted sender is treated like a listed member")                                   \
+        X(REFUSE_OTHERS, 4, "a member votes for others despite an unexpired promise")                        \
+        X(ACTIVE_REFUSES, 4, "the Active acknowledges the claims of other members")                          \
+        X(CANDIDATE_YIELDS, 4, "a Candidate never yields")                                                   \
+        X(ANY_CLASS, 4, "a member does not vote for a class worse than its own")                             \
+        X(DOWN_TIMER, 4, "a vote does not delay the voter's own candidacy")                                  \
+        X(PROMISED_WAITS, 5, "a promise to another member does not delay a candidacy")                       \
+        X(PROBE, 5, "a member becomes a Candidate without probing first")                                    \
+        X(STAND_ENDS, 6, "a Candidate that gets no lease keeps sending claims")                              \
+        X(OWN_PROMISE, 7, "a claim does not bind the sender's own vote")                                     \
+        X(ACK_BALLOT, 7, "acknowledgments of other ballots count")                                           \
+        X(ACK_SENT, 7, "the lease starts when the acknowledgment is received")                               \
+        X(MAJORITY, 7, "the newest acknowledgment from any member grants the lease")                         \
         X(DRIFT, 7, "the lease lasts D instead of D - e")                                                    \
-        X(REMOVAL, 7, "nothing is kept back for the removal: R is 0")                                        \
-        X(PREEMPT_MAJORITY, 8, "who is better asks the Active to give up, majority or not")                  \
-        X(PREEMPT_CHECK, 8, "the Active gives up whatever class and ballot it is asked with")                \
-        X(YIELD_TELLS, 9, "a Candidate that yields does not resign")                                         \
-        X(WAIT_REMOVED, 10, "the resignation does not wait for the kernel")                                  \
-        X(HIGHER_ACTIVE, 10, "the Active ignores an Active of a higher ballot")                              \
-        X(NOT_LISTED, 10, "who is not in the list any more stays Active")                                    \
-        X(RESIGN_BALLOT, 11, "a resignation clears the promise to any ballot of its sender")                 \
-        X(SUCCESSOR_FREE, 11, "the named successor stands although it promised to another")                  \
+        X(REMOVAL, 7, "no time is reserved for removing the VIP: R is 0")                                    \
+        X(PREEMPT_MAJORITY, 8, "a better member preempts the Active without a majority")                     \
+        X(PREEMPT_CHECK, 8, "the Active obeys PREEMPT without checking class and ballot")                    \
+        X(YIELD_TELLS, 9, "a Candidate that yields does not send RESIGN")                                    \
+        X(WAIT_REMOVED, 10, "RESIGN is sent before the kernel has removed the VIP")                          \
+        X(HIGHER_ACTIVE, 10, "the Active ignores an Active with a higher ballot")                            \
+        X(NOT_LISTED, 10, "a member that is no longer listed stays Active")                                  \
+        X(RESIGN_BALLOT, 11, "RESIGN clears a promise to any ballot of its sender")                          \
+        X(SUCCESSOR_FREE, 11, "the successor becomes a Candidate despite another promise")                   \
         X(GEN_EQUAL, 12, "votes count across generations of the list")                                       \
-        X(FORGET_ACKS, 12, "acknowledgements outlive a change of the list")                                  \
+        X(FORGET_ACKS, 12, "acknowledgments are kept when the list changes")                                 \
         X(KEEP_PROMISE, 12, "a change of the list clears the promise")                                       \
-        X(LEASE_CHECK, 13, "the end of the lease is not looked at, nor is the guard set")                    \
-        X(GAP, 14, "a late wake-up is a wake-up like any other")                                             \
-        X(ANNOUNCE, 15, "the address is announced although lease - R has passed")                            \
-        X(TELL_GONE, 16, "lost machines are not told the new list")                                          \
-        X(DROPPED, 16, "who hears of a list without itself goes on until that is on disk")
+        X(LEASE_CHECK, 13, "lease expiry is not checked, and the guard is not armed")                        \
+        X(GAP, 14, "a late wake-up is treated like any other wake-up")                                       \
+        X(ANNOUNCE, 15, "the VIP is announced although lease - R has passed")                                \
+        X(TELL_GONE, 16, "the new list is not sent to lost machines")                                        \
+        X(DROPPED, 16, "a member acts on its removal only once the new list is on disk")
 
 #define VRRP_LEASE_RULE(name, rule, without) VRRP_LEASE_RULE_##name,
 enum vrrp_lease_rule { VRRP_LEASE_RULES(VRRP_LEASE_RULE) VRRP_LEASE_N_RULES };
 
 #ifdef VRRP_LEASE_SWITCHES
-extern uint64_t vrrp_lease_rules_off; /* bit: enum vrrp_lease_rule; the test's */
+extern uint64_t vrrp_lease_rules_off; /* one bit per enum vrrp_lease_rule; defined by the test */
 #define LEASE_RULE(name) (!(vrrp_lease_rules_off >> VRRP_LEASE_RULE_##name & 1))
 #else
 #define LEASE_RULE(name) true

@@ -1,4 +1,4 @@
-/* What a member answers: lease rules 3, 4, 5 (the answer) and 11. */
+/* A member's replies to claims, probes and resignations: lease rules 3, 4, 5 (the reply) and 11. */
 #include "vrrp/protocol/lease_priv.h"
 
 bool vrrp_lease_promised(const struct vrrp_lease *l, uint64_t src, uint64_t now) {
@@ -15,7 +15,8 @@ static bool is_silent(const struct vrrp_lease *l, uint64_t now) {
         return LEASE_RULE(SILENT) && now < l->silent_us; /* lease rule 3 */
 }
 
-/* Lease rule 4, but for what a Candidate weighs. */
+/* Checks whether lease rule 4 forbids a vote for src. A Candidate's comparison of ranks is left to the
+ * caller. */
 static bool refuses(const struct vrrp_lease *l, uint64_t src, uint64_t now) {
         if (l->stopping || !vrrp_lease_listed(l) || is_silent(l, now))
                 return true;
@@ -23,7 +24,7 @@ static bool refuses(const struct vrrp_lease *l, uint64_t src, uint64_t now) {
         case VRRP_LEASE_CANDIDATE:
                 return false; /* its promise is to itself */
         case VRRP_LEASE_ACTIVE:
-        case VRRP_LEASE_LEAVING: /* until the address is gone, as Active */
+        case VRRP_LEASE_LEAVING: /* like the Active, until the VIP is removed */
                 if (LEASE_RULE(ACTIVE_REFUSES))
                         return true;
                 break;
@@ -37,7 +38,8 @@ static void clear_promise(struct vrrp_lease *l) {
         l->promise.src = 0;
 }
 
-/* Lease rule 11: holder and ballot must both match. The promise to ourselves is nobody else's to clear. */
+/* Checks that both the holder and the ballot of the promise match (lease rule 11). No other member can
+ * clear this node's promise to itself. */
 static bool promised_to(const struct vrrp_lease *l, uint64_t src, const struct vrrp_ballot *b) {
         return src && src != l->p.self && l->promise.src == src &&
                (!LEASE_RULE(RESIGN_BALLOT) || vrrp_lease_ballot_equal(&l->promise.ballot, b));
@@ -57,7 +59,8 @@ static void promise(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64
         ack->k = m->k;
 }
 
-/* An Active that hears a later one lost its lease long ago, and was not run since. */
+/* Checks whether this Active has received an ACTIVE claim with a later ballot. In that case its lease
+ * expired long ago, and the process has not been scheduled since. */
 static bool superseded(const struct vrrp_lease *l, const struct vrrp_lease_msg *m) {
         return LEASE_RULE(HIGHER_ACTIVE) && l->state == VRRP_LEASE_ACTIVE && m->active &&
                m->ballot.num > l->ballot.num;
@@ -70,9 +73,9 @@ void vrrp_lease_vote_claim(struct vrrp_lease *l, const struct vrrp_lease_msg *m,
         if (m->active)
                 vrrp_lease_note_active(l, m, now);
         if (LEASE_RULE(RELEASED) && promised_to(l, m->released_src, &m->released))
-                clear_promise(l); /* lease rule 4: the claim has overtaken the resignation */
+                clear_promise(l); /* lease rule 4: the claim arrived before the RESIGN */
         if (superseded(l, m)) {
-                vrrp_lease_give_up(l, 0, now, "another member is active under a later ballot", out);
+                vrrp_lease_give_up(l, 0, now, "another member won a later election", out);
                 return;
         }
         if (refuses(l, m->src, now) || (!LEASE_RULE(ANY_CLASS) && m->rank.class > l->rank.class)) {
@@ -82,13 +85,15 @@ void vrrp_lease_vote_claim(struct vrrp_lease *l, const struct vrrp_lease_msg *m,
         if (l->state == VRRP_LEASE_CANDIDATE) {
                 if (!LEASE_RULE(CANDIDATE_YIELDS) || !(m->active || vrrp_rank_better(&m->rank, &l->rank)))
                         return;
-                vrrp_lease_yield(l, now, m->active ? "another member is active" : "a better member stands",
+                vrrp_lease_yield(l, now,
+                                 m->active ? "another member is active"
+                                           : "a member with a higher rank is a candidate",
                                  out);
         }
         promise(l, m, now, out);
 }
 
-/* Lease rule 8: would we, as far as our vote goes, follow the sender instead of the Active? */
+/* Checks whether this node would vote for the sender instead of the Active (lease rule 8). */
 static bool would_follow(const struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now) {
         if (l->stopping || !vrrp_lease_listed(l) || is_silent(l, now))
                 return false;
@@ -106,7 +111,7 @@ static bool would_follow(const struct vrrp_lease *l, const struct vrrp_lease_msg
         return false;
 }
 
-/* Lease rule 5: would we acknowledge a claim of the sender? */
+/* Checks whether this node would acknowledge a claim from the sender (lease rule 5). */
 static bool would_vote(const struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now) {
         if (refuses(l, m->src, now))
                 return false;
@@ -124,7 +129,7 @@ void vrrp_lease_vote_probe(struct vrrp_lease *l, const struct vrrp_lease_msg *m,
         yes->preempt = m->preempt;
 }
 
-/* Lease rule 11: the named one stands at once, without asking first. */
+/* Makes the named successor a Candidate immediately, without a probe (lease rule 11). */
 static void succeed(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now,
                     struct vrrp_lease_actions *out) {
         if (l->state != VRRP_LEASE_BACKUP || !vrrp_lease_may_stand(l) || is_silent(l, now))

@@ -5,11 +5,11 @@ enum { ACTIVE = 1 << 0, PREEMPT = 1 << 1, STANDBY = 1 << 2 };
 enum { WITNESS = 1 << 0 };
 enum { IPV4 = 4, IPV6 = 6 };
 
-/* What each type carries beside the common fields, and which flags it knows (STANDBY: each). */
+/* The additional fields and the valid flags of each message type. STANDBY is valid for all types. */
 static const struct form {
         uint8_t flags;
-        bool ballot;     /* must name one */
-        bool own_ballot; /* of the sender */
+        bool ballot;     /* a ballot is required */
+        bool own_ballot; /* the ballot must be the sender's */
         bool released, succ, list;
 } forms[VRRP_LEASE_N_TYPES] = {
         [VRRP_LEASE_CLAIM] = { .flags = ACTIVE, .ballot = true, .own_ballot = true, .released = true },
@@ -29,7 +29,7 @@ static bool ballot_is_zero(const struct vrrp_ballot *b) {
         return b->num == 0 && b->src == 0 && b->boot == 0 && b->count == 0;
 }
 
-/* Names are for people, and must do no harm where they are printed. */
+/* Checks that the names are safe to print, because they are shown to the operator. */
 static bool names_are_plain(const struct vrrp_list *l) {
         for (size_t i = 0; i < l->n; i++)
                 for (const char *p = l->v[i].name; *p; p++)
@@ -42,7 +42,7 @@ static bool list_is_valid(const struct vrrp_lease_msg *m) {
         return m->list && m->list->gen == m->gen && vrrp_list_check(m->list) == 0 && names_are_plain(m->list);
 }
 
-/* Every field in its range: the same test for what is sent and what was received. */
+/* Checks that every field is in range. Sent and received messages get the same check. */
 static bool is_valid(const struct form *f, const struct vrrp_lease_msg *m) {
         if (m->src == 0 || m->gen == 0 || m->rank.class > VRRP_FAILED || m->rank.priority == 0)
                 return false;
@@ -90,7 +90,7 @@ static bool read_family(struct vrrp_reader *r, struct vrrp_ip *address) {
         return address->family != AF_UNSPEC;
 }
 
-/* Equal addresses have equal bytes: what IPv4 leaves free is 0. */
+/* Reads an address. The bytes that IPv4 does not use must be 0, so that equal addresses have equal bytes. */
 static void read_address(struct vrrp_reader *r, struct vrrp_ip *address) {
         size_t size = vrrp_ip_size(address);
 

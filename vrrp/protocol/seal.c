@@ -35,7 +35,7 @@ size_t vrrp_seal(struct vrrp_keyring *ring, const struct vrrp_seal_header *h, co
         return (size_t)(tag - buf) + VRRP_TAG_SIZE;
 }
 
-/* Leaves r at the tag. */
+/* Reads the header and the body, and leaves r at the tag. */
 static bool read_datagram(struct vrrp_reader *r, struct vrrp_sealed_datagram *d) {
         struct vrrp_seal_header *h = &d->header;
 

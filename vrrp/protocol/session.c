@@ -14,7 +14,7 @@ static bool in_order(struct vrrp_session *s, uint64_t seq) {
         return true;
 }
 
-/* Whether a challenge is to leave now; s->nonce is its nonce. */
+/* Returns true if a challenge must be sent now. s->nonce is then its nonce. */
 static bool challenge(struct vrrp_session *s, uint64_t now_us, uint64_t gap_us, uint64_t random) {
         if (s->challenged_us > 0 && !passed(s->challenged_us, now_us, gap_us))
                 return false;
@@ -27,7 +27,7 @@ static bool challenge(struct vrrp_session *s, uint64_t now_us, uint64_t gap_us, 
         return true;
 }
 
-/* Spreads the bits (the finalizer of splitmix64). */
+/* Mixes the bits with the finalizer of splitmix64. */
 static uint64_t mix(uint64_t v) {
         v = (v ^ v >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
         v = (v ^ v >> 27) * UINT64_C(0x94d049bb133111eb);
@@ -61,8 +61,8 @@ static enum vrrp_session_verdict unknown_boot(struct vrrp_session *s, const stru
         return ask ? VRRP_SESSION_CHALLENGE_IT : VRRP_SESSION_DROP;
 }
 
-/* Whoever repeats our nonce has made this datagram after the nonce was made; the boot in it was alive then.
- */
+/* Handles a RESPONSE. A datagram that repeats our nonce was created after the nonce, so its boot was
+ * running at that time. */
 static enum vrrp_session_verdict response(struct vrrp_session *s, const struct vrrp_session_datagram *d,
                                           uint64_t now_us, uint64_t gap_us) {
         bool ours = s->nonce != 0 && d->nonce == s->nonce &&

@@ -5,13 +5,13 @@ enum {
         TYPE_ADVERTISEMENT = 1,
         IPV4_HEADER = 20,
         PDU_HEADER = 8,
-        V2_AUTH_DATA = 8, /* after the addresses, zero, and part of the checksum */
+        V2_AUTH_DATA = 8, /* zero bytes after the addresses, covered by the checksum */
         V2_UNIT_US = 1000000,
         V3_UNIT_US = 10000,
         V3_UNITS_MAX = 4095,
 };
 
-static struct vrrp_ip take_address(struct vrrp_reader *c, uint8_t family) {
+static struct vrrp_ip read_address(struct vrrp_reader *c, uint8_t family) {
         struct vrrp_ip a = { .family = family };
 
         vrrp_read_bytes(c, a.b, vrrp_ip_size(&a));
@@ -64,14 +64,14 @@ enum vrrp_reject vrrp_wire_ipv4(const uint8_t *packet, size_t size, struct vrrp_
         *ret = (struct vrrp_packet){ .hops = vrrp_read_u8(&c) };
         protocol = vrrp_read_u8(&c);
         vrrp_read(&c, 2);
-        ret->src = take_address(&c, AF_INET);
-        ret->dst = take_address(&c, AF_INET);
+        ret->src = read_address(&c, AF_INET);
+        ret->dst = read_address(&c, AF_INET);
         header_len = 4 * (size_t)(first & 15);
         if (c.bad || first >> 4 != 4 || header_len < IPV4_HEADER || total < header_len || total > size ||
             protocol != VRRP_PROTOCOL)
                 return VRRP_REJECT_LENGTH;
         ret->msg = packet + header_len;
-        ret->size = total - header_len; /* not what was received: Ethernet pads */
+        ret->size = total - header_len; /* not the received size, which may include Ethernet padding */
         return VRRP_ACCEPT;
 }
 
@@ -79,8 +79,9 @@ uint8_t vrrp_wire_vrid(const struct vrrp_packet *p) {
         return p->size > 1 ? p->msg[1] : 0;
 }
 
-/* What stands before the addresses; interval_us comes from the interval field of the version. */
-static uint8_t take_header(struct vrrp_reader *c, struct vrrp_pdu *pdu, uint8_t *ret_auth) {
+/* Reads the fields before the addresses and returns the type. The unit of the interval depends on the
+ * version. */
+static uint8_t read_header(struct vrrp_reader *c, struct vrrp_pdu *pdu, uint8_t *ret_auth) {
         uint8_t first = vrrp_read_u8(c);
         uint16_t field;
 
@@ -101,7 +102,7 @@ static enum vrrp_reject check_form(struct vrrp_reader *c, const struct vrrp_pack
         struct vrrp_pdu *pdu = &ret->pdu;
 
         for (size_t i = 0; i < pdu->n_addresses; i++)
-                pdu->addresses[i] = take_address(c, pdu->family);
+                pdu->addresses[i] = read_address(c, pdu->family);
         if (pdu->version == 2)
                 vrrp_read(c, V2_AUTH_DATA);
         if (c->bad || c->left > 0)
@@ -136,7 +137,7 @@ enum vrrp_reject vrrp_wire_decode(const struct vrrp_packet *p, const struct vrrp
         ret->dst = p->dst;
         ret->sum = VRRP_SUM_PSEUDO_HEADER;
         pdu->family = p->src.family;
-        type = take_header(&c, pdu, &auth);
+        type = read_header(&c, pdu, &auth);
         if (p->hops != VRRP_HOPS)
                 return VRRP_REJECT_HOPS;
         if (c.bad)
@@ -152,7 +153,8 @@ enum vrrp_reject vrrp_wire_decode(const struct vrrp_packet *p, const struct vrrp
         return pdu->version == 2 ? check_v2(pdu, own) : VRRP_ACCEPT;
 }
 
-/* The interval field with the authentication type of version 2 before it; 0: cannot be expressed. */
+/* Returns the interval field, whose high byte is the authentication type in version 2. Returns 0 if the
+ * interval cannot be encoded. */
 static uint16_t interval_field(const struct vrrp_pdu *pdu) {
         uint32_t unit = pdu->version == 2 ? V2_UNIT_US : V3_UNIT_US;
         uint32_t max = pdu->version == 2 ? UINT8_MAX : V3_UNITS_MAX;
@@ -216,17 +218,17 @@ bool vrrp_wire_same_addresses(const struct vrrp_pdu *pdu, const struct vrrp_ip *
 const char *vrrp_reject_text(enum vrrp_reject r) {
         static const char *const texts[VRRP_N_REJECTS] = {
                 [VRRP_ACCEPT] = "accepted",
-                [VRRP_REJECT_LENGTH] = "length does not fit",
+                [VRRP_REJECT_LENGTH] = "invalid length",
                 [VRRP_REJECT_HOPS] = "TTL or hop limit is not 255",
-                [VRRP_REJECT_VRID] = "other virtual router",
-                [VRRP_REJECT_VERSION] = "version is not ours",
+                [VRRP_REJECT_VRID] = "VRID belongs to another virtual router",
+                [VRRP_REJECT_VERSION] = "VRRP version differs from this node's",
                 [VRRP_REJECT_TYPE] = "type is not ADVERTISEMENT",
-                [VRRP_REJECT_CHECKSUM] = "checksum is wrong",
+                [VRRP_REJECT_CHECKSUM] = "invalid checksum",
                 [VRRP_REJECT_AUTH] = "authentication type is not 0",
-                [VRRP_REJECT_COUNT] = "carries no address",
+                [VRRP_REJECT_COUNT] = "address list is empty",
                 [VRRP_REJECT_INTERVAL] = "advertisement interval is 0",
-                [VRRP_REJECT_OTHER_INTERVAL] = "advertisement interval is not ours",
-                [VRRP_REJECT_ADDRESSES] = "address list is not ours",
+                [VRRP_REJECT_OTHER_INTERVAL] = "advertisement interval differs from this node's",
+                [VRRP_REJECT_ADDRESSES] = "address list differs from this node's",
         };
 
         return texts[r];

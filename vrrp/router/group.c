@@ -86,17 +86,17 @@ void vrrp_router_due(struct vrrp_router *r) {
 
 void vrrp_router_late(struct vrrp_router *r, uint64_t late_us) {
         r->counters.late++;
-        if (r == r->host->routers) /* one for all */
-                vrrp_router_notice(r, VRRP_NOTICE_LATE, &r->self, "woke up %llu ms late",
+        if (r == r->host->routers) /* log once for all routers */
+                vrrp_router_notice(r, VRRP_NOTICE_LATE, &r->self, "the agent woke up %llu ms late",
                                    (unsigned long long)late_us / 1000);
-        r->election->check(r); /* the lease first */
+        r->election->check(r); /* check the lease first */
 }
 
 void vrrp_router_suspended(struct vrrp_router *r) {
         int k = vrrp_router_release(r);
 
         vrrp_router_notice(r, VRRP_NOTICE_LATE, &r->self, "the machine was suspended%s",
-                           k < 0 ? ", and the address cannot be removed" : "");
+                           k < 0 ? "; failed to remove the VIP after resuming" : "");
 }
 
 static bool vips_ok(const struct vrrp_router_params *p) {
@@ -172,7 +172,7 @@ static void delist(struct vrrp_host *h, struct vrrp_router *r) {
         find_shortest(h);
 }
 
-/* The table is there before the address can be. */
+/* Installs the filter for Accept_Mode false, before the VIP can be added. */
 static int deny_packets(struct vrrp_router *r) {
         char table[64];
 
@@ -229,14 +229,14 @@ int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
         if ((k = r->election->init(r)) < 0 || (k = enlist(h, r)) < 0 || (k = deny_packets(r)) < 0)
                 return k;
         if (removed > 0)
-                vrrp_link_look(r->link); /* what it had is gone */
+                vrrp_link_look(r->link); /* the cached addresses are out of date */
         if (r->link->now.ifindex == 0)
                 return -ENODEV;
         if ((k = vrrp_router_open(r)) < 0)
                 return k;
         r->ready = true;
         if (removed > 0)
-                vrrp_router_notice(r, VRRP_NOTICE_FOREIGN, &p->vips[0], "removed a stale address from %s",
+                vrrp_router_notice(r, VRRP_NOTICE_FOREIGN, &p->vips[0], "removed a stale VIP from %s",
                                    r->link->name);
         vrrp_router_find_theirs(r);
         *ret = TAKE_PTR(r);
@@ -246,7 +246,7 @@ int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
 void vrrp_router_start(struct vrrp_router *r) {
         vrrp_host_wake(r->host);
         r->started = true;
-        if (vrrp_router_is_taken(r)) { /* nobody is to lose it to us for nothing */
+        if (vrrp_router_is_taken(r)) { /* do not take the VIP from its owner only to fail to add it */
                 r->refresh_us = vrrp_router_refused_until(r);
                 r->election->rank(r, false, NULL);
         }
@@ -258,12 +258,12 @@ void vrrp_router_stop(struct vrrp_router *r) {
         vrrp_host_wake(r->host);
         r->started = false;
         r->election->stop(r, "stopped");
-        vrrp_router_release(r); /* whatever became of it */
+        vrrp_router_release(r); /* regardless of the election's state */
         vrrp_router_schedule(r);
 }
 
 void vrrp_router_set_class(struct vrrp_router *r, enum vrrp_class c, const char *reason) {
-        bool fell = c == VRRP_FAILED && r->class != VRRP_FAILED; /* the edge only */
+        bool fell = c == VRRP_FAILED && r->class != VRRP_FAILED; /* only on the transition */
 
         vrrp_host_wake(r->host);
         r->class = c;

@@ -1,7 +1,8 @@
-/* One virtual router (group) on one interface: joins an election (protocol/fsm.h: RFC 9568; protocol/lease.h:
- * the majority lease), a transport (ip: protocol 112; sealed: sealed.h) and the kernel's addresses
- * (link/netlink.h, link/arp.h, link/nd.h). Does nothing that blocks; of capabilities it needs CAP_NET_RAW and
- * CAP_NET_ADMIN. Every call from the thread of the host's loop. Times are microseconds of vrrp_now_us(). */
+/* A virtual router (group) on one interface. It connects an election (protocol/fsm.h: RFC 9568;
+ * protocol/lease.h: the majority lease), a transport (ip: protocol 112; sealed: sealed.h) and the kernel's
+ * addresses (link/netlink.h, link/arp.h, link/nd.h). It never blocks, and needs CAP_NET_RAW and
+ * CAP_NET_ADMIN. All functions must be called from the thread of the host's event loop. Times are
+ * microseconds of vrrp_now_us(). */
 #ifndef VRRP_ROUTER_GROUP_H
 #define VRRP_ROUTER_GROUP_H
 
@@ -16,54 +17,56 @@ enum vrrp_election { VRRP_ELECTION_PRIORITY, VRRP_ELECTION_MAJORITY };
 enum { VRRP_MAX_VIPS = 32, VRRP_MAX_MEMBERS = 16 };
 
 struct vrrp_router_params {
-        uint8_t vrid, priority; /* 1..255; 255, the address owner, is for election priority alone */
+        uint8_t vrid, priority; /* 1..255; priority 255 (address owner) only with election priority */
         uint8_t version;        /* ip: 3 (also when 0), or 2 (IPv4, whole seconds) */
         enum vrrp_sum sum;      /* ip, version 3 over IPv4: the checksum that is sent */
         uint32_t interval_us;   /* 10 ms .. 40.95 s in steps of 10 ms */
         enum vrrp_preempt preempt;
-        uint64_t preempt_delay_us; /* a better node waits that much longer */
-        bool accept;               /* Accept_Mode; false: packets to the addresses are not for this host */
+        uint64_t preempt_delay_us; /* additional wait before a better node preempts */
+        bool accept;               /* Accept_Mode; false: this host drops packets to the VIPs */
         bool virtual_mac;          /* macvlan with 00:00:5e:00:01:VRID (IPv6: 02) */
         enum vrrp_transport transport;
-        enum vrrp_election election;        /* majority needs sealed */
-        struct vrrp_ip vips[VRRP_MAX_VIPS]; /* installed as /32 and /128 with IFA_PROTO VRRP_ADDR_PROTO */
-        size_t n_vips;                      /* ip: of one family; sealed: may be mixed */
-        const char *interface;              /* borrowed during the call */
-        struct vrrp_ip self;                /* own address there; none: the router picks one that is no VIP */
-        struct vrrp_ip peers[VRRP_MAX_MEMBERS]; /* ip, unicast: to these; none: multicast */
+        enum vrrp_election election;            /* majority needs sealed */
+        struct vrrp_ip vips[VRRP_MAX_VIPS];     /* installed as /32 and /128 with IFA_PROTO VRRP_ADDR_PROTO */
+        size_t n_vips;                          /* ip: all of one family; sealed: may be mixed */
+        const char *interface;                  /* borrowed during the call */
+        struct vrrp_ip self;                    /* node IP; none: the router picks one that is not a VIP */
+        struct vrrp_ip peers[VRRP_MAX_MEMBERS]; /* ip: unicast destinations; none: multicast */
         size_t n_peers;
-        struct vrrp_sealed *sealed; /* sealed: of this interface, borrowed */
-        uint64_t member;            /* sealed: own member id */
-        struct vrrp_list list;      /* majority: newest on disk */
-        bool witness;               /* majority: votes, never owns */
-        uint32_t removal_us;        /* majority: R; 0: the least */
-        unsigned valid_lft_s;       /* kernel lifetime of the addresses; 0: 2 */
-        /* Priority: the addresses may be here by another router of this host, which is to leave. They are
-         * kept, whatever their prefix lengths; if all are here, this one is active from its first start. */
+        struct vrrp_sealed *sealed; /* sealed: this interface's transport, borrowed */
+        uint64_t member;            /* sealed: this node's member id */
+        struct vrrp_list list;      /* majority: the newest list on disk */
+        bool witness;               /* majority: votes, but never holds the VIPs */
+        uint32_t removal_us;        /* majority: R; 0: the minimum */
+        unsigned valid_lft_s;       /* lifetime of the VIPs in the kernel; 0 means 2 */
+        /* For election priority only: another VRRP program on this host, which is about to stop, may hold
+         * the VIPs. They are kept, with any prefix length. If all are present, this router is active from
+         * its first start. */
         bool keep;
 };
 
-/* What the owner of the router is told; each may be NULL. Called from the loop and from start, stop,
- * set_class, give_up, standby, list and free, after the actions are done; must not block, nor call the router
- * but for its status, nor free it. Texts and lists are valid during the call. */
+/* Callbacks to the owner of the router; each may be NULL. They are called from the event loop and from
+ * start, stop, set_class, give_up, standby, list and free, after the actions have been performed. They
+ * must not block, free the router, or call it except to read its status. Strings and lists are valid only
+ * during the call. */
 struct vrrp_router_ops {
         void (*state_changed)(void *userdata, enum vrrp_state from, enum vrrp_state to, const char *reason);
         void (*link_changed)(void *userdata, bool up);
-        /* kinds of rejected packets, foreign owner seen, address put right, ...: rate-limited (link/notice.h)
-         */
+        /* Reports a warning, such as a rejected packet, another host that claims the VIP, or a restored
+         * VIP. Rate-limited (link/notice.h). */
         void (*notice)(void *userdata, const char *text);
-        /* lease rule 12: write the list to disk off the loop, then call vrrp_router_list(). 0, or negative
-         * errno: not now, it is asked again. */
+        /* Writes the list to disk outside the event loop, then calls vrrp_router_list() (lease rule 12).
+         * Returns 0, or a negative errno if that is not possible now; the request is then repeated later. */
         int (*store_list)(void *userdata, const struct vrrp_list *list);
 };
 
-struct vrrp_peer { /* ip: whoever was heard; sealed: every other listed member */
+struct vrrp_peer { /* ip: any sender of advertisements; sealed: every other listed member */
         struct vrrp_ip address;
         uint64_t id; /* ip: 0 */
         uint8_t priority;
         enum vrrp_class class;
-        uint64_t gen;     /* majority: of its list */
-        uint64_t last_us; /* 0: never heard */
+        uint64_t gen;     /* majority: generation of its list */
+        uint64_t last_us; /* time of its last message; 0: never */
 };
 struct vrrp_router_status {
         enum vrrp_state state;
@@ -71,17 +74,17 @@ struct vrrp_router_status {
         uint8_t priority, priority_configured;
         uint32_t interval_us;
         bool link_up;
-        bool address_present; /* all of them are on the interface */
+        bool address_present; /* all VIPs are on the interface */
         struct vrrp_ip self;
-        struct vrrp_ip active; /* whose advertisements are heard, or self; none: unknown */
+        struct vrrp_ip active; /* the active router, which may be this node; none: unknown */
         uint64_t active_id;    /* sealed: its member id, 0: unknown */
-        uint64_t since_us;     /* of the last state change */
+        uint64_t since_us;     /* time of the last state change */
         struct vrrp_peer peers[VRRP_MAX_MEMBERS];
         size_t n_peers;
-        /* majority */
-        uint64_t lease_us;   /* end of the lease, 0: none */
-        uint64_t promise_to; /* member whom we acknowledged, 0: nobody */
-        uint64_t gen;        /* of the adopted list */
+        /* only for election majority */
+        uint64_t lease_us;   /* expiry of the lease; 0: no lease */
+        uint64_t promise_to; /* the member that this node acknowledged; 0: none */
+        uint64_t gen;        /* generation of the adopted list */
         unsigned n_members, majority;
         uint64_t guard_fired; /* removals by the guard thread */
         struct vrrp_lease_counters lease;
@@ -89,35 +92,43 @@ struct vrrp_router_status {
                 uint64_t sent, received, claims, releases, garp_sent, refreshes;
                 uint64_t bad_checksum, bad_ttl, bad_length, bad_version, bad_type, bad_vrid, bad_interval,
                         bad_count, bad_source, other_addresses, address_repaired, conflicts;
-                uint64_t late; /* woke up more than an interval late */
+                uint64_t late; /* wake-ups that were more than an interval late */
         } counters;
 };
 
 struct vrrp_router;
-/* Removes stale VIPs before anything else (unless told to keep them), then opens its sockets; starts nothing.
- * -ENODEV: no such interface; -EINVAL: a parameter is out of range; -EPERM: CAP_NET_RAW or CAP_NET_ADMIN is
- * missing; -EOPNOTSUPP: accept is false and the kernel has no nftables (link/accept.h); -EEXIST: the host has
- * a router of that VRID and family there. *ret is the caller's. */
+/* Creates a router without starting it. It first removes stale VIPs (unless `keep` is set), then opens its
+ * sockets. The caller owns *ret. Errors:
+ * - -ENODEV: the interface does not exist.
+ * - -EINVAL: a parameter is out of range.
+ * - -EPERM: CAP_NET_RAW or CAP_NET_ADMIN is missing.
+ * - -EOPNOTSUPP: accept is false and the kernel has no nftables (link/accept.h).
+ * - -EEXIST: the host already has a router with that VRID and family on the interface. */
 int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
                     const struct vrrp_router_ops *ops, void *userdata, struct vrrp_router **ret);
-/* Backup now, or as soon as the link is up and its primary address there; both may come and go. */
+/* Starts the router as Backup, now or as soon as the link is up and has its primary address. The router
+ * handles the loss and return of both. */
 void vrrp_router_start(struct vrrp_router *r);
-/* Gives up when active, naming the best successor that is known; the addresses are removed when this returns,
- * sockets are kept. */
+/* Stops the router. An active router gives up the VIPs and names the best known successor. The VIPs have
+ * been removed when this returns; the sockets stay open. */
 void vrrp_router_stop(struct vrrp_router *r);
-/* The node's class changed; failed while active gives up at once to a better one (ip: by priority 0). */
+/* Sets the node's class. An active router that becomes failed immediately gives up the VIPs to a better
+ * node (ip: by advertising priority 0). */
 void vrrp_router_set_class(struct vrrp_router *r, enum vrrp_class c, const char *reason);
-/* Give up naming member succ (0: the best). -EPERM: not active. ip: priority 0, succ is not looked at.
- * reason: copied, for state_changed. */
+/* Gives up the VIPs and names the member succ as successor (0: the best member). The ip transport
+ * advertises priority 0 and ignores succ. `reason` is copied and passed to state_changed. Returns -EPERM
+ * if the router is not active. */
 int vrrp_router_give_up(struct vrrp_router *r, uint64_t succ, const char *reason);
-/* On: give up and do not become active until it is off again; ip: as if failed. */
+/* Enters or leaves standby. In standby, the router gives up the VIPs and does not become active. With the
+ * ip transport, it acts as if its class were failed. */
 void vrrp_router_standby(struct vrrp_router *r, bool on);
-/* Majority: the list is on disk (lease rule 12). */
+/* Reports that the list has been stored on disk (election majority, lease rule 12). */
 void vrrp_router_list(struct vrrp_router *r, const struct vrrp_list *list);
-/* Majority: whether the transport has lost machines to tell (lease rule 16). */
+/* Sets whether the transport has lost machines that must be sent the list (election majority, lease rule
+ * 16). */
 void vrrp_router_gone(struct vrrp_router *r, bool any);
 void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *ret);
-/* Stops first. NULL is fine. */
+/* Stops and frees the router. Accepts NULL. */
 void vrrp_router_free(struct vrrp_router *r);
 
 #endif

@@ -3,8 +3,8 @@
 #include <errno.h>
 
 enum {
-        REFUSED_US = 10000000, /* how long a refused address is left to others, */
-        REFUSED_DOUBLED = 6,   /* and twice as long each time, so often */
+        REFUSED_US = 10000000, /* initial backoff after the kernel refused a VIP */
+        REFUSED_DOUBLED = 6,   /* how many times the backoff doubles */
 };
 
 bool vrrp_router_present(const struct vrrp_router *r) {
@@ -14,7 +14,8 @@ bool vrrp_router_present(const struct vrrp_router *r) {
         return true;
 }
 
-/* One of another prefix length than ours is another program's. */
+/* Checks for the VIP with any prefix length. An address with another prefix length belongs to another
+ * program. */
 static bool is_here(const struct vrrp_interface *now, const struct vrrp_ip *vip) {
         for (size_t i = 0; i < now->n_addresses; i++)
                 if (vrrp_ip_equal(&now->addresses[i].address, vip) && !now->addresses[i].unusable)
@@ -40,7 +41,7 @@ bool vrrp_router_any_present(const struct vrrp_router *r) {
         return false;
 }
 
-/* Put on the link by something else; NULL: not there. */
+/* Finds the VIP if another program added it to the link. Returns NULL otherwise. */
 static const struct vrrp_found *find_foreign(const struct vrrp_link *l, const struct vrrp_ip *vip) {
         for (size_t i = 0; i < l->now.n_addresses; i++)
                 if (vrrp_ip_equal(&l->now.addresses[i].address, vip) && !l->now.addresses[i].ours)
@@ -48,14 +49,15 @@ static const struct vrrp_found *find_foreign(const struct vrrp_link *l, const st
         return NULL;
 }
 
-static void tell_stays(struct vrrp_router *r, const struct vrrp_link *l, const struct vrrp_found *f) {
+static void warn_foreign_address(struct vrrp_router *r, const struct vrrp_link *l,
+                                 const struct vrrp_found *f) {
         vrrp_router_notice(r, VRRP_NOTICE_FOREIGN, &f->address,
-                           "the virtual address %s is on %s already (/%u), put there by somebody else: it "
-                           "stays, whoever owns it; remove it there, or choose another",
+                           "the VIP %s is already on %s (/%u), not added by triarch, and stays there even if "
+                           "another node holds it. Remove it or choose another VIP",
                            vrrp_ip_text(&f->address).v, l->name, f->prefix);
 }
 
-/* One that is kept for another program is no obstacle: it is taken over. */
+/* Marks the VIPs that another program added. With `keep` they are not marked, because they are taken over. */
 void vrrp_router_find_theirs(struct vrrp_router *r) {
         for (size_t i = 0; i < r->p.n_vips && !r->p.keep; i++) {
                 const struct vrrp_link *l = r->carrier;
@@ -64,17 +66,18 @@ void vrrp_router_find_theirs(struct vrrp_router *r) {
                 if (!f)
                         f = find_foreign(l = r->link, &r->p.vips[i]);
                 if ((r->theirs[i] = f != NULL))
-                        tell_stays(r, l, f);
+                        warn_foreign_address(r, l, f);
         }
 }
 
-/* The addresses expire unless they are refreshed: by half of their life, or thrice in it (lease rule 13). */
+/* Returns the refresh interval. The VIPs expire unless they are refreshed, which happens twice per
+ * lifetime, or three times with a lease (lease rule 13). */
 static uint64_t refresh_gap(const struct vrrp_router *r) {
         return r->p.valid_lft_s * UINT64_C(1000000) / (r->p.election == VRRP_ELECTION_MAJORITY ? 3 : 2);
 }
 
-/* Whether theirs would become ours by adding it, an IPv6 address being there once, whatever its prefix
- * length; or would be on the virtual MAC's interface, too. */
+/* Checks whether adding the VIP would take over another program's address, or duplicate it on the virtual
+ * MAC's interface. An IPv6 address can exist only once on an interface, regardless of its prefix length. */
 static bool is_taken(const struct vrrp_router *r, size_t i) {
         const struct vrrp_ip *vip = &r->p.vips[i];
         const struct vrrp_found *f = r->theirs[i] ? find_foreign(r->carrier, vip) : NULL;
@@ -108,7 +111,8 @@ bool vrrp_router_may_try(struct vrrp_router *r) {
         return !r->refused;
 }
 
-/* Lease rule 13: the clock is read before each add. What is the host's own gets no end from us. */
+/* Adds one VIP, and reads the clock before each add (lease rule 13). Refuses one of the host's own
+ * addresses, which would otherwise get a limited lifetime. */
 static int add(struct vrrp_router *r, size_t i) {
         const struct vrrp_ip *vip = &r->p.vips[i];
 
@@ -127,8 +131,8 @@ static int add_all(struct vrrp_router *r) {
         return error;
 }
 
-/* What became of the connections of addresses lost earlier: told once. */
-static void tell_connections(struct vrrp_router *r) {
+/* Logs, only once, a failure to abort the connections of a VIP that was lost earlier. */
+static void warn_abort_failure(struct vrrp_router *r) {
         struct vrrp_abort_counters c;
 
         vrrp_abort_counters(r->host->abort, &c);
@@ -136,8 +140,8 @@ static void tell_connections(struct vrrp_router *r) {
                 return;
         r->host->abort_told = true;
         vrrp_router_notice(r, VRRP_NOTICE_CONNECTIONS, &r->self,
-                           "connections of a lost address cannot be ended%s: %s",
-                           c.error == -EOPNOTSUPP ? " by this kernel (CONFIG_INET_DIAG_DESTROY)" : "",
+                           "failed to abort the connections of a VIP that this node lost%s: %s",
+                           c.error == -EOPNOTSUPP ? " (the kernel lacks CONFIG_INET_DIAG_DESTROY)" : "",
                            strerror(-c.error));
 }
 
@@ -145,13 +149,13 @@ void vrrp_router_ipv6(struct vrrp_router *r, bool on) {
         if (r->carrier == r->link || r->p.vips[0].family != AF_INET6 || r->ipv6 == on)
                 return;
         r->ipv6 = on;
-        (void)vrrp_vmac_ipv6(&r->vmac, on); /* told of when it was made */
+        (void)vrrp_vmac_ipv6(&r->vmac, on); /* a failure was already logged at creation */
 }
 
 int vrrp_router_claim(struct vrrp_router *r) {
         int error;
 
-        tell_connections(r);
+        warn_abort_failure(r);
         vrrp_router_ipv6(r, true);
         r->counters.claims++;
         r->owns = true;
@@ -167,13 +171,13 @@ static int delete_one(struct vrrp_router *r, const struct vrrp_ip *vip, uint8_t 
         int k = vrrp_link_delete(r->carrier, vip, prefix);
 
         if (k < 0)
-                vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, vip, "%s cannot be removed from %s: %s",
+                vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, vip, "failed to remove the VIP %s from %s: %s",
                                    vrrp_ip_text(vip).v, r->carrier->name, strerror(-k));
         return k;
 }
 
-/* Ours is deleted whatever we think is there; others' prefix lengths as they were seen, unless they are
- * theirs. */
+/* Deletes one VIP. The host address is deleted regardless of the cached state. Copies with other prefix
+ * lengths are deleted if the last scan found them, unless the VIP is marked in `theirs`. */
 static int delete_all(struct vrrp_router *r, size_t i) {
         const struct vrrp_interface *now = &r->carrier->now;
         const struct vrrp_ip *vip = &r->p.vips[i];
@@ -192,7 +196,7 @@ int vrrp_router_release(struct vrrp_router *r) {
         r->counters.releases += r->owns;
         r->p.keep = r->p.keep && !r->owns;
         vrrp_router_silence(r);
-        if (!r->refused) /* or it would never be tried again */
+        if (!r->refused) /* keep the backoff timer, or there would be no retry */
                 r->refresh_us = VRRP_NEVER;
         for (size_t i = 0; i < r->p.n_vips; i++)
                 if ((k = delete_all(r, i)) < 0)
@@ -204,8 +208,9 @@ int vrrp_router_release(struct vrrp_router *r) {
         return error;
 }
 
-/* It was here before us, or the host would lose an address of its own with it: the only one, or those that go
- * with the primary address of a network. */
+/* Checks whether another program's address must stay. It must if it was there before the router started,
+ * or if removing it would cost the host its only address, or the secondary addresses that depend on a
+ * primary one. */
 static bool must_stay(const struct vrrp_router *r, size_t i, const struct vrrp_found *f) {
         struct vrrp_ip self = vrrp_router_self(r, &r->link->now);
 
@@ -215,9 +220,9 @@ static bool must_stay(const struct vrrp_router *r, size_t i, const struct vrrp_f
                (f->address.family == AF_INET && !f->secondary && f->prefix != vrrp_ip_bits(&f->address));
 }
 
-/* What something else has put there: with another prefix length, or where we do not own it. A router that has
- * kept another's address leaves it to that one for as long as both are here; whoever ends the other removes
- * it. */
+/* Removes copies of the VIP that another program added, either with another prefix length or while this
+ * router does not hold the VIP. With `keep`, the other program's address stays while both programs run;
+ * the code that stops the other program removes it. */
 static void remove_foreign(struct vrrp_router *r, size_t i) {
         const struct vrrp_interface *now = &r->carrier->now;
         const struct vrrp_ip *vip = &r->p.vips[i];
@@ -230,18 +235,20 @@ static void remove_foreign(struct vrrp_router *r, size_t i) {
                 if (!vrrp_ip_equal(&f.address, vip) || (f.prefix == vrrp_ip_bits(vip) && r->owns))
                         continue;
                 if (must_stay(r, i, &f)) {
-                        tell_stays(r, r->carrier, &f);
+                        warn_foreign_address(r, r->carrier, &f);
                         continue;
                 }
-                vrrp_router_notice(r, VRRP_NOTICE_FOREIGN, vip,
-                                   "removed the virtual address %s, put on %s by somebody else with /%u",
-                                   vrrp_ip_text(vip).v, r->carrier->name, f.prefix);
+                vrrp_router_notice(
+                        r, VRRP_NOTICE_FOREIGN, vip,
+                        "removed the VIP %s, which was added to %s outside of triarch with prefix length /%u",
+                        vrrp_ip_text(vip).v, r->carrier->name, f.prefix);
                 delete_one(r, vip, f.prefix);
         }
 }
 
-/* 1: put back, 0: it was there, or negative errno. */
-static int put_back(struct vrrp_router *r, size_t i) {
+/* Restores a missing or unusable VIP. Returns 1 if it was restored, 0 if it was present, or a negative
+ * errno. */
+static int restore(struct vrrp_router *r, size_t i) {
         const struct vrrp_ip *vip = &r->p.vips[i];
         const struct vrrp_found *f = vrrp_interface_find(&r->carrier->now, vip, vrrp_ip_bits(vip));
         bool unusable = f && f->unusable;
@@ -254,14 +261,14 @@ static int put_back(struct vrrp_router *r, size_t i) {
         if ((k = add(r, i)) < 0)
                 return k;
         r->counters.address_repaired++;
-        vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, vip, "the virtual address %s was %s %s, put back",
-                           vrrp_ip_text(vip).v, unusable ? "not usable on" : "gone from", r->carrier->name);
+        vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, vip, "restored the VIP %s, which was %s %s",
+                           vrrp_ip_text(vip).v, unusable ? "unusable on" : "missing from", r->carrier->name);
         return 1;
 }
 
-static void heed(struct vrrp_router *r, int error) {
+static void handle_add_error(struct vrrp_router *r, int error) {
         if (error == -ETIME)
-                r->election->check(r); /* the lease gives it up */
+                r->election->check(r); /* the lease has expired and gives up the VIP */
         else if (error < 0)
                 r->election->refused(r, error);
 }
@@ -272,7 +279,7 @@ void vrrp_router_repair(struct vrrp_router *r) {
         for (size_t i = 0; i < r->p.n_vips; i++)
                 remove_foreign(r, i);
         for (size_t i = 0; r->owns && i < r->p.n_vips; i++) {
-                if ((k = put_back(r, i)) < 0)
+                if ((k = restore(r, i)) < 0)
                         error = k;
                 added += k > 0;
         }
@@ -280,7 +287,7 @@ void vrrp_router_repair(struct vrrp_router *r) {
                 r->election->check(r); /* lease rule 13: after every add */
         if (added > 0 && r->owns)
                 vrrp_router_announce(r);
-        heed(r, error);
+        handle_add_error(r, error);
 }
 
 void vrrp_router_refresh(struct vrrp_router *r) {
@@ -294,5 +301,5 @@ void vrrp_router_refresh(struct vrrp_router *r) {
         error = add_all(r);
         if (error == 0)
                 r->election->check(r);
-        heed(r, error);
+        handle_add_error(r, error);
 }

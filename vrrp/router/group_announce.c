@@ -5,7 +5,7 @@
 static int send_one(struct vrrp_router *r, const struct vrrp_ip *vip) {
         struct vrrp_neighbour n = { .address = *vip };
 
-        /* RFC 9568 section 6.4.1: a host whose default router says to be none forgets its route. */
+        /* RFC 9568 section 6.4.1: a host drops its default route if the router clears the Router flag. */
         bool router = r->p.transport == VRRP_TRANSPORT_IP || r->link->forwards;
 
         memcpy(n.mac, r->carrier->now.mac, sizeof n.mac);
@@ -21,7 +21,8 @@ static void send_all(struct vrrp_router *r) {
                 if ((k = send_one(r, &r->p.vips[i])) == 0)
                         r->counters.garp_sent++;
                 else
-                        vrrp_router_notice(r, VRRP_NOTICE_SEND, &r->p.vips[i], "cannot announce %s on %s: %s",
+                        vrrp_router_notice(r, VRRP_NOTICE_SEND, &r->p.vips[i],
+                                           "failed to announce the VIP %s on %s: %s",
                                            vrrp_ip_text(&r->p.vips[i]).v, r->carrier->name, strerror(-k));
 }
 
@@ -61,14 +62,14 @@ static bool is_vip(const struct vrrp_router *r, const struct vrrp_ip *a) {
 void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *heard) {
         if (!is_vip(r, &heard->address))
                 return;
-        vrrp_router_drain(r); /* a new active advertises before it announces */
+        vrrp_router_drain(r); /* a new active router advertises before it announces */
         if (!r->owns || memcmp(heard->mac, r->carrier->now.mac, sizeof heard->mac) == 0)
                 return;
         r->counters.conflicts++;
         vrrp_router_notice(r, VRRP_NOTICE_CONFLICT, &heard->address,
-                           "%02x:%02x:%02x:%02x:%02x:%02x claims the virtual address %s on %s", heard->mac[0],
-                           heard->mac[1], heard->mac[2], heard->mac[3], heard->mac[4], heard->mac[5],
-                           vrrp_ip_text(&heard->address).v, r->carrier->name);
+                           "address conflict: %02x:%02x:%02x:%02x:%02x:%02x claims the VIP %s on %s",
+                           heard->mac[0], heard->mac[1], heard->mac[2], heard->mac[3], heard->mac[4],
+                           heard->mac[5], vrrp_ip_text(&heard->address).v, r->carrier->name);
         vrrp_router_announce_again(r);
         vrrp_router_schedule(r);
 }

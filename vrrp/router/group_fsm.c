@@ -1,4 +1,4 @@
-/* Election by priority: the RFC's machine (protocol/fsm.h) over either transport. */
+/* Election by priority: the RFC's state machine (protocol/fsm.h) over either transport. */
 #include "vrrp/router/group_priv.h"
 
 #include <errno.h>
@@ -10,7 +10,7 @@ static void advertise(struct vrrp_router *r, uint8_t priority) {
                 vrrp_router_wire_advertise(r, priority);
 }
 
-/* The error of a claim that the kernel refused. */
+/* Performs the actions. Returns 0, or the error if the kernel refused a claim. */
 static int perform(struct vrrp_router *r, const struct vrrp_actions *out) {
         int error = 0;
 
@@ -38,13 +38,14 @@ static uint8_t priority(const struct vrrp_router *r) {
         return vrrp_priority_told(r->p.priority, vrrp_router_class(r));
 }
 
-/* An Active without the address must not keep others from it, nor preempt them again and again. */
+/* Gives up and backs off. An Active that cannot add the VIP must not keep other routers from holding it,
+ * or preempt them repeatedly. */
 static void refused(struct vrrp_router *r, int error) {
         struct vrrp_event ev = { .type = VRRP_EV_GIVE_UP, .now_us = vrrp_now_us() };
         uint64_t until;
         char text[128];
 
-        snprintf(text, sizeof text, "the kernel refused the address: %s", strerror(-error));
+        snprintf(text, sizeof text, "failed to add the VIP: %s", strerror(-error));
         until = vrrp_router_refused_until(r);
         ev.prio = priority(r);
         vrrp_router_feed(r, ev, text);
@@ -86,7 +87,7 @@ static int init(struct vrrp_router *r) {
 static void start(struct vrrp_router *r) {
         if (!r->usable || r->fsm.state != VRRP_INIT)
                 return;
-        memcpy(r->fsm.self, r->self.b, sizeof r->fsm.self); /* the tie-break's address */
+        memcpy(r->fsm.self, r->self.b, sizeof r->fsm.self); /* used to break ties */
         feed(r, r->p.keep && vrrp_router_given(r) ? VRRP_EV_RESUME : VRRP_EV_START, NULL);
         r->p.keep = r->p.keep && r->fsm.state == VRRP_ACTIVE;
 }
@@ -103,7 +104,7 @@ static void link_changed(struct vrrp_router *r, bool usable, const char *reason)
 }
 
 static void timer(struct vrrp_router *r) {
-        /* One that is queued may have come in time. An Active has nothing to wait for. */
+        /* A queued advertisement may have arrived in time. An Active does not wait for any. */
         if (r->fsm.state == VRRP_BACKUP)
                 vrrp_router_drain(r);
         if (r->fsm.deadline_us <= vrrp_now_us())
@@ -111,7 +112,7 @@ static void timer(struct vrrp_router *r) {
 }
 
 static void check(struct vrrp_router *r) {
-        (void)r; /* nothing runs out that an advertisement in the queue might not extend */
+        (void)r; /* any timer might still be extended by a queued advertisement */
 }
 
 static void gap(struct vrrp_router *r, uint64_t late_us) {
@@ -137,7 +138,7 @@ static int give_up(struct vrrp_router *r, uint64_t succ, const char *reason) {
 }
 
 static void standby(struct vrrp_router *r) {
-        feed(r, r->standby ? VRRP_EV_GIVE_UP : VRRP_EV_PRIORITY, r->standby ? "on standby" : NULL);
+        feed(r, r->standby ? VRRP_EV_GIVE_UP : VRRP_EV_PRIORITY, r->standby ? "in standby" : NULL);
 }
 
 static void again(struct vrrp_router *r) {

@@ -1,13 +1,14 @@
-/* Election by majority: the lease (protocol/lease.h) over the sealed transport. Performs its actions in order
- * and answers with what the kernel said; nothing is remembered here that the lease does not know. */
+/* Election by majority: the lease (protocol/lease.h) over the sealed transport. This file performs the
+ * lease's actions in order and feeds the kernel's replies back to it. All election state is kept in the
+ * lease. */
 #include "vrrp/router/group_priv.h"
 
 #include <errno.h>
 #include <sys/random.h>
 
 enum {
-        REMOVE_AGAIN_US = 100000, /* the kernel would not remove it: asked again */
-        ADD_BUDGET_SHARE = 10,    /* of an interval, for an add */
+        REMOVE_AGAIN_US = 100000, /* retry interval if the kernel fails to remove the VIP */
+        ADD_BUDGET_SHARE = 10,    /* the add budget is the interval divided by this */
 };
 
 static struct vrrp_rank rank_of(const struct vrrp_router *r) {
@@ -43,8 +44,8 @@ static int init(struct vrrp_router *r) {
         return vrrp_guard_slot_new(h->guard, r->p.vips, r->p.n_vips, &r->guard);
 }
 
-/* What the lease is to be told next, in this order: the kernel's answers to what it asked for, a list that
- * nobody keeps. One step asks for no more than one of each. */
+/* The queue of events to feed to the lease next: the kernel's replies to its requests, and a list that
+ * needs no storing. One step causes at most one event of each type. */
 struct answers {
         size_t n;
         struct vrrp_lease_event v[4];
@@ -62,7 +63,8 @@ static struct vrrp_lease_event next_answer(struct answers *a) {
         return ev;
 }
 
-/* Lease rule 13: armed before anything can be on the interface, disarmed when nothing is there any more. */
+/* Updates the guard (lease rule 13). It is armed before a VIP can be on the interface, and disarmed only
+ * after all VIPs are removed. */
 static void guard(struct vrrp_router *r) {
         r->until_us = r->lease->guard_us;
         vrrp_guard_set(r->guard, r->carrier->now.ifindex, r->until_us);
@@ -74,9 +76,9 @@ static void add(struct vrrp_router *r, struct answers *a) {
         answer(a, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_ADDED, .error = error });
         if (error == 0 || error == -ETIME)
                 return;
-        vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "the kernel refused the address: %s",
+        vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "failed to add the VIP: %s",
                            strerror(-error));
-        r->add_error = error; /* ADDED makes the lease give up; then it is kept from standing again at once */
+        r->add_error = error; /* ADDED makes the lease give up; the backoff then delays the next candidacy */
 }
 
 static void remove_all(struct vrrp_router *r, struct answers *a) {
@@ -90,9 +92,9 @@ static void store(struct vrrp_router *r, const struct vrrp_list *list, struct an
         int k = r->ops.store_list ? r->ops.store_list(r->userdata, list) : 0;
 
         if (k < 0)
-                vrrp_router_notice(r, VRRP_NOTICE_LIST, &r->self, "the member list cannot be stored: %s",
+                vrrp_router_notice(r, VRRP_NOTICE_LIST, &r->self, "failed to store the member list: %s",
                                    strerror(-k));
-        else if (!r->ops.store_list) /* nobody keeps lists here */
+        else if (!r->ops.store_list) /* the caller does not persist lists */
                 answer(a, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LIST, .list = list });
 }
 
@@ -123,18 +125,18 @@ static enum vrrp_state state_of(const struct vrrp_router *r) {
         return r->lease->state == VRRP_LEASE_ACTIVE ? VRRP_ACTIVE : VRRP_BACKUP;
 }
 
-/* An adopted list is the transport's, too. */
+/* Passes a newly adopted list on to the transport. */
 static void list_changed(struct vrrp_router *r, uint64_t gen) {
         int k;
 
         if (r->lease->p.list.gen == gen)
                 return;
         if ((k = vrrp_router_sealed_members(r)) < 0)
-                vrrp_router_notice(r, VRRP_NOTICE_LIST, &r->self, "no sockets for the new members: %s",
-                                   strerror(-k));
+                vrrp_router_notice(r, VRRP_NOTICE_LIST, &r->self,
+                                   "failed to open sockets for the new members: %s", strerror(-k));
 }
 
-/* One event and all that follows from it. */
+/* Feeds one event to the lease, followed by all events that result from it. */
 static void feed(struct vrrp_router *r, struct vrrp_lease_event ev) {
         enum vrrp_lease_state was = r->lease->state;
         struct answers a = { 1, { ev } };
@@ -146,7 +148,7 @@ static void feed(struct vrrp_router *r, struct vrrp_lease_event ev) {
                 struct vrrp_lease_actions out;
 
                 if (one.now_us == 0)
-                        one.now_us = vrrp_now_us(); /* lease rule 13: read after the kernel's answer */
+                        one.now_us = vrrp_now_us(); /* lease rule 13: read after the kernel's reply */
                 vrrp_lease_step(r->lease, &one, &out);
                 reason = reason ? reason : out.reason;
                 if (r->lease->guard_us != VRRP_NEVER)
@@ -156,7 +158,7 @@ static void feed(struct vrrp_router *r, struct vrrp_lease_event ev) {
                         guard(r);
                 list_changed(r, gen);
         }
-        /* Why an Active is there is why it stood. */
+        /* The reason reported for becoming Active is the reason for becoming a Candidate. */
         if (was == VRRP_LEASE_BACKUP && r->lease->state != VRRP_LEASE_BACKUP)
                 r->stood_for = reason;
         if (r->lease->state == VRRP_LEASE_ACTIVE && r->stood_for)
@@ -173,26 +175,27 @@ static void feed_rank(struct vrrp_router *r, const char *reason) {
                                            .reason = reason });
 }
 
-/* Without the address nobody is kept from it: the lowest class, for a while. */
-static void stand_back(struct vrrp_router *r) {
+/* Uses the worst class for a while, so that a node that cannot add the VIP does not keep others from
+ * holding it. */
+static void back_off(struct vrrp_router *r) {
         r->refresh_us = vrrp_router_refused_until(r);
-        feed_rank(r, "the kernel refused the address");
+        feed_rank(r, "failed to add the VIP");
 }
 
-static void feed_and_heed(struct vrrp_router *r, struct vrrp_lease_event ev) {
+static void feed_with_backoff(struct vrrp_router *r, struct vrrp_lease_event ev) {
         feed(r, ev);
         if (r->add_error == 0)
                 return;
         r->add_error = 0;
-        stand_back(r);
+        back_off(r);
 }
 
 static void feed_type(struct vrrp_router *r, enum vrrp_lease_ev type, bool on, const char *reason) {
-        feed_and_heed(r, (struct vrrp_lease_event){ .type = type,
-                                                    .now_us = vrrp_now_us(),
-                                                    .boot = vrrp_sealed_boot(r->p.sealed),
-                                                    .on = on,
-                                                    .reason = reason });
+        feed_with_backoff(r, (struct vrrp_lease_event){ .type = type,
+                                                        .now_us = vrrp_now_us(),
+                                                        .boot = vrrp_sealed_boot(r->p.sealed),
+                                                        .on = on,
+                                                        .reason = reason });
 }
 
 static void start(struct vrrp_router *r) {
@@ -210,8 +213,8 @@ static void link_changed(struct vrrp_router *r, bool usable, const char *reason)
 }
 
 static void timer(struct vrrp_router *r) {
-        /* What is queued may have come in time: an acknowledgement, or another's claim. Before a claim that
-         * is due there is nothing to wait for. */
+        /* A queued acknowledgment or another member's claim may have arrived in time. An Active that only
+         * has to send its next claim does not need to read them first. */
         if (r->lease->state != VRRP_LEASE_ACTIVE || r->lease->guard_us <= vrrp_now_us())
                 vrrp_router_drain(r);
         feed_type(r, VRRP_LEASE_EV_TIMER, false, NULL);
@@ -234,15 +237,15 @@ static void restart(struct vrrp_router *r) {
 }
 
 static void rank(struct vrrp_router *r, bool give_up, const char *reason) {
-        (void)give_up; /* the lease does so itself, where there is a better one */
+        (void)give_up; /* the lease gives up by itself if there is a better member */
         (void)reason;  /* not static text; kept in r->why */
         feed_rank(r, NULL);
 }
 
 static int give_up(struct vrrp_router *r, uint64_t succ, const char *reason) {
         (void)reason;
-        feed_and_heed(r, (struct vrrp_lease_event){
-                                 .type = VRRP_LEASE_EV_GIVE_UP, .now_us = vrrp_now_us(), .succ = succ });
+        feed_with_backoff(r, (struct vrrp_lease_event){
+                                     .type = VRRP_LEASE_EV_GIVE_UP, .now_us = vrrp_now_us(), .succ = succ });
         return 0;
 }
 
@@ -251,10 +254,10 @@ static void standby(struct vrrp_router *r) {
 }
 
 static void refused(struct vrrp_router *r, int error) {
-        vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "the kernel refused the address: %s",
+        vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "failed to add the VIP: %s",
                            strerror(-error));
         give_up(r, 0, NULL);
-        stand_back(r);
+        back_off(r);
 }
 
 static void again(struct vrrp_router *r) {
@@ -308,13 +311,13 @@ const struct vrrp_election_ops vrrp_election_by_majority = VRRP_ELECTION_OPS;
 
 void vrrp_router_lease_message(struct vrrp_router *r, const struct vrrp_lease_msg *m, uint64_t now_us) {
         r->counters.received++;
-        feed_and_heed(r,
-                      (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_MESSAGE, .now_us = now_us, .msg = m });
+        feed_with_backoff(
+                r, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_MESSAGE, .now_us = now_us, .msg = m });
 }
 
 void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list) {
-        feed_and_heed(r, (struct vrrp_lease_event){
-                                 .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
+        feed_with_backoff(r, (struct vrrp_lease_event){
+                                     .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
 }
 
 void vrrp_router_lease_gone(struct vrrp_router *r, bool any) {

@@ -4,7 +4,7 @@
 
 enum { SELF_GONE_US = 2000000 };
 
-/* A link-local one is another on each link. */
+/* Checks whether an address is the VIP of any router. A link-local address counts only on the same link. */
 static bool is_any_vip(const struct vrrp_router *self, const struct vrrp_ip *a) {
         for (const struct vrrp_router *r = self->host->routers; r; r = r->next)
                 for (size_t i = 0; i < r->p.n_vips; i++)
@@ -14,15 +14,16 @@ static bool is_any_vip(const struct vrrp_router *self, const struct vrrp_ip *a) 
         return false;
 }
 
-/* RFC 9568 sections 5.1.2.1 and 7.2: IPv6 advertisements come from the link-local address, unless they go to
- * addresses that are not. */
+/* Checks whether the source address must be link-local. IPv6 advertisements use the link-local address
+ * (RFC 9568 sections 5.1.2.1 and 7.2), unless their destinations are not link-local. */
 static bool wants_link_local(const struct vrrp_router *r) {
         return r->p.transport == VRRP_TRANSPORT_IP && r->p.vips[0].family == AF_INET6 &&
                (r->p.n_peers == 0 || vrrp_ip_link_local(&r->p.peers[0]));
 }
 
-/* How well an address serves as our own: 0 not at all; 3: the VIP lies in its network. A secondary one may be
- * another program's virtual address; where something has put one first, it is the host's. */
+/* Rates an address as the node IP, from 0 (unusable) to 3 (the VIP is in its network). A secondary address
+ * rates low, because it may be another program's VIP. It is still usable: if a VIP was added first, the
+ * node IP is the secondary address. */
 static int fitness(const struct vrrp_router *r, const struct vrrp_found *f) {
         const struct vrrp_ip *vip = &r->p.vips[0];
 
@@ -59,7 +60,7 @@ static const char *why_unusable(const struct vrrp_router *r, const struct vrrp_i
         struct vrrp_ip self = vrrp_router_self(r, now);
 
         if (now->ifindex == 0)
-                return "the interface is gone";
+                return "the interface was removed";
         if (!now->running)
                 return "link down";
         if (vrrp_ip_none(&self))
@@ -69,9 +70,10 @@ static const char *why_unusable(const struct vrrp_router *r, const struct vrrp_i
         return NULL;
 }
 
-/* A network manager that is told to configure the interface anew takes all addresses off and puts them back.
- * A lease ends by itself where that takes too long; by priority the others wait three intervals. */
-static bool may_come_back(struct vrrp_router *r) {
+/* Checks whether the grace period for a missing node IP is still running. A network manager that
+ * reconfigures the interface removes all addresses and adds them again. If that takes too long, a lease
+ * expires by itself. With election priority, the other routers wait for three intervals. */
+static bool in_grace_period(struct vrrp_router *r) {
         uint64_t now = vrrp_now_us();
 
         if (r->self_until_us == VRRP_NEVER)
@@ -83,7 +85,7 @@ static bool may_come_back(struct vrrp_router *r) {
 bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now) {
         const char *reason = r->usable ? why_unusable(r, now) : NULL;
 
-        if (reason == no_address && may_come_back(r))
+        if (reason == no_address && in_grace_period(r))
                 return false;
         r->self_until_us = VRRP_NEVER;
         if (!reason)
@@ -105,8 +107,8 @@ static int open_carrier(struct vrrp_router *r) {
         k = vrrp_vmac_create(r->link->now.ifindex, r->p.vips[0].family, r->p.vrid, &r->vmac);
         if (k == -ELOOP) {
                 vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->p.vips[0],
-                                   "%s is a macvlan itself and can carry no virtual MAC: the address has the "
-                                   "interface's own",
+                                   "cannot use a virtual MAC, because %s is itself a macvlan. The VIP uses "
+                                   "the MAC address of the interface",
                                    r->link->name);
                 return 0;
         }
@@ -114,9 +116,8 @@ static int open_carrier(struct vrrp_router *r) {
                 return k;
         if (r->vmac.ra_error < 0)
                 vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->p.vips[0],
-                                   "%s takes IPv6 packets on a backup, too, and heeds router advertisements: "
-                                   "its settings "
-                                   "cannot be written: %s",
+                                   "failed to write the IPv6 settings of %s: %s. It accepts router "
+                                   "advertisements, and accepts IPv6 packets even on a backup",
                                    r->vmac.name, strerror(-r->vmac.ra_error));
         vrrp_link_put(r->carrier);
         r->carrier = carrier;
@@ -160,7 +161,7 @@ static void enter(struct vrrp_router *r) {
         if (k >= 0 && r->p.sealed)
                 k = vrrp_router_sealed_members(r);
         if (k < 0) {
-                vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->self, "cannot open sockets on %s: %s",
+                vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->self, "failed to open sockets on %s: %s",
                                    r->link->name, strerror(-k));
                 return;
         }
@@ -170,8 +171,8 @@ static void enter(struct vrrp_router *r) {
                 r->election->link(r, true, "the link is usable again");
 }
 
-/* Another primary address is no reason to give the role up: from now on we speak from that one. The virtual
- * one is a host's alone (/32) and does not depend on it. */
+/* Switches to a new primary address without giving up the role. The VIP is a host address (/32) and does
+ * not depend on the primary address. */
 static void follow_self(struct vrrp_router *r) {
         struct vrrp_ip self = vrrp_router_self(r, &r->link->now);
 
@@ -181,13 +182,13 @@ static void follow_self(struct vrrp_router *r) {
         memcpy(r->fsm.self, self.b, sizeof r->fsm.self);
         if (r->state == VRRP_ACTIVE)
                 r->active = self;
-        vrrp_router_notice(r, VRRP_NOTICE_SELF, &self, "the primary address of %s is %s now", r->link->name,
-                           vrrp_ip_text(&self).v);
+        vrrp_router_notice(r, VRRP_NOTICE_SELF, &self, "the primary address of %s changed to %s",
+                           r->link->name, vrrp_ip_text(&self).v);
 }
 
-/* The virtual MAC's interface is as much ours as the addresses on it. */
+/* Restores the virtual MAC's interface, which triarch manages just like the VIPs on it. */
 static void repair_carrier(struct vrrp_router *r) {
-        static const char gone[] = "the virtual MAC's interface is gone";
+        static const char gone[] = "the virtual MAC interface was removed";
         int k;
 
         if (r->carrier == r->link || !r->open || !r->link->now.running || r->carrier->now.running)
@@ -195,9 +196,10 @@ static void repair_carrier(struct vrrp_router *r) {
         if (r->carrier->now.ifindex > 0) {
                 k = vrrp_vmac_up(&r->vmac);
                 vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, &r->p.vips[0],
-                                   "%s was set down, set up again%s%s", r->vmac.name, k < 0 ? ": " : "",
+                                   "%s was set down outside of triarch; %s%s", r->vmac.name,
+                                   k < 0 ? "failed to bring it up again: " : "it is up again",
                                    k < 0 ? strerror(-k) : "");
-                return; /* the event that follows puts back what was lost */
+                return; /* the link event that follows restores the VIPs */
         }
         r->usable = false;
         if (r->started)
@@ -207,7 +209,7 @@ static void repair_carrier(struct vrrp_router *r) {
         enter(r);
 }
 
-static void tell_link(struct vrrp_router *r) {
+static void report_link(struct vrrp_router *r) {
         bool up = r->link->now.running;
 
         if (r->link_up == up)
@@ -218,17 +220,17 @@ static void tell_link(struct vrrp_router *r) {
 }
 
 void vrrp_router_looked(struct vrrp_router *r, struct vrrp_link *l, int error) {
-        if (error < 0 && !r->ready) /* opening tells */
+        if (error < 0 && !r->ready) /* vrrp_router_new() reports the error */
                 return;
         if (error < 0) {
-                vrrp_router_notice(r, VRRP_NOTICE_NETLINK, &r->self, "cannot look at %s: %s", l->name,
-                                   strerror(-error));
+                vrrp_router_notice(r, VRRP_NOTICE_NETLINK, &r->self,
+                                   "failed to read the state of interface %s: %s", l->name, strerror(-error));
                 return;
         }
         if (l == r->link) {
-                tell_link(r);
+                report_link(r);
                 if (r->carrier != l && r->open && r->carrier->now.mtu < l->now.mtu)
-                        (void)vrrp_vmac_mtu(&r->vmac, l->now.mtu); /* it works with less, too */
+                        (void)vrrp_vmac_mtu(&r->vmac, l->now.mtu); /* a smaller MTU works too */
                 follow_self(r);
                 if (!r->usable && r->ready && l->now.running)
                         enter(r);

@@ -1,11 +1,13 @@
-/* The `sealed` transport of a router: what its election says, in sealed datagrams of its group. */
+/* The `sealed` transport of a router, which carries its election's messages in authenticated datagrams of
+ * its group. */
 #include "vrrp/protocol/lease_wire.h"
 #include "vrrp/router/group_priv.h"
 
 #include <errno.h>
 
-/* A VRRP message is summed with the addresses around it; here there are none. */
-static struct vrrp_ip nowhere(uint8_t family) {
+/* Returns the zero address. A VRRP checksum covers the addresses of the IP header, which this transport
+ * does not use. */
+static struct vrrp_ip zero_address(uint8_t family) {
         return (struct vrrp_ip){ .family = family };
 }
 
@@ -25,8 +27,8 @@ static void on_advert(struct vrrp_router *r, const struct vrrp_sealed_in *in) {
         struct vrrp_wire_config own = { .version = 3, .vrid = r->p.vrid };
         uint8_t family = r->p.vips[0].family;
         struct vrrp_packet packet = {
-                .src = nowhere(family),
-                .dst = nowhere(family),
+                .src = zero_address(family),
+                .dst = zero_address(family),
                 .hops = VRRP_HOPS,
                 .msg = in->body,
                 .size = in->size,
@@ -64,11 +66,11 @@ static void on_message(void *userdata, const struct vrrp_sealed_in *in) {
         else if (lease && r->p.election == VRRP_ELECTION_MAJORITY)
                 on_lease(r, in);
         else
-                r->counters.bad_type++; /* the other is configured differently */
+                r->counters.bad_type++; /* the sender has a different configuration */
 }
 
-/* What the network between says of a member that is not there is no news. */
-static bool is_news(int error) {
+/* Checks whether a send error is worth logging. ICMP errors about a member that is down are expected. */
+static bool is_unexpected(int error) {
         return error < 0 && error != -ECONNREFUSED && error != -EHOSTUNREACH && error != -EHOSTDOWN;
 }
 
@@ -77,13 +79,14 @@ static void send_to(struct vrrp_router *r, uint64_t dst, uint8_t type, const voi
 
         if (k >= 0)
                 r->counters.sent++;
-        else if (r->usable && is_news(k))
-                vrrp_router_notice(r, VRRP_NOTICE_SEND, &r->self, "cannot send sealed datagrams on %s: %s",
-                                   r->link->name, strerror(-k));
+        else if (r->usable && is_unexpected(k))
+                vrrp_router_notice(r, VRRP_NOTICE_SEND, &r->self,
+                                   "failed to send to the other members on %s: %s", r->link->name,
+                                   strerror(-k));
 }
 
 void vrrp_router_sealed_advertise(struct vrrp_router *r, uint8_t priority) {
-        struct vrrp_ip none = nowhere(r->p.vips[0].family);
+        struct vrrp_ip none = zero_address(r->p.vips[0].family);
         struct vrrp_pdu pdu = {
                 .version = 3,
                 .family = none.family,
@@ -93,7 +96,7 @@ void vrrp_router_sealed_advertise(struct vrrp_router *r, uint8_t priority) {
         };
         uint8_t msg[VRRP_PDU_MAX];
 
-        for (size_t i = 0; i < r->p.n_vips; i++) /* those of the other family do not fit */
+        for (size_t i = 0; i < r->p.n_vips; i++) /* a message can carry only one address family */
                 if (r->p.vips[i].family == none.family)
                         pdu.addresses[pdu.n_addresses++] = r->p.vips[i];
         send_to(r, 0, VRRP_SEAL_ADVERT, msg,
@@ -110,7 +113,7 @@ int vrrp_router_sealed_members(struct vrrp_router *r) {
         const struct vrrp_list *list = r->lease ? &r->lease->p.list : &r->p.list;
         int k = list->n > 0 ? vrrp_sealed_set_list(r->p.sealed, list) : 0;
 
-        return k == -EADDRNOTAVAIL ? 0 : k; /* not yet: our address is still to come */
+        return k == -EADDRNOTAVAIL ? 0 : k; /* the node IP may appear later */
 }
 
 int vrrp_router_sealed_open(struct vrrp_router *r) {

@@ -1,26 +1,29 @@
-/* The `ip` transport of a router: advertisements as RFC 9568 and RFC 3768 have them. */
+/* The `ip` transport of a router: advertisements as specified in RFC 9568 and RFC 3768. */
 #include "vrrp/router/group_priv.h"
 
 #include <errno.h>
 
-/* A backup's question must not teach a switch that the virtual MAC is here. */
-static struct vrrp_port *way_out(const struct vrrp_router *r, uint8_t priority) {
+/* Selects the port for sending. A Backup's query must not make a switch learn the virtual MAC on this
+ * host's port. */
+static struct vrrp_port *send_port(const struct vrrp_router *r, uint8_t priority) {
         return r->fsm.state == VRRP_BACKUP && priority > 0 ? r->port : r->out;
 }
 
 static void send_to(struct vrrp_router *r, const struct vrrp_pdu *pdu, const struct vrrp_ip *dst) {
         uint8_t msg[VRRP_PDU_MAX];
         size_t n = vrrp_wire_encode(pdu, &r->self, dst, r->p.sum, msg, sizeof msg);
-        int k = n > 0 ? vrrp_port_send(way_out(r, pdu->priority), &r->self, dst, msg, n) : -EMSGSIZE;
+        int k = n > 0 ? vrrp_port_send(send_port(r, pdu->priority), &r->self, dst, msg, n) : -EMSGSIZE;
 
         if (k == 0)
                 r->counters.sent++;
         else if (r->usable)
-                vrrp_router_notice(r, VRRP_NOTICE_SEND, dst, "cannot send to %s on %s: %s",
-                                   vrrp_ip_text(dst).v, r->link->name, strerror(-k));
+                vrrp_router_notice(r, VRRP_NOTICE_SEND, dst,
+                                   "failed to send an advertisement to %s on %s: %s", vrrp_ip_text(dst).v,
+                                   r->link->name, strerror(-k));
 }
 
-/* RFC 9568 section 5.2.9: a link-local address comes first, wherever the configuration has it. */
+/* Copies the VIPs. A link-local address comes first, regardless of the configured order (RFC 9568 section
+ * 5.2.9). */
 static void put_addresses(struct vrrp_pdu *pdu, const struct vrrp_ip *vips, size_t n) {
         size_t first = 0;
 
@@ -47,7 +50,7 @@ void vrrp_router_wire_advertise(struct vrrp_router *r, uint8_t priority) {
         if (!r->out)
                 return;
         if (r->fsm.state == VRRP_ACTIVE)
-                vrrp_router_ipv6(r, true); /* the first one goes before the addresses come */
+                vrrp_router_ipv6(r, true); /* the first advertisement is sent before the VIPs are added */
         if (r->p.n_peers == 0)
                 send_to(r, &pdu, &group);
         for (size_t i = 0; i < r->p.n_peers; i++)
@@ -81,32 +84,36 @@ static bool is_member(const struct vrrp_router *r, const struct vrrp_ip *a) {
         return false;
 }
 
-/* NULL, or what is wrong with where it came from and went to. */
+/* Checks the source and destination addresses. Returns NULL, or the reason for dropping the packet. */
 static const char *bad_source(const struct vrrp_router *r, const struct vrrp_received *got) {
         struct vrrp_ip group = vrrp_group(got->src.family);
 
         if (vrrp_ip_equal(&got->src, &r->self))
-                return "another host uses our address";
+                return "another host uses this node's IP address";
         if (r->p.n_peers == 0)
-                return vrrp_ip_equal(&got->dst, &group) ? NULL : "sent to us alone, not to the group";
+                return vrrp_ip_equal(&got->dst, &group)
+                               ? NULL
+                               : "it was sent by unicast, but this node uses multicast";
         if (!vrrp_ip_equal(&got->dst, &r->self))
-                return "not sent to us alone";
-        return is_member(r, &got->src) ? NULL : "the sender is no listed member";
+                return "it was not sent to this node's IP address, but this node uses unicast";
+        return is_member(r, &got->src) ? NULL : "the sender is not a listed member";
 }
 
-/* Differences that are only told of: the address list, and an interval that is adopted. */
+/* Logs differences that do not cause a drop: another address list, or another interval, which is adopted. */
 static void compare(struct vrrp_router *r, const struct vrrp_received *got) {
         if (!vrrp_wire_same_addresses(&got->pdu, r->p.vips, r->p.n_vips)) {
                 r->counters.other_addresses++;
-                vrrp_router_notice(r, VRRP_NOTICE_OTHER_ADDRESSES, &got->src,
-                                   "%s advertises other addresses for VRID %u (%u, the first %s)",
-                                   vrrp_ip_text(&got->src).v, r->p.vrid, got->pdu.n_addresses,
-                                   vrrp_ip_text(&got->pdu.addresses[0]).v);
+                vrrp_router_notice(
+                        r, VRRP_NOTICE_OTHER_ADDRESSES, &got->src,
+                        "%s advertises different addresses for VRID %u (count %u, first address %s)",
+                        vrrp_ip_text(&got->src).v, r->p.vrid, got->pdu.n_addresses,
+                        vrrp_ip_text(&got->pdu.addresses[0]).v);
         }
         if (got->pdu.interval_us != r->p.interval_us)
-                vrrp_router_notice(
-                        r, VRRP_NOTICE_INTERVAL, &got->src, "%s advertises every %u ms, we are set to %u ms",
-                        vrrp_ip_text(&got->src).v, got->pdu.interval_us / 1000, r->p.interval_us / 1000);
+                vrrp_router_notice(r, VRRP_NOTICE_INTERVAL, &got->src,
+                                   "%s advertises every %u ms, but this node is configured for %u ms",
+                                   vrrp_ip_text(&got->src).v, got->pdu.interval_us / 1000,
+                                   r->p.interval_us / 1000);
 }
 
 static void on_packet(const struct vrrp_packet *packet, void *userdata) {
@@ -154,7 +161,7 @@ int vrrp_router_wire_open(struct vrrp_router *r) {
             (k = vrrp_port_subscribe(port, r->p.vrid, on_packet, r)) < 0)
                 return k;
         r->port = r->out = port;
-        /* The virtual MAC's interface has no address, and so no way to a member's IPv6 one. */
+        /* The virtual MAC's interface has no address, and therefore no route to a member's IPv6 address. */
         if (r->carrier == r->link || (family == AF_INET6 && !multicast))
                 return 0;
         r->out = NULL;

@@ -15,7 +15,7 @@
 enum {
         SLOTS = 512, /* 255 groups of two families on one interface; more interfaces are rare */
         VIPS = 32,
-        STACK = 64 * 1024, /* locked memory, all of it */
+        STACK = 64 * 1024, /* all of it is locked in memory */
         NEAR_US = 1000,
         AGAIN_MIN_US = 5000,
         AGAIN_MAX_US = 1000000,
@@ -28,8 +28,8 @@ struct vrrp_guard_slot {
         struct vrrp_ip vips[VIPS];
         atomic_uint ifindex;
         atomic_uint_fast64_t until_us, fired;
-        /* the thread's own */
-        uint64_t done_us, again_us, gap_us; /* the deadline that was acted on; when and how soon again */
+        /* used only by the thread */
+        uint64_t done_us, again_us, gap_us; /* the deadline that was handled; next retry; retry interval */
 };
 
 struct vrrp_guard {
@@ -38,14 +38,15 @@ struct vrrp_guard {
         struct sched_param sched;
         int policy;
         atomic_bool stop;
-        _Atomic uint32_t bell; /* the futex: changes when the thread is to look again */
+        _Atomic uint32_t wake_seq; /* the futex; changes when the thread must check the slots again */
         atomic_uint_fast64_t sleeps_until_us;
-        atomic_uint_fast64_t passes; /* odd: looking at the slots */
+        atomic_uint_fast64_t passes; /* odd while the thread is checking the slots */
         _Atomic(struct vrrp_guard_slot *) slots[SLOTS];
 };
 
-/* The clock of deadlines is RAW, the futex's is slewed by up to 8 %: wake early, read again. */
-static void sleep_until(struct vrrp_guard *g, uint32_t bell, uint64_t until_us) {
+/* Sleeps until shortly before the deadline, so that the caller reads the clock again. Deadlines use
+ * CLOCK_MONOTONIC_RAW, but the futex's clock may be slewed by up to 8 %. */
+static void sleep_until(struct vrrp_guard *g, uint32_t wake_seq, uint64_t until_us) {
         uint64_t now = vrrp_now_us(), left = until_us > now ? until_us - now : 0;
         struct timespec t;
 
@@ -54,12 +55,13 @@ static void sleep_until(struct vrrp_guard *g, uint32_t bell, uint64_t until_us) 
         if (left > NEAR_US)
                 left -= left / 8;
         t = (struct timespec){ .tv_sec = (time_t)(left / US), .tv_nsec = (long)(left % US) * 1000 };
-        syscall(SYS_futex, &g->bell, FUTEX_WAIT_PRIVATE, bell, until_us == VRRP_NEVER ? NULL : &t, NULL, 0);
+        syscall(SYS_futex, &g->wake_seq, FUTEX_WAIT_PRIVATE, wake_seq, until_us == VRRP_NEVER ? NULL : &t,
+                NULL, 0);
 }
 
-static void ring(struct vrrp_guard *g) {
-        atomic_fetch_add(&g->bell, 1);
-        syscall(SYS_futex, &g->bell, FUTEX_WAKE_PRIVATE, 1, NULL, NULL, 0);
+static void wake(struct vrrp_guard *g) {
+        atomic_fetch_add(&g->wake_seq, 1);
+        syscall(SYS_futex, &g->wake_seq, FUTEX_WAKE_PRIVATE, 1, NULL, NULL, 0);
 }
 
 static void remove_all(struct vrrp_guard *g, struct vrrp_guard_slot *s) {
@@ -75,9 +77,10 @@ static void remove_all(struct vrrp_guard *g, struct vrrp_guard_slot *s) {
                 atomic_fetch_add(&s->fired, 1);
 }
 
-/* When the slot wants to be looked at next. While nobody tells that the address is gone it is removed again:
- * a loop that was preempted between its look at the clock and its add may have put it back. */
-static uint64_t look(struct vrrp_guard *g, struct vrrp_guard_slot *s) {
+/* Removes the slot's VIPs if they are due, and returns the time of its next check. The removal is repeated
+ * until the slot is disarmed, because an event loop that was preempted between reading the clock and its
+ * add may have added the VIP again. */
+static uint64_t check_slot(struct vrrp_guard *g, struct vrrp_guard_slot *s) {
         uint64_t until = atomic_load(&s->until_us);
 
         if (until == VRRP_NEVER)
@@ -102,7 +105,7 @@ static uint64_t pass(struct vrrp_guard *g) {
         atomic_fetch_add(&g->passes, 1);
         for (size_t i = 0; i < SLOTS; i++) {
                 struct vrrp_guard_slot *s = atomic_load(&g->slots[i]);
-                uint64_t at = s ? look(g, s) : VRRP_NEVER;
+                uint64_t at = s ? check_slot(g, s) : VRRP_NEVER;
 
                 first = at < first ? at : first;
         }
@@ -114,22 +117,22 @@ static void *run(void *arg) {
         struct vrrp_guard *g = arg;
 
         if (g->policy == SCHED_RR || g->policy == SCHED_FIFO)
-                sched_setscheduler(0, SCHED_RR, &g->sched); /* not allowed: as it is */
+                sched_setscheduler(0, SCHED_RR, &g->sched); /* if this is not permitted, keep the policy */
         while (!atomic_load(&g->stop)) {
-                uint32_t bell = atomic_load(&g->bell);
+                uint32_t wake_seq = atomic_load(&g->wake_seq);
                 uint64_t first = pass(g);
 
-                /* Who sets an earlier deadline after this line sees that we would sleep too long, and rings;
-                 * who did so before it is seen by the second pass. */
+                /* A thread that sets an earlier deadline after this line sees that the guard would sleep
+                 * too long, and wakes it. The second pass sees any deadline that was set before this line. */
                 atomic_store(&g->sleeps_until_us, first);
                 if (pass(g) >= first)
-                        sleep_until(g, bell, first);
+                        sleep_until(g, wake_seq, first);
                 atomic_store(&g->sleeps_until_us, 0);
         }
         return NULL;
 }
 
-/* A reset-on-fork policy does not reach the thread: it sets its own. */
+/* Chooses the policy that the thread sets for itself, because it does not inherit a reset-on-fork policy. */
 static void choose_policy(struct vrrp_guard *g) {
         g->policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
         if (sched_getparam(0, &g->sched) == 0 && g->sched.sched_priority < sched_get_priority_max(SCHED_RR))
@@ -174,7 +177,7 @@ void vrrp_guard_free(struct vrrp_guard *g) {
         if (!g)
                 return;
         atomic_store(&g->stop, true);
-        ring(g);
+        wake(g);
         pthread_join(g->thread, NULL);
         vrrp_netlink_close(&g->netlink);
         free(g);
@@ -204,7 +207,7 @@ int vrrp_guard_slot_new(struct vrrp_guard *g, const struct vrrp_ip *vips, size_t
         return 0;
 }
 
-/* Until the pass that may have seen the slot is over. */
+/* Frees a slot, after waiting for the end of any pass that may have seen it. */
 void vrrp_guard_slot_free(struct vrrp_guard_slot *s) {
         struct timespec moment = { .tv_nsec = 20000 };
         uint64_t seen;
@@ -222,7 +225,7 @@ void vrrp_guard_set(struct vrrp_guard_slot *s, unsigned ifindex, uint64_t until_
         atomic_store(&s->ifindex, ifindex);
         atomic_store(&s->until_us, until_us);
         if (until_us < atomic_load(&s->guard->sleeps_until_us))
-                ring(s->guard);
+                wake(s->guard);
 }
 
 uint64_t vrrp_guard_fired(const struct vrrp_guard_slot *s) {

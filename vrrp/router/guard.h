@@ -1,29 +1,29 @@
-/* Lease rule 13: a thread with nothing else to do, which removes addresses when their deadline has come,
- * whatever the event loop does. One for all groups of an agent. It takes no lock that the loop holds,
- * allocates nothing once it runs, and has a netlink socket of its own. */
+/* The guard: a dedicated thread that removes VIPs at their deadline, regardless of what the event loop is
+ * doing (lease rule 13). All groups of an agent share one guard. It takes no lock that the event loop
+ * holds, allocates no memory once it runs, and has its own netlink socket. */
 #ifndef VRRP_ROUTER_GUARD_H
 #define VRRP_ROUTER_GUARD_H
 
 #include "vrrp/protocol/ip.h"
 
 struct vrrp_guard;
-struct vrrp_guard_slot; /* one group */
+struct vrrp_guard_slot; /* the state of one group */
 
-/* Starts the thread: all signals blocked, SCHED_RR one above the caller where that is real-time. 0 or
- * negative errno. */
+/* Starts the thread with all signals blocked. If the caller has a real-time priority, the thread uses
+ * SCHED_RR with a priority one higher. Returns 0 or a negative errno. */
 int vrrp_guard_new(struct vrrp_guard **ret);
-/* Slots must be gone. NULL is fine. */
+/* Stops the thread. All slots must have been freed. Accepts NULL. */
 void vrrp_guard_free(struct vrrp_guard *g);
 
-/* vips are copied; -ENOSPC: more slots than groups are possible. */
+/* Creates a slot with a copy of vips. Returns -ENOSPC if all slots are in use. */
 int vrrp_guard_slot_new(struct vrrp_guard *g, const struct vrrp_ip *vips, size_t n,
                         struct vrrp_guard_slot **ret);
 void vrrp_guard_slot_free(struct vrrp_guard_slot *s);
-/* From any thread, wait-free: remove the addresses from ifindex when vrrp_now_us() reaches until_us;
- * VRRP_NEVER: there is nothing to guard. A later value extends; the thread is woken only when it would sleep
- * too long. */
+/* Makes the guard remove the VIPs from ifindex when vrrp_now_us() reaches until_us. VRRP_NEVER disarms the
+ * slot, and a later time extends the deadline. The thread is woken only if it would sleep too long.
+ * Wait-free, and callable from any thread. */
 void vrrp_guard_set(struct vrrp_guard_slot *s, unsigned ifindex, uint64_t until_us);
-/* How often it had to remove something. */
+/* Returns how many times the guard had to remove a VIP. */
 uint64_t vrrp_guard_fired(const struct vrrp_guard_slot *s);
 
 #endif

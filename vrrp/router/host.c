@@ -3,7 +3,7 @@
 #include <errno.h>
 
 enum {
-        SUSPENDED_US = 50000, /* less is how two clocks are read one after the other */
+        SUSPENDED_US = 50000, /* a smaller change is jitter from reading two clocks in sequence */
 };
 
 DEFINE_CLEANUP(struct vrrp_host *, vrrp_host_free)
@@ -76,7 +76,8 @@ static bool leased(const struct vrrp_host *h, const struct vrrp_sealed *s) {
         return false;
 }
 
-/* What was queued while nobody looked: a lease must not believe it, the RFC's machine needs it. */
+/* Drains the input that was queued during the delay. A lease must discard it, but the RFC's state machine
+ * needs it. */
 static void drain_all(struct vrrp_host *h) {
         for (size_t i = 0; i < h->n_sealed; i++)
                 if (leased(h, h->sealed[i]))
@@ -90,7 +91,7 @@ static void drain_all(struct vrrp_host *h) {
                                         vrrp_port_drain(l->ports[i][k], VRRP_PORT_ALL);
 }
 
-/* Lease rule 14, in its order. */
+/* Performs the steps of lease rule 14, in order. */
 static void woke_late(struct vrrp_host *h, uint64_t late_us) {
         for (struct vrrp_router *r = h->routers; r; r = r->next)
                 vrrp_router_late(r, late_us);
@@ -100,7 +101,7 @@ static void woke_late(struct vrrp_host *h, uint64_t late_us) {
                 r->election->gap(r, late_us);
 }
 
-/* Lease rule 1: as restarted. */
+/* Restarts all routers after a suspend (lease rule 1). */
 static void resumed(struct vrrp_host *h) {
         for (struct vrrp_router *r = h->routers; r; r = r->next)
                 vrrp_router_suspended(r);
@@ -111,11 +112,11 @@ static void resumed(struct vrrp_host *h) {
                 r->election->restart(r);
 }
 
-/* How much the most belated router is late, if that is more than its interval. */
+/* Returns the largest delay among the routers that are more than their interval late, or 0. */
 static uint64_t lateness(const struct vrrp_host *h, uint64_t now_us) {
         uint64_t late = 0;
 
-        /* Most often the earliest of all is not late even for the one with the shortest interval. */
+        /* Fast path: usually the earliest deadline is not late even by the shortest interval. */
         if (h->n_heap == 0 || h->heap[0]->next_us >= now_us || now_us - h->heap[0]->next_us <= h->shortest_us)
                 return 0;
         for (const struct vrrp_router *r = h->routers; r; r = r->next) {

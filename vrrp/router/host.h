@@ -1,7 +1,8 @@
-/* What all virtual routers of one agent share: the netlink sockets (one look per batch of events, whatever
- * the number of groups), one timer, raw sockets that dispatch by VRID, the sealed transports, the guard
- * thread, and the look at lateness that comes before everything else (lease rules 1 and 14). One thread, an
- * sd-event loop. Beyond its system calls an advertisement costs little but that loop's own work. */
+/* The resources that all virtual routers of one agent share: the netlink sockets (one scan per batch of
+ * events, for any number of groups), one timer, raw sockets that dispatch by VRID, the sealed transports,
+ * the guard thread, and the check for a late wake-up that precedes all other work (lease rules 1 and 14).
+ * Everything runs in one thread with an sd-event loop. Apart from its system calls, an advertisement costs
+ * little more than the loop's own overhead. */
 #ifndef VRRP_ROUTER_HOST_H
 #define VRRP_ROUTER_HOST_H
 
@@ -9,13 +10,15 @@
 #include <systemd/sd-event.h>
 
 struct vrrp_host;
-/* Subscribes to the kernel's links and addresses; needs no rights yet. 0 or negative errno. */
+/* Creates a host and subscribes to the kernel's link and address events. Needs no privileges. Returns 0 or
+ * a negative errno. */
 int vrrp_host_new(sd_event *loop, struct vrrp_host **ret);
-/* Routers must be gone. NULL is fine. */
+/* Frees the host. All routers must have been freed. Accepts NULL. */
 void vrrp_host_free(struct vrrp_host *h);
 
-/* The sealed transport of an interface, to be given to its routers and to the agent's own exchange (group 0);
- * owned by the host, as is the ring when this succeeds. Members are set by vrrp_sealed_set_list(). */
+/* Creates the sealed transport of an interface, for its routers and for the agents' own exchange (group
+ * 0). The host owns the transport, and also the keyring if the call succeeds. Set the members with
+ * vrrp_sealed_set_list(). */
 int vrrp_host_sealed(struct vrrp_host *h, const struct vrrp_sealed_params *p, struct vrrp_keyring *ring,
                      struct vrrp_sealed **ret);
 

@@ -1,5 +1,5 @@
-/* The host's inside, for the routers: host.c (life, lateness), host_timer.c (the one timer), link.c
- * (interfaces and their sockets). */
+/* The host's internals, for use by the routers: host.c (life cycle, late wake-ups), host_timer.c (the
+ * shared timer) and link.c (interfaces and their sockets). */
 #ifndef VRRP_ROUTER_HOST_PRIV_H
 #define VRRP_ROUTER_HOST_PRIV_H
 
@@ -10,27 +10,28 @@
 
 struct vrrp_router;
 
-/* Order within one turn of the loop. */
+/* The order of event sources within one iteration of the event loop. */
 enum {
         VRRP_AT_ELECTION = SD_EVENT_PRIORITY_IMPORTANT,     /* timer, advertisements */
         VRRP_AT_KERNEL = SD_EVENT_PRIORITY_IMPORTANT + 1,   /* links and addresses */
-        VRRP_AT_NEIGHBOUR = SD_EVENT_PRIORITY_IMPORTANT + 2 /* foreign claims */
+        VRRP_AT_NEIGHBOUR = SD_EVENT_PRIORITY_IMPORTANT + 2 /* other hosts' claims to a VIP */
 };
 enum { VRRP_IPV4, VRRP_IPV6, VRRP_FAMILIES };
 static inline unsigned vrrp_family(const struct vrrp_ip *a) {
         return a->family == AF_INET6 ? VRRP_IPV6 : VRRP_IPV4;
 }
 
-/* An interface by name, shared by all that run on it; it may come, go and be replaced. */
+/* An interface, identified by name and shared by all routers on it. It may appear, disappear or be
+ * replaced. */
 struct vrrp_link {
         struct vrrp_link *next;
         struct vrrp_host *host;
         unsigned refs;
         char name[IF_NAMESIZE];
-        struct vrrp_interface now;  /* as last seen, and as changed by ourselves since */
-        struct vrrp_interface then; /* what a look finds, until it is acted on */
+        struct vrrp_interface now;  /* the last scan, plus this process's own changes since then */
+        struct vrrp_interface then; /* the result of a new scan, until it is applied */
         bool look_again, filters_due;
-        bool forwards; /* IPv6: the Router flag of what is announced */
+        bool forwards; /* IPv6: the Router flag of announcements */
         struct {
                 int fd; /* -1: none */
                 sd_event_source *io;
@@ -45,46 +46,47 @@ struct vrrp_host {
         sd_event_source *events_io, *timer, *later;
         uint64_t armed_us; /* VRRP_NEVER: the timer is off */
         struct vrrp_link *links;
-        unsigned walking;            /* along links: none is freed */
-        struct vrrp_router *routers; /* chained by next */
-        struct vrrp_router **heap;   /* by next_us, the earliest first */
+        unsigned walking;            /* iterations over `links` in progress; no link is freed meanwhile */
+        struct vrrp_router *routers; /* linked by next */
+        struct vrrp_router **heap;   /* ordered by next_us, the earliest first */
         size_t n_heap, heap_size;
-        uint32_t shortest_us; /* interval of all routers */
+        uint32_t shortest_us; /* shortest interval of all routers */
         struct vrrp_sealed **sealed;
         size_t n_sealed;
-        struct vrrp_guard *guard; /* once a router with a lease was there */
-        struct vrrp_abort *abort; /* connections of lost addresses */
+        struct vrrp_guard *guard; /* created with the first router that uses a lease */
+        struct vrrp_abort *abort; /* aborts the connections of lost VIPs */
         bool abort_told;
         int64_t suspended_us;
         bool waking;
 };
 
-/* host.c: first thing of every handler. Resumed from a suspend (lease rule 1), or woken late (rule 14): sees
- * to it before anything is read. */
+/* host.c: detects and handles a resume from suspend (lease rule 1) or a late wake-up (rule 14). Every
+ * handler must call it first, before it reads any input. */
 void vrrp_host_wake(struct vrrp_host *h);
-void vrrp_host_on_io(void *userdata); /* the same, for transports */
+void vrrp_host_on_io(void *userdata); /* the same, as a callback for transports */
 
-/* host_timer.c: r->next_us changed. */
+/* host_timer.c: updates the heap and the timer after r->next_us has changed. */
 void vrrp_host_schedule(struct vrrp_host *h, struct vrrp_router *r);
 int vrrp_host_heap_add(struct vrrp_host *h, struct vrrp_router *r); /* -ENOMEM */
 void vrrp_host_heap_remove(struct vrrp_host *h, struct vrrp_router *r);
 int vrrp_host_timer_new(struct vrrp_host *h);
 
 /* link.c */
-/* Found or made, and looked at; what is not there has now.ifindex 0. */
+/* Finds a link, or creates and scans it. If the interface does not exist, now.ifindex is 0. */
 int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret);
-void vrrp_link_put(struct vrrp_link *l); /* NULL is fine */
-/* Look at the interface; its routers act on what is different. */
+void vrrp_link_put(struct vrrp_link *l); /* accepts NULL */
+/* Scans the interface, and lets its routers act on the changes. */
 void vrrp_link_look(struct vrrp_link *l);
-void vrrp_link_look_all(struct vrrp_host *h, bool all); /* else where an event gave cause */
+void vrrp_link_look_all(struct vrrp_host *h, bool all); /* !all: only links that had an event */
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata);
-/* The raw socket for protocol 112, opened when it is not there. */
+/* Returns the raw socket for protocol 112, and opens it if necessary. */
 int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct vrrp_port **ret);
-/* Sockets to announce these addresses and to hear others claim them. The filter comes with the next turn of
- * the loop, for it is one for the addresses of all routers. 0 or negative errno. */
+/* Opens the sockets that announce these VIPs and detect other hosts' claims to them. The filter is set in
+ * the next iteration of the event loop, because one filter covers the VIPs of all routers. Returns 0 or a
+ * negative errno. */
 int vrrp_link_watch(struct vrrp_link *l, const struct vrrp_ip *vips, size_t n);
 int vrrp_link_on_later(sd_event_source *s, void *userdata);
-/* By the kernel's answer, kept in l->now. 0 or negative errno. */
+/* Adds or deletes an address, and updates l->now if the kernel confirms it. Returns 0 or a negative errno. */
 int vrrp_link_add(struct vrrp_link *l, const struct vrrp_ip *a, uint32_t valid_s);
 int vrrp_link_delete(struct vrrp_link *l, const struct vrrp_ip *a, uint8_t prefix);
 

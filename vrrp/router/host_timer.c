@@ -1,4 +1,4 @@
-/* One timer for all routers: a heap of the routers by what each has to do next. */
+/* The timer that all routers share, with a heap of the routers ordered by their next deadline. */
 #include "vrrp/router/group_priv.h"
 
 #include <errno.h>
@@ -37,19 +37,20 @@ static void down(struct vrrp_host *h, size_t i) {
         }
 }
 
-/* With many routers a wake-up for each would cost more than what it is for: it waits a little for those that
- * are due next. */
-static uint64_t patience(const struct vrrp_host *h) {
+/* Returns the timer slack. With many routers, a wake-up for each one would cost more than the work itself,
+ * so the timer waits briefly for the routers that are due next. */
+static uint64_t timer_slack(const struct vrrp_host *h) {
         return h->n_heap < MANY ? 0 : h->shortest_us / 128;
 }
 
 static void arm(struct vrrp_host *h) {
         h->armed_us = h->n_heap ? h->heap[0]->next_us : VRRP_NEVER;
-        vrrp_clock_arm(h->timer, h->armed_us == VRRP_NEVER ? VRRP_NEVER : h->armed_us + patience(h));
+        vrrp_clock_arm(h->timer, h->armed_us == VRRP_NEVER ? VRRP_NEVER : h->armed_us + timer_slack(h));
 }
 
-/* With many routers a later time leaves the timer as it is: it fires once for nothing, which costs less than
- * arming it again for each advertisement that is heard. With few it is the wake-up that costs more. */
+/* Reschedules a router. With many routers, a later deadline leaves the timer unchanged: one spurious
+ * wake-up costs less than re-arming the timer for each received advertisement. With few routers, the
+ * wake-up costs more. */
 void vrrp_host_schedule(struct vrrp_host *h, struct vrrp_router *r) {
         uint64_t next_us;
 
@@ -92,7 +93,7 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         (void)s;
         (void)usec;
         vrrp_host_wake(h);
-        /* Each at most twice: what is due again by then waits for what else the loop has to do. */
+        /* Run each router at most twice. Work that is due again by then waits for the loop's other events. */
         for (size_t left = 2 * h->n_heap; left > 0 && h->heap[0]->next_us <= vrrp_now_us(); left--)
                 vrrp_router_due(h->heap[0]);
         arm(h);
@@ -103,7 +104,7 @@ int vrrp_host_timer_new(struct vrrp_host *h) {
         int r;
 
         h->armed_us = VRRP_NEVER;
-        /* Accuracy 1: 0 would mean a quarter of a second. */
+        /* The accuracy is 1 us, because 0 would select the default of 250 ms. */
         if ((r = sd_event_add_time(h->loop, &h->timer, CLOCK_MONOTONIC, UINT64_MAX, 1, on_timer, h)) < 0 ||
             (r = sd_event_source_set_priority(h->timer, VRRP_AT_ELECTION)) < 0)
                 return r;

@@ -45,7 +45,8 @@ int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret)
         return 0;
 }
 
-/* Not while somebody walks along the links: the next of one may be gone, then. */
+/* Frees unreferenced links. Does nothing during an iteration over the links, which could follow a freed
+ * pointer. */
 static void sweep(struct vrrp_host *h) {
         struct vrrp_link **at = &h->links;
 
@@ -122,12 +123,12 @@ static size_t count_vips(const struct vrrp_link *l) {
         return n;
 }
 
-/* What the routers of the link watch for now, for both families. */
+/* Sets the filters of both families to the VIPs of the link's routers. */
 static void set_filters(struct vrrp_link *l) {
         size_t n = count_vips(l), k = 0;
         CLEANUP(freep) struct vrrp_ip *all = calloc(n + 1, sizeof *all);
 
-        l->filters_due = !all; /* no memory: the next look tries again */
+        l->filters_due = !all; /* out of memory: retry later */
         if (!all)
                 return;
         for (const struct vrrp_router *o = l->host->routers; o; o = o->next)
@@ -174,15 +175,15 @@ int vrrp_link_delete(struct vrrp_link *l, const struct vrrp_ip *a, uint8_t prefi
         struct vrrp_nl_address request = { l->now.ifindex, *a, prefix, 0 };
         int r = l->now.ifindex ? vrrp_netlink_delete(&l->host->netlink, &request) : 0;
 
-        if (r == -EADDRNOTAVAIL || r == -ENODEV) /* gone, as wanted */
+        if (r == -EADDRNOTAVAIL || r == -ENODEV) /* already gone */
                 r = 0;
         if (r == 0)
                 vrrp_interface_drop(&l->now, a, prefix);
         return r;
 }
 
-/* Those that must leave do so while the old interface is still what l->now says: a resignation may just get
- * out. True: some did. */
+/* Makes the routers leave that can no longer use the link. They do so while l->now still describes the old
+ * interface, so that a resignation may still be sent. Returns true if any router left. */
 static bool leave_all(struct vrrp_link *l) {
         bool left = false;
 
@@ -192,7 +193,8 @@ static bool leave_all(struct vrrp_link *l) {
         return left;
 }
 
-/* The sockets go with the interface; routers open new ones as soon as they can use the next. */
+/* Closes the sockets of an interface that is gone. The routers open new ones as soon as its replacement is
+ * usable. */
 static void close_all(struct vrrp_link *l) {
         for (struct vrrp_router *r = l->host->routers; r; r = r->next)
                 if (r->link == l && r->open)
@@ -200,7 +202,8 @@ static void close_all(struct vrrp_link *l) {
         close_sockets(l);
 }
 
-/* The kernel leaves groups with the link, and IPv6's with an MTU below 1280. */
+/* Applies the new scan, and rejoins the multicast groups if necessary. The kernel leaves them when the
+ * link goes down, and leaves the IPv6 groups when the MTU drops below 1280. */
 static void adopt(struct vrrp_link *l) {
         bool other = l->then.ifindex != l->now.ifindex,
              came = (l->then.running && !l->now.running) || l->then.mtu > l->now.mtu;
@@ -210,18 +213,18 @@ static void adopt(struct vrrp_link *l) {
                 close_all(l);
         before = l->now;
         l->now = l->then;
-        l->then = before; /* its memory serves the next look */
+        l->then = before; /* the next scan reuses its memory */
         for (unsigned i = 0; i < VRRP_FAMILIES && came && !other; i++)
                 if (l->ports[i][1])
                         vrrp_port_join(l->ports[i][1]);
 }
 
-static void look(struct vrrp_link *l) {
+static void scan(struct vrrp_link *l) {
         struct vrrp_host *h = l->host;
         int r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
 
         l->look_again = false;
-        if (r >= 0 && leave_all(l)) /* what they removed is no longer there */
+        if (r >= 0 && leave_all(l)) /* scan again, because they removed their VIPs */
                 r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
         if (r >= 0)
                 adopt(l);
@@ -233,7 +236,7 @@ static void look(struct vrrp_link *l) {
 void vrrp_link_look(struct vrrp_link *l) {
         l->host->walking++;
         if (l->refs > 0)
-                look(l);
+                scan(l);
         l->host->walking--;
         sweep(l->host);
 }
@@ -242,13 +245,14 @@ void vrrp_link_look_all(struct vrrp_host *h, bool all) {
         h->walking++;
         for (struct vrrp_link *l = h->links; l; l = l->next)
                 if (l->refs > 0 && (all || l->look_again))
-                        look(l);
+                        scan(l);
         h->walking--;
         sweep(h);
 }
 
-/* An event that tells nothing new, as the refresh of a lifetime, causes no look. */
-static bool is_news(const struct vrrp_link *l, const struct vrrp_nl *m) {
+/* Checks whether an event changes the known state. Other events, such as a lifetime refresh, cause no
+ * scan. */
+static bool changes_state(const struct vrrp_link *l, const struct vrrp_nl *m) {
         const struct vrrp_interface *now = &l->now;
         const struct vrrp_found *f;
 
@@ -270,7 +274,7 @@ static void on_event(const struct vrrp_nl *m, void *userdata) {
         struct vrrp_host *h = userdata;
 
         for (struct vrrp_link *l = h->links; l; l = l->next)
-                l->look_again |= is_news(l, m);
+                l->look_again |= changes_state(l, m);
 }
 
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata) {
@@ -282,6 +286,6 @@ int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *user
         (void)revents;
         vrrp_host_wake(h);
         r = vrrp_netlink_read(h->events, on_event, h);
-        vrrp_link_look_all(h, r < 0); /* -ENOBUFS: something was lost, whatever it was the look finds it */
+        vrrp_link_look_all(h, r < 0); /* -ENOBUFS: events were lost, so scan all links */
         return 0;
 }

@@ -160,7 +160,7 @@ static void challenge(struct sealed_peer *p) {
         sealed_send_nonce(p, VRRP_SEAL_CHALLENGE, nonce);
 }
 
-/* Who is to have a socket. */
+/* The peers that need a socket. */
 struct wanted {
         size_t n;
         struct wanted_peer {
@@ -187,7 +187,7 @@ static bool is_wanted(const struct wanted *w, const struct sealed_peer *p) {
         return false;
 }
 
-/* A socket for a member that has none, or has moved. */
+/* Opens a socket for a member that has none, or whose address has changed. */
 static int keep_peer(struct sealed_peer *p, const struct wanted_peer *m) {
         int r;
 
@@ -213,7 +213,7 @@ static int add_peer(struct vrrp_sealed *s, const struct wanted_peer *m) {
         p->own_id = m->own_id;
         p->gone = m->gone;
         p->fd = -ENOTCONN;
-        p->session.seq = s->seq; /* it may know us from an earlier list */
+        p->session.seq = s->seq; /* the peer may still have a session from an earlier list */
         s->peers[s->n++] = p;
         return keep_peer(p, m);
 }
@@ -229,7 +229,8 @@ static void drop_unwanted(struct vrrp_sealed *s, const struct wanted *w) {
         s->n = kept;
 }
 
-/* An interface that was made anew: sockets bound to the old one are dead. The sessions live on. */
+/* Closes the sockets if the interface was recreated, because they are bound to the old one. The sessions
+ * are kept. */
 static void follow_interface(struct vrrp_sealed *s) {
         unsigned now = if_nametoindex(s->interface);
 
@@ -242,9 +243,9 @@ static void follow_interface(struct vrrp_sealed *s) {
         close_counted(s, &s->strangers);
 }
 
-/* Where nobody is to be heard nobody need be refused. Without the socket they are not counted, and that is
- * all. */
-static void count_strangers(struct vrrp_sealed *s) {
+/* Opens the socket that counts datagrams from unknown senders, or closes it if there are no peers. If it
+ * cannot be opened, the only effect is that those datagrams are not counted. */
+static void count_unknown_senders(struct vrrp_sealed *s) {
         if (s->n == 0)
                 close_counted(s, &s->strangers);
         else if (s->strangers < 0)
@@ -266,7 +267,7 @@ int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
 
                 result = result < 0 ? result : r;
         }
-        count_strangers(s);
+        count_unknown_senders(s);
         return result;
 }
 
@@ -323,7 +324,7 @@ void sealed_send_nonce(struct sealed_peer *p, enum vrrp_seal_type type, uint64_t
         struct vrrp_writer w = { .p = body, .left = sizeof body };
 
         vrrp_write_uint(&w, nonce, sizeof body);
-        sealed_send(p, 0, (uint8_t)type, body, sizeof body); /* lost is lost: the next datagram asks again */
+        sealed_send(p, 0, (uint8_t)type, body, sizeof body); /* no retry: the next datagram causes another */
 }
 
 int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_t type, const void *body,

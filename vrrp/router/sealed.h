@@ -1,10 +1,12 @@
-/* The `sealed` transport: authenticated datagrams between listed members, unicast, one connected UDP socket
- * per member on the VIP's interface, sessions by challenge. One per agent and interface; all groups there and
- * the agents' own exchange share it. Nothing here knows what the messages say, and nothing is logged: what is
- * wrong is counted, and a flood of it costs the time to read it, member by member in turn.
+/* The `sealed` transport: authenticated unicast datagrams between listed members. Each peer has one
+ * connected UDP socket on the VIP's interface, and a session that is established by a challenge. An agent
+ * has one transport per interface, which all groups on that interface and the agents' own exchange share.
+ * The transport does not interpret messages and logs nothing. Invalid datagrams are counted, and a flood
+ * of them costs only the time to read them, one member after another.
  *
- * The sockets live as long as the interface's index: when that is gone nothing comes, sending is counted as
- * failed, and a new transport must be made. When the own address goes and comes back they work again. */
+ * The sockets are tied to the interface index. If the interface is removed, nothing is received and
+ * sends are counted as failed until vrrp_sealed_set_list() reopens them on its replacement. If the node IP is
+ * removed and added again, the sockets resume working. */
 #ifndef VRRP_ROUTER_SEALED_H
 #define VRRP_ROUTER_SEALED_H
 
@@ -12,29 +14,29 @@
 #include "vrrp/protocol/seal.h"
 #include <systemd/sd-event.h>
 
-enum { VRRP_SEALED_GROUPS = 256 }; /* VRIDs, and 0 */
+enum { VRRP_SEALED_GROUPS = 256 }; /* the VRIDs, and group 0 */
 
 struct vrrp_sealed_params {
         const char *interface;  /* borrowed during the call */
-        struct vrrp_ip address; /* own, on that interface */
+        struct vrrp_ip address; /* the node IP on that interface */
         uint16_t port;          /* VRRP_SEAL_PORT */
-        uint64_t self;          /* member id */
+        uint64_t self;          /* this node's member id */
         uint8_t cluster[VRRP_SEAL_CLUSTER];
         uint64_t challenge_gap_us; /* A / 4 of the fastest group */
 };
 struct vrrp_sealed_in {
-        uint64_t src, now_us; /* read after it was received */
+        uint64_t src, now_us; /* now_us was read after the datagram was received */
         uint8_t type;
         const uint8_t *body;
         size_t size;
 };
-/* May send, subscribe, unsubscribe and set another list; must not free the transport. drain and discard do
- * nothing within. */
+/* The callbacks of a subscriber. They may send, subscribe, unsubscribe and set another list, but must not
+ * free the transport. vrrp_sealed_drain() and vrrp_sealed_discard() do nothing inside a callback. */
 struct vrrp_sealed_ops {
         void (*message)(void *userdata, const struct vrrp_sealed_in *in);
-        void (*peer_restarted)(void *userdata, uint64_t id); /* a session was proven; may be NULL */
+        void (*peer_restarted)(void *userdata, uint64_t id); /* a new session is verified; may be NULL */
 };
-struct vrrp_sealed_peer { /* status of one */
+struct vrrp_sealed_peer { /* the status of one peer */
         uint64_t id, last_us;
         struct vrrp_ip address;
         bool session;
@@ -42,50 +44,56 @@ struct vrrp_sealed_peer { /* status of one */
 };
 struct vrrp_sealed_counters {
         uint64_t sent, received, send_errors, challenges, replays, discarded,
-                unclaimed; /* replays: all that its session dropped; discarded: after a late wake-up;
-                              unclaimed: of a group that nobody subscribed to */
+                unclaimed; /* replays: dropped by the session; discarded: after a late wake-up; unclaimed: for
+                              a group without a subscriber */
         uint64_t bad[VRRP_SEAL_N_VERDICTS];
-        uint64_t strangers; /* from elsewhere, or not for us: dropped by the kernel */
+        uint64_t strangers; /* dropped by the kernel: unknown sender, or wrong destination */
 };
 
-/* The network in datagrams between two addresses (vrrp/protocol/seal.h). Members have the same ids and key on
- * all networks that they share; what somebody carries from one to the other is nothing there. */
+/* Computes the network field of datagrams between two addresses (vrrp/protocol/seal.h). Members use the
+ * same ids and key on all networks that they share; this field makes a datagram invalid if it is replayed
+ * on another network. */
 void vrrp_sealed_network(const uint8_t cluster[VRRP_SEAL_CLUSTER], const struct vrrp_ip *a,
                          const struct vrrp_ip *b, uint8_t ret[VRRP_SEAL_CLUSTER]);
 
 struct vrrp_sealed;
-/* before_io is called first in every handler (rule 14: a late wake-up is looked at before anything is read);
- * may be NULL. The ring becomes the transport's when this succeeds. -ENODEV: no such interface; -EINVAL. */
+/* Creates the transport, which takes ownership of the keyring on success. before_io, which may be NULL, is
+ * called first in every handler, so that a late wake-up is detected before any input is read (rule 14).
+ * Returns -ENODEV if the interface does not exist, or -EINVAL. */
 int vrrp_sealed_new(sd_event *loop, const struct vrrp_sealed_params *p, struct vrrp_keyring *ring,
                     void (*before_io)(void *userdata), void *userdata, struct vrrp_sealed **ret);
 void vrrp_sealed_free(struct vrrp_sealed *s);
-/* Sockets for exactly the listed members but ourselves; sessions of those that stay are kept. Negative errno:
- * some could not be opened (-EADDRNOTAVAIL: our address is not there, or IPv6 has not found it unique yet);
- * the others work, and the same list again tries the rest again, or all of
- * them when the interface was made anew. */
+/* Opens sockets for exactly the listed members, except this node. Members that remain listed keep their
+ * sessions. Returns a negative errno if some sockets could not be opened (-EADDRNOTAVAIL: the node IP is
+ * missing, or IPv6 duplicate address detection has not finished). The other sockets still work. Another
+ * call with the same list retries the missing sockets, or reopens all of them if the interface was
+ * recreated. */
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list);
-/* Machines that a recovery gave up (lease rule 16), VRRP_LIST_MEMBERS at most. They get their sockets with
- * the next vrrp_sealed_set_list(), unless a member has their id or address. They are sent only what goes to
- * VRRP_LIST_GONE, only their lists are handed on, and vrrp_sealed_peers() leaves them out. */
+/* The machines that a recovery removed (lease rule 16), at most VRRP_LIST_MEMBERS. The next
+ * vrrp_sealed_set_list() opens their sockets, unless a member has the same id or address. They are sent
+ * only messages addressed to VRRP_LIST_GONE, only their lists are delivered, and vrrp_sealed_peers() omits
+ * them. */
 struct vrrp_sealed_gone {
-        uint64_t id, own_id; /* own_id: whom it expects at our address */
+        uint64_t id, own_id; /* own_id: the member id that it expects at this node's address */
         struct vrrp_ip address;
 };
 void vrrp_sealed_set_gone(struct vrrp_sealed *s, const struct vrrp_sealed_gone *gone, size_t n);
 void vrrp_sealed_set_keys(struct vrrp_sealed *s, struct vrrp_keyring *ring);
-/* group 0: the agents' own. At most one subscriber per group: -EEXIST. ops are borrowed. -EINVAL: group too
- * high. */
+/* Subscribes to a group; group 0 is the agents' own exchange. `ops` is borrowed. Returns -EEXIST if the
+ * group already has a subscriber, or -EINVAL if the group number is too high. */
 int vrrp_sealed_subscribe(struct vrrp_sealed *s, uint32_t group, const struct vrrp_sealed_ops *ops,
                           void *userdata);
 void vrrp_sealed_unsubscribe(struct vrrp_sealed *s, uint32_t group);
-/* dst 0: every listed member. Never blocks; what cannot be sent is counted and lost: the first such errno.
- * -ENOENT: dst is not listed. -EMSGSIZE: longer than VRRP_SEAL_BODY. */
+/* Sends a message to dst (0: every listed member), without blocking. A datagram that cannot be sent is
+ * counted and dropped, and the first such error is returned. Returns -ENOENT if dst is not listed, or
+ * -EMSGSIZE if the body is longer than VRRP_SEAL_BODY. */
 int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_t type, const void *body,
                      size_t size);
-/* Hand on what is queued now (bounded); or read it keeping only sequence numbers (rule 14). */
+/* vrrp_sealed_drain() delivers the queued datagrams, up to a limit. vrrp_sealed_discard() reads them, but
+ * keeps only their sequence numbers (rule 14). */
 void vrrp_sealed_drain(struct vrrp_sealed *s);
 void vrrp_sealed_discard(struct vrrp_sealed *s);
-/* After a suspend: a new boot, all sessions forgotten (rule 1). */
+/* Chooses a new boot ID and discards all sessions, after a suspend (rule 1). */
 int vrrp_sealed_restart(struct vrrp_sealed *s);
 uint64_t vrrp_sealed_boot(const struct vrrp_sealed *s);
 size_t vrrp_sealed_peers(const struct vrrp_sealed *s, struct vrrp_sealed_peer *out, size_t max);

@@ -1,4 +1,4 @@
-/* The sealed transport's inside: sealed.c (members, keys, sending), sealed_receive.c. */
+/* The internals of the sealed transport, shared by sealed.c (members, keys, sending) and sealed_receive.c. */
 #ifndef VRRP_ROUTER_SEALED_PRIV_H
 #define VRRP_ROUTER_SEALED_PRIV_H
 
@@ -13,14 +13,14 @@ struct sealed_peer {
         uint64_t id, own_id, last_us;
         bool gone;
         struct vrrp_ip address;
-        uint8_t network[VRRP_SEAL_CLUSTER]; /* vrrp_sealed_network() of its address and ours */
+        uint8_t network[VRRP_SEAL_CLUSTER]; /* vrrp_sealed_network() of its address and the node IP */
         uint16_t key_id;
         struct vrrp_session session;
-        int fd; /* negative errno: why there is no socket */
+        int fd; /* or a negative errno that says why there is no socket */
         sd_event_source *io;
 };
 struct sealed_subscriber {
-        const struct vrrp_sealed_ops *ops; /* NULL: nobody */
+        const struct vrrp_sealed_ops *ops; /* NULL: no subscriber */
         void *userdata;
 };
 struct vrrp_sealed {
@@ -39,23 +39,23 @@ struct vrrp_sealed {
         size_t n_gone;
         struct sealed_peer *peers[2 * VRRP_LIST_MEMBERS];
         size_t n;
-        uint64_t seq;     /* at least what any member was sent that is not listed any more */
-        uint64_t changes; /* of peers[] and their sockets: who calls out looks whether its peer may be gone */
+        uint64_t seq;     /* at least the last sequence number sent to any member that is no longer listed */
+        uint64_t changes; /* counts changes of peers[] and their sockets; check it after any callback */
         struct sealed_subscriber groups[VRRP_SEALED_GROUPS];
         struct vrrp_sealed_counters counters;
-        int strangers;    /* socket for what others send; negative: none */
-        uint64_t dropped; /* at sockets that are closed */
+        int strangers;    /* socket for datagrams from unknown senders; negative: none */
+        uint64_t dropped; /* drops counted by sockets that are now closed */
 
-        uint64_t random; /* drawn ahead: the next nonce, 0: none yet */
+        uint64_t random; /* the next nonce, generated in advance; 0: none yet */
         bool receiving;  /* batch is in use */
         struct vrrp_sealed_batch batch;
 };
 
 int sealed_on_io(sd_event_source *source, int fd, uint32_t events, void *userdata);
-/* Seals with the next sequence number of the peer's session, and sends. */
+/* Authenticates a message with the next sequence number of the peer's session, and sends it. */
 int sealed_send(struct sealed_peer *p, uint32_t group, uint8_t type, const void *body, size_t size);
 void sealed_send_nonce(struct sealed_peer *p, enum vrrp_seal_type type, uint64_t nonce);
-/* A nonce to be used now or later; 0 when the kernel gives none. */
+/* Returns the next nonce without consuming it, or 0 if getrandom() fails. */
 uint64_t sealed_random(struct vrrp_sealed *s);
 
 #endif

@@ -3,8 +3,8 @@
 #include "vrrp/router/sealed_priv.h"
 
 enum {
-        BATCHES = 4,    /* of one member per wake-up: then the others, and the timers, have their turn */
-        ALL_OF_IT = 256 /* more batches than a socket's queue holds */
+        BATCHES = 4,      /* per member and wake-up, so that other members and timers are not starved */
+        ALL_BATCHES = 256 /* more batches than a socket's queue holds */
 };
 
 static bool read_nonce(const struct vrrp_sealed_datagram *d, uint64_t *ret) {
@@ -20,7 +20,7 @@ static enum vrrp_session_kind kind_of(uint8_t type) {
         return type == VRRP_SEAL_RESPONSE ? VRRP_SESSION_RESPONSE : VRRP_SESSION_DATA;
 }
 
-static void tell_proven(struct vrrp_sealed *s, uint64_t id) {
+static void notify_peer_restarted(struct vrrp_sealed *s, uint64_t id) {
         for (size_t i = 0; i < VRRP_SEALED_GROUPS; i++)
                 if (s->groups[i].ops && s->groups[i].ops->peer_restarted)
                         s->groups[i].ops->peer_restarted(s->groups[i].userdata, id);
@@ -58,7 +58,7 @@ static void accept_data(struct sealed_peer *p, const struct vrrp_sealed_datagram
                 s->counters.discarded++;
 }
 
-/* An authentic datagram. The peer may be gone when this returns. */
+/* Handles an authenticated datagram. The peer may have been freed when this returns. */
 static void receive_authentic(struct sealed_peer *p, const struct vrrp_sealed_datagram *d, bool keep) {
         struct vrrp_sealed *s = p->s;
         struct vrrp_session_datagram in = { kind_of(d->header.type), d->header.boot, d->header.seq, 0 };
@@ -72,13 +72,13 @@ static void receive_authentic(struct sealed_peer *p, const struct vrrp_sealed_da
         v = vrrp_session_receive(&p->session, &in, now_us, s->challenge_gap_us, random);
         s->counters.replays += p->session.dropped - dropped;
         if (p->session.nonce == random)
-                s->random = 0; /* used */
+                s->random = 0; /* the nonce has been used */
         if (v == VRRP_SESSION_RESPOND || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                 sealed_send_nonce(p, VRRP_SEAL_RESPONSE, in.nonce);
         if (v == VRRP_SESSION_CHALLENGE_IT || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                 send_challenge(p);
         if (v == VRRP_SESSION_PROVEN && !p->gone)
-                tell_proven(s, p->id);
+                notify_peer_restarted(s, p->id);
         if (v == VRRP_SESSION_ACCEPT && (!p->gone || d->header.type == VRRP_SEAL_LEASE + VRRP_LEASE_NACK))
                 accept_data(p, d, now_us, keep);
 }
@@ -95,7 +95,8 @@ static void receive_one(struct sealed_peer *p, const uint8_t *datagram, size_t s
                 s->counters.bad[v]++;
 }
 
-/* False when there is no more, or the list has changed meanwhile and with it perhaps this member. */
+/* Receives one batch. Returns false if the queue is empty, or if the list has changed, which may have
+ * freed this peer. */
 static bool receive_batch(struct sealed_peer *p, bool keep) {
         struct vrrp_sealed *s = p->s;
         uint64_t changes = s->changes;
@@ -145,5 +146,5 @@ void vrrp_sealed_drain(struct vrrp_sealed *s) {
 }
 
 void vrrp_sealed_discard(struct vrrp_sealed *s) {
-        receive_all(s, ALL_OF_IT, false);
+        receive_all(s, ALL_BATCHES, false);
 }

@@ -8,34 +8,37 @@
 #include <strings.h>
 #include <sys/file.h>
 
-/* The order is a contract with itself: whatever a phase needs was made by those before it, so a run
- * that was killed anywhere is completed by running all of them again. The agent comes before
- * wait-control-plane: the address must be there for whoever waits for it. */
+/* Each phase depends only on earlier phases, so running all of them again completes a run that was
+ * interrupted at any point. The agent starts before wait-control-plane, because the VIP must be up for
+ * clients that wait for it. */
 static const struct phase phases[] = {
-        { "preflight", NULL, NULL, "check this machine", phase_preflight },
+        { "preflight", NULL, NULL, "run preflight checks", phase_preflight },
         { "host", NULL, "all modules sysctls swap names firewall selinux time",
-          "make this machine fit: modules, sysctls, swap, names, firewall, time", phase_host },
-        { "runtime", NULL, NULL, "make containerd fit: sandbox image, cgroups, registries", phase_runtime },
-        { "images", NULL, NULL, "have the images of the control plane pulled, where they are not there",
-          phase_images }, /* after what configures the runtime */
-        { "certs", NULL, "all triarch vip-key", "make certificates and keys", phase_certs },
-        { "kubeconfig", NULL, "all", "make the kubeconfig files", phase_kubeconfig },
-        { "etcd", NULL, "local", "make the static pod of etcd", phase_etcd },
+          "prepare this machine: modules, sysctls, swap, names, firewall, time", phase_host },
+        { "runtime", NULL, NULL, "configure containerd: sandbox image, cgroups, registries", phase_runtime },
+        { "images", NULL, NULL, "pull the control plane images that are missing",
+          phase_images }, /* after the runtime is configured */
+        { "certs", NULL, "all triarch vip-key", "generate certificates and keys", phase_certs },
+        { "kubeconfig", NULL, "all", "generate the kubeconfig files", phase_kubeconfig },
+        { "etcd", NULL, "local", "generate the static pod manifest for etcd", phase_etcd },
         { "control-plane", NULL, "all apiserver controller-manager scheduler",
-          "make the static pods of the control plane", phase_control_plane },
-        { "kubelet-start", "kubelet", NULL, "make the kubelet's files and start it", phase_kubelet_start },
-        { "agent", NULL, NULL, "make the agent's configuration, start the agent and enrolment", phase_agent },
-        { "wait-control-plane", NULL, NULL, "wait until this machine's API server answers", phase_wait },
+          "generate the static pod manifests for the control plane", phase_control_plane },
+        { "kubelet-start", "kubelet", NULL, "write the kubelet's settings and start the kubelet",
+          phase_kubelet_start },
+        { "agent", NULL, NULL, "write the agent's configuration, start the agent and the enrollment service",
+          phase_agent },
+        { "wait-control-plane", NULL, NULL, "wait for the API server on this machine to become healthy",
+          phase_wait },
         { "upload-config", NULL, "all kubeadm kubelet",
-          "put the configurations of the cluster and of its kubelets into ConfigMaps", phase_upload_config },
-        { "mark-control-plane", NULL, NULL, "label and taint this machine's node", phase_mark_control_plane },
-        { "bootstrap-token", NULL, NULL, "make cluster-info, and what nodes may do with a bootstrap token",
+          "upload the cluster and kubelet configurations to ConfigMaps", phase_upload_config },
+        { "mark-control-plane", NULL, NULL, "label and taint this node", phase_mark_control_plane },
+        { "bootstrap-token", NULL, NULL, "create cluster-info and the RBAC rules for bootstrap tokens",
           phase_bootstrap_token },
         { "kubelet-finalize", NULL, "all enable-client-cert-rotation",
-          "let the kubelet renew its own certificate", phase_kubelet_finalize },
-        { "addon", NULL, "all coredns kube-proxy flannel",
-          "put CoreDNS, kube-proxy and flannel into the cluster", phase_addon },
-        { "show-join-command", "token", NULL, "make a token and print the join command", phase_show_join },
+          "enable rotation of the kubelet's client certificate", phase_kubelet_finalize },
+        { "addon", NULL, "all coredns kube-proxy flannel", "install CoreDNS, kube-proxy and flannel",
+          phase_addon },
+        { "show-join-command", "token", NULL, "create a token and print the join command", phase_show_join },
 };
 
 const struct phase *phase_at(size_t i) {
@@ -62,7 +65,7 @@ static bool nth_word(const char *s, size_t i, char out[64]) {
         return false;
 }
 
-/* The table of certificates has the names of these, which follow "all". */
+/* Returns the i-th sub-phase that the certificate table defines. These are listed right after "all". */
 static const char *pki_sub(const struct phase *p, size_t i) {
         return p->run == phase_certs        ? pki_certs_name(i)
                : p->run == phase_kubeconfig ? pki_kubeconfig_name(i)
@@ -93,7 +96,7 @@ bool phase_placeless(const struct phase *p, const char *sub) {
         return sub && p->run == phase_certs && pki_certs_placeless(sub);
 }
 
-/* "certs" or "certs/apiserver" into its parts; the sub-phase is "" when there is none. */
+/* Splits "certs" or "certs/apiserver" into phase and sub-phase. The sub-phase is "" if there is none. */
 static const struct phase *parse_skip(const char *entry, const char **ret_sub) {
         const char *slash = strchr(entry, '/');
         char name[64];
@@ -112,8 +115,8 @@ int phase_check_skips(const struct config *c, struct error *e) {
 
                 if (!p || (*sub && !phase_has_sub(p, sub)))
                         return error_set(e, EXIT_INPUT,
-                                         "skipPhases (--skip-phases): there is no phase \"%s\"; `triarch "
-                                         "init phase` lists them",
+                                         "skipPhases (--skip-phases): unknown phase \"%s\". Run `triarch "
+                                         "init phase` to list the phases",
                                          entry);
         }
         return 0;
@@ -130,7 +133,7 @@ static bool skipped(const struct config *c, const struct phase *p, const char *s
         return false;
 }
 
-/* Sub-phases one by one, so that one of them can be left out. */
+/* Runs the sub-phases one by one, so that each can be skipped. */
 static int run_subs(struct phase_ctx *ctx, const struct phase *p, struct error *e) {
         char sub[64];
         int r;

@@ -1,5 +1,5 @@
-/* The phases of init, shared with join: each converges (what is there and fits is kept, what is
- * missing is made, what does not fit is an error), so that a killed run can be run again. */
+/* The phases of init, which join shares. Each phase is idempotent: it keeps what exists and matches,
+ * creates what is missing, and fails on what conflicts. An interrupted run can therefore be repeated. */
 #ifndef AGENT_INIT_PHASE_H
 #define AGENT_INIT_PHASE_H
 
@@ -7,43 +7,44 @@
 
 struct phase {
         const char *name, *alias; /* "kubelet-start", "kubelet" */
-        const char *sub;          /* "all apiserver ...": NULL when it has no sub-phases */
+        const char *sub;          /* "all apiserver ..."; NULL if there are no sub-phases */
         const char *help;
-        /* NULL or one of the sub-phases; NULL is the same as "all". */
+        /* Runs the phase. `sub` is one of the sub-phases, or NULL, which means "all". */
         int (*run)(struct phase_ctx *ctx, const char *sub, struct error *e);
 };
 
 const struct phase *phase_find(const char *name);
 const struct phase *phase_at(size_t i); /* in the order of init; NULL past the end */
-/* The i-th sub-phase, into out; false past the end. */
+/* Copies the name of the i-th sub-phase into `out`. Returns false past the end. */
 bool phase_sub(const struct phase *p, size_t i, char out[64]);
 bool phase_has_sub(const struct phase *p, const char *sub);
-/* It needs no address: neither this machine's nor the cluster's. */
+/* Returns true if the sub-phase needs neither the node IP nor the cluster's endpoint. */
 bool phase_placeless(const struct phase *p, const char *sub);
-/* Unknown entries of --skip-phases ("certs" or "certs/apiserver") are EXIT_INPUT. */
+/* Validates --skip-phases ("certs" or "certs/apiserver"). An unknown entry is EXIT_INPUT. */
 int phase_check_skips(const struct config *c, struct error *e);
-/* One phase, all of it, without what config->skip_phases names. */
+/* Runs one phase with all its sub-phases, except those that config->skip_phases names. */
 int phase_run(struct phase_ctx *ctx, const char *name, struct error *e);
-/* All phases in the order of init, without those that config->skip_phases names. */
+/* Runs all phases in the order of init, except those that config->skip_phases names. */
 int phase_run_all(struct phase_ctx *ctx, struct error *e);
-/* Remove the temporary files of a run that was killed (agent/util/file.h names them), under phase_lock().
- * cert_dir: NULL when it is not known to be another than kubeadm's. */
+/* Removes the temporary files of an interrupted run (see agent/util/file.h for their names). The caller
+ * holds phase_lock(). cert_dir is NULL unless it is known to differ from kubeadm's default. */
 void phase_sweep(const char *root, const char *cert_dir);
 
-/* The key of the sealed transport and the list of the address's members (certs). The first master makes both,
- * as long as it has no etcd: from then on they are the cluster's, and a lost one comes back from etcd
- * (agent). */
+/* Provide the VIP key and the member list. phase_vip_files() (phase certs) creates both on the first
+ * master, but only while it has no etcd data. After that they belong to the cluster, and phase_vip_fetch()
+ * (phase agent) restores a lost one from etcd. */
 int phase_vip_files(struct phase_ctx *ctx, struct error *e);
 int phase_vip_fetch(struct phase_ctx *ctx, struct error *e);
-/* In a dry run, while kubelet.conf is not there yet, whose certificate the kubelet would be given: says so.
- */
+/* Reports that the kubelet's certificate would be written and returns true, if this is a dry run and
+ * kubelet.conf, the source of that certificate, does not exist yet. */
 bool phase_dry_kubelet(struct phase_ctx *ctx, const char *phase);
-/* Refuses to sign while the clock is known to be wrong, with both times in *e. */
+/* Fails if the clock is known to be wrong, so that nothing is signed. *e gives the system time and the
+ * time of the time source. */
 int phase_clock_gate(const struct phase_ctx *ctx, struct error *e);
-/* The API server alone; phase_wait() waits for controller-manager and scheduler, too. */
+/* Waits only for the API server. phase_wait() also waits for the controller manager and the scheduler. */
 int phase_wait_api_server(const struct phase_ctx *ctx, struct error *e);
 
-/* The phases themselves (the table of phase.c); the others are in preflight/, host/ and runtime/. */
+/* Entry points for the table in phase.c. The remaining phases are in preflight/, host/ and runtime/. */
 int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e);

@@ -7,7 +7,8 @@
 
 static void warn_kept(const char *object, const struct error *why) {
         fflush(stdout);
-        clean_line(stderr, "triarch: warning: %s is left as it is, for somebody else has a hand in it: %s",
+        clean_line(stderr,
+                   "triarch: warning: %s was not updated, because it is also managed outside triarch: %s",
                    object, why->message);
 }
 
@@ -21,7 +22,7 @@ static const char *subject_of(const json_t *object, char out[600]) {
         return out;
 }
 
-/* Objects one by one: of one that somebody else has a hand in, the others are none the worse. */
+/* Applies the objects one by one, so that a conflict on one object does not block the others. */
 static int put_objects(struct phase_ctx *ctx, struct kube *k, const json_t *objects, enum kube_mode mode,
                        struct error *e) {
         const json_t *object;
@@ -46,7 +47,7 @@ static int put_objects(struct phase_ctx *ctx, struct kube *k, const json_t *obje
         return 0;
 }
 
-/* As many as somebody has decided on; two where there is none yet. */
+/* Reads the current replica count of CoreDNS, to preserve the operator's choice. The default is two. */
 static int dns_replicas(struct kube *k, unsigned *ret, struct error *e) {
         static const struct kube_ref ref = { "apps/v1", "Deployment", "kube-system", "coredns" };
         CLEANUP(jread_decref) json_t *deployment = NULL;
@@ -92,7 +93,7 @@ static int put_addon(struct phase_ctx *ctx, const struct phase_values *v, struct
         int r;
 
         if (why) {
-                clean_line(stdout, "[addon] no %s: %s", addon, why);
+                clean_line(stdout, "[addon] skipping %s: %s", addon, why);
                 return 0;
         }
         for (size_t i = 0; (part = addon_part(addon, i)); i++)

@@ -5,10 +5,10 @@
 #include "agent/init/phase.h"
 #include "pki/kubelet.h"
 
-/* --- a dry run, while the authority is not there yet: files are named, never shown ------------------- */
+/* --- dry run before the CA exists: files are listed, but their contents are not shown --- */
 
-/* True when it is so, and all is said. */
-static bool only_kubeconfigs_named(struct phase_ctx *ctx, const char *sub) {
+/* Lists the kubeconfig files and returns true if this is such a dry run. */
+static bool dry_list_kubeconfigs(struct phase_ctx *ctx, const char *sub) {
         const char *name;
 
         if (!phase_is_dry(ctx) || root_has_below(ctx->root, ctx->config->cert_dir, "ca.crt"))
@@ -26,7 +26,7 @@ static bool only_kubeconfigs_named(struct phase_ctx *ctx, const char *sub) {
         return true;
 }
 
-static bool only_triarch_named(struct phase_ctx *ctx) {
+static bool dry_list_triarch_certs(struct phase_ctx *ctx) {
         char path[PATH_MAX];
 
         if (!phase_is_dry(ctx) || root_has_below(ctx->root, ctx->config->cert_dir, "ca.crt"))
@@ -65,7 +65,7 @@ static int certs_triarch(struct phase_ctx *ctx, const struct pki_params *p, stru
         gid_t gid;
         int r;
 
-        if (only_triarch_named(ctx))
+        if (dry_list_triarch_certs(ctx))
                 return 0;
         if ((r = phase_agent_gid(ctx, &gid, e)) < 0)
                 return r;
@@ -100,9 +100,9 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
         struct pki_params p;
         int r;
 
-        if (ctx->join && sub && !strcmp(sub, "super-admin")) /* that one is the first master's */
+        if (ctx->join && sub && !strcmp(sub, "super-admin")) /* only the first master has it */
                 return 0;
-        if (only_kubeconfigs_named(ctx, sub))
+        if (dry_list_kubeconfigs(ctx, sub))
                 return 0;
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
                 return r;
@@ -121,9 +121,8 @@ int phase_clock_gate(const struct phase_ctx *ctx, struct error *e) {
                 return 0;
         clock_gettime(CLOCK_REALTIME, &now);
         clock_both_times(&s, now, both, sizeof both);
-        return error_set(
-                e, EXIT_FAILED,
-                "nothing is signed while this machine's clock is known to be wrong (%s): %s; put the "
-                "time right, then run this again",
-                s.reason, both);
+        return error_set(e, EXIT_FAILED,
+                         "refusing to sign certificates because this machine's clock is wrong (%s): %s. "
+                         "Correct the clock, then run the command again",
+                         s.reason, both);
 }

@@ -9,8 +9,8 @@
 
 #define SUPER_ADMIN "/etc/kubernetes/super-admin.conf"
 
-/* A new binding, or a whole API server that has just been started, takes a moment to be known there. */
-enum { RIGHTS_LIMIT_MS = 30000, RIGHTS_PAUSE_MS = 50 };
+/* A new binding takes a moment to become effective, as do all bindings on an API server that just started. */
+enum { ACCESS_LIMIT_MS = 30000, ACCESS_PAUSE_MS = 50 };
 
 static const struct kube_ref admins = { .api_version = "rbac.authorization.k8s.io/v1",
                                         .kind = "ClusterRoleBinding",
@@ -39,13 +39,13 @@ static int create_missing(struct phase_ctx *ctx, const char *phase, struct kube 
         return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);
 }
 
-/* With the rights that need no binding. */
+/* Creates the binding for admin.conf. `super` must be a client that needs no binding itself. */
 static int bind_admins(struct phase_ctx *ctx, struct kube *super, struct error *e) {
         return create_missing(ctx, "upload-config", super, "cluster-admins", e);
 }
 
-static int wait_for_rights(struct kube *admin, struct error *e) {
-        struct waiting w = wait_begin(RIGHTS_LIMIT_MS * UINT64_C(1000), RIGHTS_PAUSE_MS);
+static int wait_for_access(struct kube *admin, struct error *e) {
+        struct waiting w = wait_begin(ACCESS_LIMIT_MS * UINT64_C(1000), ACCESS_PAUSE_MS);
         int r;
 
         while ((r = kube_get(admin, &admins, NULL, e)) == -EPERM && wait_more(&w))
@@ -53,7 +53,7 @@ static int wait_for_rights(struct kube *admin, struct error *e) {
         return r;
 }
 
-static int give_rights(struct phase_ctx *ctx, struct kube *admin, struct error *e) {
+static int grant_admin_access(struct phase_ctx *ctx, struct kube *admin, struct error *e) {
         CLEANUP(kube_freep) struct kube *super = NULL;
         int r = open_as(ctx, SUPER_ADMIN, &super, e);
 
@@ -61,11 +61,12 @@ static int give_rights(struct phase_ctx *ctx, struct kube *admin, struct error *
                 r = bind_admins(ctx, super, e);
         if (r < 0 && r != -ENOENT)
                 return r;
-        r = wait_for_rights(admin, e); /* without super-admin.conf the first master has made it */
+        r = wait_for_access(admin, e); /* without super-admin.conf, the first master creates it */
         if (r == -EPERM || r == -ENOENT)
                 error_set(e, EXIT_FAILED,
-                          "%s has no rights in the cluster: there is no ClusterRoleBinding %s, and no %s to "
-                          "make it with; run `triarch init phase upload-config kubeadm` on the first master",
+                          "%s has no permissions in the cluster: ClusterRoleBinding %s is missing, and "
+                          "creating it requires %s, which does not exist. Run `triarch init phase "
+                          "upload-config kubeadm` on the first master",
                           KUBE_ADMIN_CONF, admins.name, SUPER_ADMIN);
         return r;
 }
@@ -80,7 +81,7 @@ int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e) {
         if ((r = open_as(ctx, KUBE_ADMIN_CONF, &admin, e)) < 0)
                 return r;
         if ((r = kube_get(admin, &admins, NULL, e)) == -EPERM)
-                r = give_rights(ctx, admin, e);
+                r = grant_admin_access(ctx, admin, e);
         else if (r == -ENOENT)
                 r = bind_admins(ctx, admin, e);
         if (r < 0)
@@ -123,8 +124,8 @@ static void on_object(void *userdata, enum kube_outcome outcome, const char *obj
         phase_kube_report(r->ctx, r->phase, outcome, object);
 }
 
-/* The next document of a text as the renderer writes it: what is inside a document is indented, or begins
- * with a letter. malloc'ed; NULL: no memory. */
+/* Returns a malloc'ed copy of the next YAML document, or NULL if out of memory. Relies on the renderer's
+ * format: every line inside a document is indented or begins with a letter. */
 static char *next_document(const char **text) {
         const char *end = strstr(*text, "\n---\n"), *begin = *text;
         size_t n = end ? (size_t)(end + 1 - begin) : strlen(begin);
@@ -133,7 +134,7 @@ static char *next_document(const char **text) {
         return strndup(begin, n);
 }
 
-/* The output goes into tickets: what a Secret holds is not for them. */
+/* Prints one object. The contents of a Secret are omitted, because this output gets pasted into tickets. */
 static int print_object(struct phase_ctx *ctx, const char *phase, const json_t *object, const char **text,
                         struct error *e) {
         CLEANUP(secret_freep) char *document = next_document(text);
@@ -153,7 +154,7 @@ static int print_object(struct phase_ctx *ctx, const char *phase, const json_t *
         return 0;
 }
 
-/* Whether an object is there and the same is not asked: a dry run may come before the cluster. */
+/* Prints all objects without comparing them with the cluster, which may not exist yet in a dry run. */
 static int print_objects(struct phase_ctx *ctx, const char *phase, const struct kube_text *t,
                          struct error *e) {
         CLEANUP(jread_decref) json_t *objects = NULL;

@@ -1,5 +1,5 @@
-/* What the phases that make objects in the cluster share: who asks, and how objects are put and reported.
- * Under a root nothing is asked of the network: these phases do nothing there, but on a dry run. */
+/* Helpers for the phases that create objects in the cluster: the API client, and applying and reporting
+ * objects. With --root the network is never used, so these phases do nothing, except in a dry run. */
 #ifndef AGENT_INIT_PHASE_KUBE_H
 #define AGENT_INIT_PHASE_KUBE_H
 
@@ -7,19 +7,21 @@
 #include "agent/init/phase.h"
 #include "templates/objects.h"
 
-/* A tree has no cluster: nothing is to be done for it, unless it is to be said what would be. */
+/* Returns true if the phase has nothing to do: a tree under --root has no cluster. Returns false in a dry
+ * run, which still prints what would be done. */
 bool phase_kube_absent(const struct phase_ctx *ctx);
 
-/* A client as admin.conf, at this machine's own API server (the virtual address need not be there yet). Its
- * rights are kubeadm's binding of the group kubeadm:cluster-admins, which is made with super-admin.conf when
- * it is missing. On a dry run *ret is NULL, and nothing is asked. */
+/* Opens a client with admin.conf to the local API server, because the VIP may not be up yet. Its
+ * permissions come from kubeadm's binding of the group kubeadm:cluster-admins, which is created with
+ * super-admin.conf if it is missing. In a dry run *ret is NULL and no request is sent. */
 int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e);
 
-/* Objects to the cluster: "[upload-config] made ConfigMap kube-system/kubeadm-config". k NULL (a dry run):
- * they are printed, the data of Secrets left out. */
+/* Applies objects to the cluster and reports each: "[upload-config] made ConfigMap
+ * kube-system/kubeadm-config". If k is NULL (a dry run), prints the objects instead, without the data of
+ * Secrets. */
 int phase_kube_put(struct phase_ctx *ctx, const char *phase, struct kube *k, const struct kube_text *t,
                    struct error *e);
-/* The same with what phase_render_objects() gives, KUBE_OURS. */
+/* Calls phase_kube_put() on the output of phase_render_objects(), in mode KUBE_OURS. */
 int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
                      const struct tmpl_pair *pairs, struct error *e);
 
@@ -28,8 +30,8 @@ int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, c
  * witness. */
 int phase_kubelet_access(struct phase_ctx *ctx, const char *phase, struct error *e);
 
-/* The end of a worker's join: what its kubeadm wants to find at its node. k: with the kubelet's own
- * credentials, which may change that node; a worker has no others. */
+/* Finishes a worker's join by adding the annotation that kubeadm expects on the Node. k uses the kubelet's
+ * own credentials, which may modify that Node; a worker has no other credentials. */
 int phase_mark_worker(struct phase_ctx *ctx, struct kube *k, struct error *e);
 
 void phase_kube_report(struct phase_ctx *ctx, const char *phase, enum kube_outcome outcome,

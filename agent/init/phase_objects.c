@@ -1,5 +1,5 @@
-/* The phases that put kubeadm's objects into the cluster: what joins, kubelets and kubeadm itself read there.
- * They converge like all phases: what is there and the same is kept, with its resourceVersion. */
+/* The phases that create kubeadm's objects in the cluster, which joining nodes, kubelets and kubeadm
+ * itself read. Like all phases they are idempotent: an unchanged object is kept, with its resourceVersion. */
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/kube_node.h"
@@ -34,7 +34,7 @@ static int cluster_configuration(const struct config *c, char **ret, struct erro
         if ((r = config_render_cluster(c, &text, &size)) < 0)
                 return no_memory("ClusterConfiguration", e);
         if ((r = tmpl_cluster_config(text, size, ret, &size, &why)) < 0)
-                return error_set(e, EXIT_FAILED, "kubeadm-config cannot be made: %s", why.what), r;
+                return error_set(e, EXIT_FAILED, "failed to render kubeadm-config: %s", why.what), r;
         return 0;
 }
 
@@ -49,7 +49,7 @@ static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, struct error *e
         return phase_kube_apply(ctx, "upload-config", k, "kubeadm-config", pairs, e);
 }
 
-/* kubeadm's: over the values of the ConfigMap's data, here of one. */
+/* Computes kubeadm's hash over the values of the ConfigMap's data. Here there is only one value. */
 static int config_hash(const char *text, char out[HASH_TEXT]) {
         unsigned char hash[32];
 
@@ -98,7 +98,8 @@ int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e)
 
 /* ---- mark-control-plane ---- */
 
-/* Where that version's kubeadm looks for the runtime's socket, and does not upgrade a node without. */
+/* Returns the CRI socket if this version of kubeadm reads it from a Node annotation, else NULL. Such a
+ * kubeadm does not upgrade a node that lacks the annotation. */
 static const char *socket_annotation(const struct config *c) {
         return phase_version_has(c, TMPL_INSTANCE_CONFIG) ? NULL : c->cri_socket;
 }
@@ -130,7 +131,7 @@ static int put_marks(struct phase_ctx *ctx, const char *phase, struct kube *k,
 }
 
 int phase_mark_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        /* kubeadm and others look for an API server on each node that has the label of the control plane. */
+        /* kubeadm and other tools expect an API server on every node that has the control-plane label. */
         const char *const labels[] = { ctx->config->witness ? CONFIG_WITNESS_ROLE
                                                             : "node-role.kubernetes.io/control-plane",
                                        "node.kubernetes.io/exclude-from-external-load-balancers", NULL };
@@ -167,10 +168,10 @@ static int read_ca(const struct phase_ctx *ctx, char **ret, struct error *e) {
 
         if (r == 0)
                 r = file_read(path, CA_MAX, ret, &size);
-        if (r == -ENOENT && ctx->config->dry_run) /* it would have been made before */
-                return (*ret = strdup("(the CA's certificate)")) ? 0 : no_memory("cluster-info", e);
+        if (r == -ENOENT && ctx->config->dry_run) /* a real run would have created it */
+                return (*ret = strdup("(CA certificate)")) ? 0 : no_memory("cluster-info", e);
         if (r < 0) {
-                error_set(e, EXIT_FAILED, "cannot be read: %s", strerror(-r));
+                error_set(e, EXIT_FAILED, "failed to read: %s", strerror(-r));
                 if (e)
                         snprintf(e->file, sizeof e->file, "%s", path);
         }
@@ -228,9 +229,9 @@ static int put_token(struct phase_ctx *ctx, struct kube *k, const struct bootstr
         return 0;
 }
 
-/* kubeadm makes a token on every init, and prints it. Here machines join by tokens of enrolment; those of
- * Kubernetes are made as the configuration names them, and by `kubeadm token create`. A secret that nobody
- * uses had better not be there. */
+/* kubeadm creates and prints a bootstrap token on every init. triarch nodes join with enrollment tokens,
+ * so Kubernetes bootstrap tokens are created only if the configuration lists them, or by `kubeadm token
+ * create`. This avoids leaving an unused secret in the cluster. */
 int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         const struct bootstrap_tokens *tokens = &ctx->config->bootstrap_tokens;

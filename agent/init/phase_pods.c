@@ -9,8 +9,9 @@
 
 enum { ETCD_MS = 9000 };
 
-/* The administrator's etcd has no member for this master. Who joins does this later. */
-static int enlist(struct phase_ctx *ctx, struct error *e) {
+/* Registers the first master in an external etcd, which has no member that represents it. A joining master
+ * registers later. */
+static int register_external(struct phase_ctx *ctx, struct error *e) {
         struct etcd_client client;
         struct etcd_files files;
         int r;
@@ -18,14 +19,14 @@ static int enlist(struct phase_ctx *ctx, struct error *e) {
         if (ctx->join || *ctx->root || !ctx->config->etcd_external.endpoints.n)
                 return 0;
         if (phase_is_dry(ctx)) {
-                phase_would(ctx, "etcd", "enlisted this master in the external etcd");
+                phase_would(ctx, "etcd", "registered this master in the external etcd");
                 return 0;
         }
         if ((r = etcd_own_client(ctx->config, ctx->root, ETCD_MS, &files, &client, e)) < 0)
                 return r;
         r = masters_enlist_first(ctx->root, ctx->config, &client, e);
         if (r > 0)
-                printf("[etcd] enlisted as a master in the external etcd at %s\n", client.endpoint);
+                printf("[etcd] registered this master in the external etcd at %s\n", client.endpoint);
         return r < 0 ? r : 0;
 }
 
@@ -56,10 +57,10 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = phase_values_new(ctx, &v, e)) < 0)
                 return r;
         if (!phase_wanted(v, "etcd"))
-                return enlist(ctx, e);
+                return register_external(ctx, e);
         r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
         if (r < 0)
-                return error_errno(e, r, dir, "make the directory");
+                return error_errno(e, r, dir, "failed to create the directory");
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
                 phase_would(ctx, "etcd", "made %s/", dir);
         return phase_put_template(ctx, "etcd", v, "etcd", e);
@@ -73,14 +74,15 @@ static const struct {
         { "scheduler", "kube-scheduler" },
 };
 
-/* Beside an external etcd a witness has no static pod, and the kubelet complains of a missing directory. */
+/* Creates the manifests directory on a witness. With an external etcd a witness has no static pod, and the
+ * kubelet logs errors if the directory is missing. */
 static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
         char dir[PATH_MAX];
         int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
                 : phase_is_dry(ctx)                       ? 0
                                                           : file_mkdir_p(dir, 0700);
 
-        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "make the directory") : 0;
+        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "failed to create the directory") : 0;
 }
 
 int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {

@@ -4,10 +4,10 @@
 #include "agent/enroll/token_command.h"
 #include "agent/init/phase.h"
 
-enum { TOKEN_USES = 2 }; /* the two other masters of a cluster of three */
+enum { TOKEN_USES = 2 }; /* for the other two masters of a three-master cluster */
 
-/* A token is made once, when the machine has become a master: a second init that finds everything in
- * place changes nothing. The directory of the tokens tells, since it is made by the first of them. */
+/* Returns true if a token was ever created here; the first token creates the directory. init creates a
+ * token only once, so that a second init on a complete master changes nothing. */
 static bool had_tokens(const struct phase_ctx *ctx) {
         return root_has(ctx->root, TRIARCH_TOKEN_DIR);
 }
@@ -22,9 +22,10 @@ static int print_command(struct phase_ctx *ctx, struct error *e) {
 
         duration_format(c->token_ttl_s * UINT64_C(1000000), ttl);
         snprintf(lead, sizeof lead,
-                 "\nThis machine is a master. On each of the two others, as root, within %s:\n\n  ", ttl);
+                 "\nThis machine is now a master. Run this as root on the other two masters within %s:\n\n  ",
+                 ttl);
         if ((r = token_print_new(ctx->root, c, &terms, lead, true, e)) == 0)
-                puts("\nThe command for workers is printed by: triarch token create --worker "
+                puts("\nTo print the join command for workers, run: triarch token create --worker "
                      "--print-join-command");
         return r;
 }
@@ -33,20 +34,19 @@ int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
         (void)sub;
         if (phase_is_dry(ctx)) {
                 if (!*ctx->root && !ctx->skip_token && !had_tokens(ctx))
-                        phase_would(ctx, "show-join-command", "made a token of %u uses, and printed it",
-                                    TOKEN_USES);
+                        phase_would(ctx, "show-join-command",
+                                    "created and printed a token that is valid for %u joins", TOKEN_USES);
                 return 0;
         }
         if (phase_external_ca(ctx, "ca")) {
-                printf("[show-join-command] no token was made: who joins is given the CA's key, and it is "
-                       "not "
-                       "here\n");
+                printf("[show-join-command] no token was created: a joining master needs the CA key, which "
+                       "is not on this machine\n");
                 return 0;
         }
-        /* A token made for a tree would be for whoever starts it, and old by then. */
+        /* A token in a tree would be available to anyone who boots the tree, and would be stale by then. */
         if (!*ctx->root && !ctx->skip_token && !had_tokens(ctx))
                 return print_command(ctx, e);
-        printf("[show-join-command] no token was made; to add a master: triarch token create "
-               "--print-join-command, a worker: with --worker\n");
+        printf("[show-join-command] no token was created. To add a master, run `triarch token create "
+               "--print-join-command`; for a worker, add --worker\n");
         return 0;
 }

@@ -11,7 +11,7 @@ enum { MAX_KUBELET_FILES = 8, MAX_UNITS = 3, START_S = 90 };
 
 struct wanted {
         const char *unit;
-        const char *const *files; /* that it reads; NULL-ended */
+        const char *const *files; /* files the unit reads; NULL-terminated */
 };
 
 static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, const char *unit,
@@ -23,7 +23,7 @@ static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, 
         if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || enabled)
                 return r;
         if ((r = unit_link(b, unit, &changed, e)) < 0) {
-                (void)host_unit_state(b, unit, state, e); /* has better words for one that is not installed */
+                (void)host_unit_state(b, unit, state, e); /* clearer error if it is not installed */
                 return r;
         }
         printf("[%s] enabled %s\n", phase, unit);
@@ -31,7 +31,7 @@ static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, 
         return 0;
 }
 
-/* 1 and *ret: it does not run, or with older files. */
+/* Returns 1 and fills *ret if the unit is not running, or was started before its files last changed. */
 static int needs_start(struct unit_bus *b, const struct wanted *w, struct unit_order *ret, struct error *e) {
         uint64_t since_us = 0;
         char state[32];
@@ -44,8 +44,8 @@ static int needs_start(struct unit_bus *b, const struct wanted *w, struct unit_o
         return !ret->restart || host_files_newer(w->files, since_us);
 }
 
-/* Enabled, and running with their files. A reload takes a second while pods start: one serves all links and
- * drop-ins. */
+/* Ensures that the units are enabled and running with their current files. A daemon-reload takes a second
+ * while pods are starting, so a single reload covers all links and drop-ins. */
 static int converge(struct phase_ctx *ctx, const char *phase, const struct wanted *v, size_t n,
                     struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
@@ -74,10 +74,11 @@ struct reporter {
         const char *phase;
 };
 
-/* Under a root nothing is started anyway. */
-static bool only_said(const struct phase_ctx *ctx, const char *phase, const struct wanted *units, size_t n) {
+/* Returns true if no unit is to be started: in a dry run, which prints the actions instead, or with
+ * --root. */
+static bool skip_start(const struct phase_ctx *ctx, const char *phase, const struct wanted *units, size_t n) {
         for (size_t i = 0; i < n && phase_is_dry(ctx) && !*ctx->root; i++)
-                phase_would(ctx, phase, "enabled %s, and started it, or restarted it for new files",
+                phase_would(ctx, phase, "enabled and started %s, or restarted it if its files changed",
                             units[i].unit);
         return phase_is_dry(ctx) || *ctx->root;
 }
@@ -89,7 +90,7 @@ static void on_finalize(void *userdata, enum pki_action action, const char *file
                 phase_report(r->ctx, r->phase, action == PKI_MADE, file);
 }
 
-/* The kubelet's client certificate where it renews it itself, and kubelet.conf naming it there. */
+/* Stores the kubelet's client certificate where the kubelet rotates it, and points kubelet.conf at it. */
 static int finalize(struct phase_ctx *ctx, const char *phase, struct error *e) {
         struct reporter reporter = { ctx, phase };
         struct pki_error pe = { 0 };
@@ -114,27 +115,27 @@ static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
         for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++)
                 if (phase_wanted(v, name) && (r = phase_put_template(ctx, "kubelet-start", v, name, e)) < 0)
                         return r;
-        if (ctx->worker) /* its credentials came with its enrolment */
+        if (ctx->worker) /* its credentials came from enrollment */
                 return 0;
         return finalize(ctx, "kubelet-start", e);
 }
 
-/* The client certificate is none of the files that a restart is for: the kubelet itself renews it. */
+/* A change of the client certificate does not trigger a restart, because the kubelet renews it itself. */
 int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e) {
         const char *files[MAX_KUBELET_FILES + 1] = { 0 }, *name;
         const struct wanted units[] = { { UNIT_KUBELET, files } };
         int r;
 
         (void)sub;
-        if ((r = kubelet_files(ctx, e)) < 0 || only_said(ctx, "kubelet-start", units, 1))
+        if ((r = kubelet_files(ctx, e)) < 0 || skip_start(ctx, "kubelet-start", units, 1))
                 return r;
         for (size_t i = 0; i < MAX_KUBELET_FILES && (name = tmpl_kubelet_file(i)); i++)
                 files[i] = tmpl_path(name, NULL);
         return converge(ctx, "kubelet-start", units, 1, e);
 }
 
-/* kubelet-start has done it before the kubelet's first start; where kubelet.conf was made anew since then,
- * the kubelet is told. */
+/* kubelet-start already did this before the kubelet first started. If kubelet.conf has been regenerated
+ * since then, the kubelet is restarted. */
 int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         unsigned made = ctx->made;
@@ -143,7 +144,7 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
 
         (void)sub;
         if (phase_path(ctx, KUBE_KUBELET_CONF, conf) && access(conf, F_OK) < 0)
-                return 0; /* the phase that makes it was left out */
+                return 0; /* the phase that creates it was skipped */
         if ((r = finalize(ctx, "kubelet-finalize", e)) < 0 || *ctx->root || ctx->made == made ||
             phase_is_dry(ctx))
                 return r;
@@ -152,7 +153,7 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
         return host_unit_start(ctx, "kubelet-finalize", b, UNIT_KUBELET, true, e);
 }
 
-/* The unit listens on the default port; another one is a drop-in, as an administrator would write it. */
+/* Writes a systemd drop-in for a non-default enrollment port. The socket unit itself has the default port. */
 static int enroll_port_file(struct phase_ctx *ctx, struct error *e) {
         char text[128];
         struct phase_file f = { .path = TRIARCH_ENROLL_DROPIN, .mode = 0644, .text = text };
@@ -166,8 +167,9 @@ static int enroll_port_file(struct phase_ctx *ctx, struct error *e) {
         return phase_put_file(ctx, "agent", &f, e);
 }
 
-/* What an earlier version wrote may say the same in other words: then it stays. */
-static void keep_words(const struct phase_ctx *ctx, char **text, size_t *size) {
+/* Keeps the existing file's text if it is equivalent to the new text. An older release may have formatted
+ * the same configuration differently. */
+static void keep_equivalent_text(const struct phase_ctx *ctx, char **text, size_t *size) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *old = NULL;
         CLEANUP(freep) char *again = NULL;
@@ -193,11 +195,12 @@ static int agent_files(struct phase_ctx *ctx, struct error *e) {
         if ((r = phase_agent_gid(ctx, &f.gid, e)) < 0)
                 return r;
         if ((r = config_render(ctx->config, false, &text, &f.size)) < 0)
-                return error_errno(e, r, NULL, "the agent's configuration cannot be written");
-        keep_words(ctx, &text, &f.size);
+                return error_errno(e, r, NULL, "failed to render the agent's configuration");
+        keep_equivalent_text(ctx, &text, &f.size);
         f.text = text;
-        /* Arguments and environment of the control plane are in it, and the agent reads it. A tree without
-         * the agent's group gets that later, with the package, which then gives the file to it. */
+        /* The file contains the control plane's arguments and environment, and the agent must read it. If
+         * a tree does not have the agent's group yet, installing the package creates the group and assigns
+         * the file to it. */
         f.mode = f.gid == (gid_t)-1 ? 0600 : 0640;
         if ((r = phase_put_file(ctx, "agent", &f, e)) < 0)
                 return r;
@@ -216,7 +219,7 @@ int phase_agent(struct phase_ctx *ctx, const char *sub, struct error *e) {
         int r;
 
         (void)sub;
-        if ((r = agent_files(ctx, e)) < 0 || only_said(ctx, "agent", units, n) ||
+        if ((r = agent_files(ctx, e)) < 0 || skip_start(ctx, "agent", units, n) ||
             (r = phase_vip_fetch(ctx, e)) < 0)
                 return r;
         return converge(ctx, "agent", units, n, e);

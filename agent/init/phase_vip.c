@@ -13,8 +13,9 @@
 
 enum { FETCH_TRIES = 20, PAUSE_MS = 500 };
 
-/* What is made twice in the life of a cluster would part its masters: two keys, or two lists of one member
- * each, who both had a majority. */
+/* Returns true if etcd has data here. The VIP key and the member list must be created only once per
+ * cluster. Otherwise the masters would be split between two keys, or between two single-member lists that
+ * each have a quorum. */
 static bool has_etcd(const struct phase_ctx *ctx) {
         return root_has_below(ctx->root, ctx->config->etcd_data_dir, "member");
 }
@@ -23,7 +24,7 @@ static int too_long(struct error *e, const char *path) {
         return error_file(e, -ENAMETOOLONG, path, "the path is too long");
 }
 
-/* Who joins has the key from the master it asked. */
+/* Creates the VIP key on the first master. A joining master received it at enrollment and only checks it. */
 static int key_file(struct phase_ctx *ctx, struct error *e) {
         char path[PATH_MAX], dir[PATH_MAX];
         bool made = false;
@@ -31,7 +32,7 @@ static int key_file(struct phase_ctx *ctx, struct error *e) {
         int r;
 
         if (!ctx->join && has_etcd(ctx) && !root_has(ctx->root, TRIARCH_VIP_KEY))
-                return 0; /* lost: phase_vip_fetch() */
+                return 0; /* lost; phase_vip_fetch() restores it */
         if (phase_is_dry(ctx)) {
                 if (!ctx->join || root_has(ctx->root, TRIARCH_VIP_KEY))
                         phase_report(ctx, "certs", !root_has(ctx->root, TRIARCH_VIP_KEY), TRIARCH_VIP_KEY);
@@ -42,7 +43,7 @@ static int key_file(struct phase_ctx *ctx, struct error *e) {
         if (!phase_path(ctx, TRIARCH_VIP_KEY, path) || !phase_path(ctx, TRIARCH_PKI_DIR, dir))
                 return too_long(e, TRIARCH_VIP_KEY);
         if (!ctx->join && (r = file_mkdir_p(dir, 0755)) < 0) {
-                return error_errno(e, r, NULL, "%s cannot be made", dir);
+                return error_errno(e, r, NULL, "failed to create %s", dir);
         }
         if ((r = ctx->join ? vip_key_check(path, gid, e) : vip_key_ensure(path, gid, &made, e)) < 0)
                 return r;
@@ -55,17 +56,17 @@ static int list_of_one(const struct config *c, struct vrrp_list *ret, struct err
 
         *ret = (struct vrrp_list){ .gen = 1, .n = 1 };
         if (!c->advertise_address || vrrp_ip_parse(c->advertise_address, &m->address) < 0)
-                return error_set(e, EXIT_INPUT, "no address of this machine is known");
+                return error_set(e, EXIT_INPUT, "cannot determine the node IP of this machine");
         if (getrandom(&m->id, sizeof m->id, 0) != sizeof m->id)
-                return error_set(e, EXIT_FAILED, "there is no randomness for a member's id");
+                return error_set(e, EXIT_FAILED, "failed to generate a random member ID");
         m->id |= 1;                    /* never 0 */
         m->id &= ~(UINT64_C(1) << 63); /* never UINT64_MAX */
         snprintf(m->name, sizeof m->name, "%.*s", (int)sizeof m->name - 1, c->node_name);
         return 0;
 }
 
-/* What an agent of an earlier life has heard of is worth nothing now. */
-static void forget_old_lists(const struct phase_ctx *ctx) {
+/* Removes the member lists that the agent stored for a previous cluster on this machine. */
+static void remove_old_lists(const struct phase_ctx *ctx) {
         char path[PATH_MAX];
 
         if (root_path_below(path, ctx->root, ctx->config->state_dir, "members.json") == 0)
@@ -88,7 +89,7 @@ static int members_file(struct phase_ctx *ctx, struct error *e) {
         if (!(text = o ? json_dumps(o, JSON_INDENT(2)) : NULL))
                 return error_memory(e);
         if (!phase_is_dry(ctx))
-                forget_old_lists(ctx);
+                remove_old_lists(ctx);
         f.text = text;
         f.size = strlen(text);
         return phase_put_file(ctx, "certs", &f, e);
@@ -100,7 +101,7 @@ int phase_vip_files(struct phase_ctx *ctx, struct error *e) {
         return r < 0 ? r : members_file(ctx, e);
 }
 
-static void say(void *userdata, const char *text) {
+static void print_progress(void *userdata, const char *text) {
         (void)userdata;
         clean_line(stdout, "[agent] %s", text);
 }
@@ -109,7 +110,7 @@ static int fetch(struct phase_ctx *ctx, struct error *e) {
         struct reconcile x;
         int r = reconcile_init(&x, ctx->root, ctx->config, NULL, e);
 
-        x.say = say;
+        x.say = print_progress;
         for (unsigned i = 0; r == 0 && i < FETCH_TRIES; i++) {
                 if ((r = reconcile_fetch(&x, e)) != -EAGAIN)
                         return r;

@@ -1,5 +1,5 @@
-/* wait-control-plane: until what the kubelet was told to start answers. Each component is asked where its
- * manifest makes it listen, so that extraArgs and patches count; all of them at the same time. */
+/* The phase wait-control-plane, which waits until the static pods are healthy. All components are probed
+ * concurrently, each at the address in its manifest, so that extraArgs and patches are respected. */
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -13,13 +13,13 @@
 
 enum { TRY_TIMEOUT_MS = 2000, PAUSE_MS = 100, REPORT_S = 10, POLL_MS = 1000 };
 
-/* One address that is asked again and again, and what it said last. */
+/* A URL that is probed repeatedly, and its latest result. */
 struct probe {
-        const char *name; /* "kube-scheduler"; the API server and the kubelet go by their address */
+        const char *name; /* "kube-scheduler"; NULL for the API server and the kubelet */
         CURL *curl;
         bool up;
         char url[COMPONENT_URL_SIZE];
-        char last[320]; /* "answers", or why not */
+        char last[320]; /* "healthy", or the error */
         char body[160];
         size_t body_size;
         char curl_error[CURL_ERROR_SIZE];
@@ -50,7 +50,7 @@ static int probe_open(struct probe *p) {
         return 0;
 }
 
-static void probe_judge(struct probe *p, CURLcode r) {
+static void probe_evaluate(struct probe *p, CURLcode r) {
         long status = 0;
 
         curl_easy_getinfo(p->curl, CURLINFO_RESPONSE_CODE, &status);
@@ -62,15 +62,15 @@ static void probe_judge(struct probe *p, CURLcode r) {
                 snprintf(p->last, sizeof p->last, "HTTP %ld: %.*s", status, (int)strcspn(p->body, "\r\n"),
                          p->body);
         else
-                snprintf(p->last, sizeof p->last, "answers");
+                snprintf(p->last, sizeof p->last, "healthy");
 }
 
-static bool probe_ask(struct probe *p) {
+static bool probe_run(struct probe *p) {
         if (!p->curl)
-                return true; /* nobody is to be asked */
+                return true; /* the probe is disabled */
         p->body_size = 0;
         *p->body = *p->curl_error = '\0';
-        probe_judge(p, curl_easy_perform(p->curl));
+        probe_evaluate(p, curl_easy_perform(p->curl));
         return p->up;
 }
 
@@ -90,9 +90,9 @@ static int api_server_open(const struct phase_ctx *ctx, struct probe *p) {
 }
 
 enum { CAUSE_SIZE = LOG_TAIL_SIZE + 64 };
-enum { MAX_PROBES = 1 + COMPONENTS }; /* beside the API server, as kubeadm waits for them */
+enum { MAX_PROBES = 1 + COMPONENTS }; /* the API server and the others that kubeadm waits for */
 
-/* 1: *p is open; 0: this machine has no such pod, or it listens nowhere. */
+/* Returns 1 if *p was opened, or 0 if this machine has no such pod or the pod does not listen on a port. */
 static int component_open(const struct phase_ctx *ctx, unsigned component, struct probe *p, struct error *e) {
         int r = component_url(ctx->root, component, p->url, e);
 
@@ -100,7 +100,7 @@ static int component_open(const struct phase_ctx *ctx, unsigned component, struc
                 return r;
         p->name = component_name(component);
         if ((r = probe_open(p)) < 0)
-                return error_errno(e, r, NULL, "%s cannot be asked", p->name);
+                return error_errno(e, r, NULL, "failed to set up the health check for %s", p->name);
         curl_easy_setopt(p->curl, CURLOPT_SSL_VERIFYPEER, 0L);
         curl_easy_setopt(p->curl, CURLOPT_SSL_VERIFYHOST, 0L);
         return 1;
@@ -111,7 +111,7 @@ struct wait {
         struct probe v[MAX_PROBES], kubelet; /* the API server first */
         size_t n;
         CURLM *multi;
-        char cause[CAUSE_SIZE]; /* why the pod that is waited for does not start; "": unknown */
+        char cause[CAUSE_SIZE]; /* why the awaited pod does not start; "" if unknown */
 };
 
 static void wait_done(struct wait *w) {
@@ -121,15 +121,16 @@ static void wait_done(struct wait *w) {
         curl_multi_cleanup(w->multi);
 }
 
-static struct probe *first_silent(struct wait *w) {
+static struct probe *first_unhealthy(struct wait *w) {
         for (size_t i = 0; i < w->n; i++)
                 if (!w->v[i].up)
                         return &w->v[i];
         return NULL;
 }
 
-/* A silent one does not keep the others from being asked. */
-static void ask_silent(struct wait *w) {
+/* Probes all components that are not healthy yet, concurrently, so that one timeout does not delay the
+ * others. */
+static void probe_unhealthy(struct wait *w) {
         const CURLMsg *m;
         int running, left;
 
@@ -150,12 +151,12 @@ static void ask_silent(struct wait *w) {
                 struct probe *p = NULL;
 
                 curl_easy_getinfo(easy, CURLINFO_PRIVATE, &p);
-                probe_judge(p, r);
+                probe_evaluate(p, r);
                 curl_multi_remove_handle(w->multi, easy);
         }
 }
 
-/* On a terminal the line is kept up to date; in a log there is a line every ten seconds. */
+/* Prints progress: on a terminal by updating one line, otherwise with a new line every ten seconds. */
 static void progress(const struct probe *p, double elapsed, unsigned limit_s, double *next) {
         bool terminal = isatty(STDOUT_FILENO);
 
@@ -202,31 +203,32 @@ static void report_cause(struct wait *w, const struct probe *p, const char *clea
         memcpy(w->cause, cause, sizeof cause);
 }
 
-/* The kubelet starts them all: without it there is nothing to wait for. */
-static bool is_over(const struct timeouts *limits, double elapsed, struct probe *kubelet) {
+/* Returns true if the wait has timed out. The kubelet starts all components, so the wait ends early if the
+ * kubelet is still unhealthy after its own timeout. */
+static bool timed_out(const struct timeouts *limits, double elapsed, struct probe *kubelet) {
         if (elapsed * 1e6 >= limits->control_plane_us) {
-                probe_ask(kubelet);
+                probe_run(kubelet);
                 return true;
         }
-        return elapsed * 1e6 >= limits->kubelet_us && !probe_ask(kubelet);
+        return elapsed * 1e6 >= limits->kubelet_us && !probe_run(kubelet);
 }
 
-static int give_up(const struct wait *w, const struct probe *p, double elapsed, struct error *e) {
+static int fail_timeout(const struct wait *w, const struct probe *p, double elapsed, struct error *e) {
         if (*w->cause)
                 error_set(e, EXIT_FAILED,
-                          "%s does not answer after %.0f s: %s. Fix the cause, then run this again", p->url,
-                          elapsed, w->cause);
+                          "%s is not healthy after %.0f s: %s. Fix the cause, then run the command again",
+                          p->url, elapsed, w->cause);
         else if (p->name)
-                error_set(
-                        e, EXIT_FAILED,
-                        "%s does not answer at %s, %.0f s were waited for it: %s; the kubelet (%s): %s. Its "
-                        "log is in /var/log/pods/kube-system_%s-%s_*/%s; run this again when it runs",
-                        p->name, p->url, elapsed, p->last, w->kubelet.url, w->kubelet.last, p->name,
-                        w->ctx->config->node_name, p->name);
+                error_set(e, EXIT_FAILED,
+                          "%s at %s is not healthy after %.0f s: %s; kubelet (%s): %s. Check the component's "
+                          "log in /var/log/pods/kube-system_%s-%s_*/%s, and run the command again once it is "
+                          "running",
+                          p->name, p->url, elapsed, p->last, w->kubelet.url, w->kubelet.last, p->name,
+                          w->ctx->config->node_name, p->name);
         else
                 error_set(e, EXIT_FAILED,
-                          "%s does not answer, %.0f s were waited for it: %s; the kubelet (%s): %s. Look at "
-                          "`journalctl -u kubelet` and at the logs of the containers, then run this again",
+                          "%s is not healthy after %.0f s: %s; kubelet (%s): %s. Check `journalctl -u "
+                          "kubelet` and the container logs, then run the command again",
                           p->url, elapsed, p->last, w->kubelet.url, w->kubelet.last);
         return -ETIMEDOUT;
 }
@@ -238,11 +240,11 @@ static int wait_loop(struct wait *w, struct error *e) {
         const char *clear = isatty(STDOUT_FILENO) ? "\r\033[K" : "";
         const struct probe *p;
 
-        for (ask_silent(w); (p = first_silent(w)); ask_silent(w)) {
-                if (is_over(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
+        for (probe_unhealthy(w); (p = first_unhealthy(w)); probe_unhealthy(w)) {
+                if (timed_out(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
                         report_cause(w, p, clear);
                         fputs(clear, stdout);
-                        return give_up(w, p, elapsed, e);
+                        return fail_timeout(w, p, elapsed, e);
                 }
                 if (elapsed >= next_cause) {
                         next_cause = elapsed + REPORT_S;
@@ -251,10 +253,10 @@ static int wait_loop(struct wait *w, struct error *e) {
                 progress(p, elapsed, limits->control_plane_us / 1000000, &next);
                 wait_pause(PAUSE_MS);
         }
-        printf("%s[wait-control-plane] %s answers%s after %.1f s\n", clear, w->v[0].url,
-               w->n > 1 ? ", and so do the others," : "", wait_seconds(&waiting));
-        if (!probe_ask(&w->kubelet))
-                clean_line(stdout, "[wait-control-plane] the kubelet (%s) does not: %s", w->kubelet.url,
+        printf("%s[wait-control-plane] %s is healthy%s after %.1f s\n", clear, w->v[0].url,
+               w->n > 1 ? ", as are the other components," : "", wait_seconds(&waiting));
+        if (!probe_run(&w->kubelet))
+                clean_line(stdout, "[wait-control-plane] the kubelet (%s) is not healthy: %s", w->kubelet.url,
                            w->kubelet.last);
         return 0;
 }
@@ -265,7 +267,7 @@ static int open_all(struct wait *w, bool all, struct error *e) {
         w->n = 1;
         if (r < 0 || (r = api_server_open(w->ctx, &w->v[0])) < 0 ||
             (w->ctx->config->health.kubelet.enabled && (r = probe_open(&w->kubelet)) < 0))
-                return error_errno(e, r, NULL, "cannot ask the API server");
+                return error_errno(e, r, NULL, "failed to set up the health check for the API server");
         for (unsigned i = 0; all && i < COMPONENTS; i++) {
                 if ((r = component_open(w->ctx, i, &w->v[w->n], e)) < 0)
                         return r;

@@ -1,5 +1,5 @@
-/* `triarch join --dry-run`: what can be known before enrolment without using up a token is checked and
- * printed. Nothing is written, not even the journal. */
+/* `triarch join --dry-run`, which checks and prints everything that can be known without enrolling and
+ * using up a token. It writes nothing, not even the journal. */
 #include "agent/base/paths.h"
 #include "agent/init/phase.h"
 #include "agent/join/run.h"
@@ -20,7 +20,8 @@ static void would_make_templates(struct join *j, const char *(*nth)(size_t i)) {
                 phase_report(&j->ctx, "join", true, tmpl_path(name, NULL));
 }
 
-/* The cluster may keep its certificates elsewhere; which files there are does not depend on that. */
+/* Lists the files that a join would create. The cluster may use a different certificate directory, but the
+ * set of files is the same. */
 static void name_files(struct join *j) {
         static const char *const worker[] = { KUBE_CA_CRT, KUBE_KUBELET_CONF, PKI_KUBELET_CURRENT };
         static const char *const agent[] = { TRIARCH_VIP_KEY, TRIARCH_MEMBERS_FILE, TRIARCH_CONFIG_FILE };
@@ -30,7 +31,7 @@ static void name_files(struct join *j) {
         char path[PATH_MAX];
 
         for (size_t i = 0; !j->worker && nth_path(j->ctx.config->cert_dir, KUBE_DIR, i, path); i++)
-                if (!strstr(path, "super-admin")) /* that one is the first master's */
+                if (!strstr(path, "super-admin")) /* only the first master has it */
                         phase_report(&j->ctx, "join", true, path);
         for (size_t i = 0; !j->worker && pki_triarch_path(i, path); i++)
                 phase_report(&j->ctx, "join", true, path);
@@ -46,7 +47,7 @@ static void name_files(struct join *j) {
         would_make_templates(j, tmpl_kubelet_file);
 }
 
-/* Is this the master of the pinned cluster? Asked without the token. */
+/* Verifies that the server is a master of the pinned cluster, without sending the token. */
 static int check_master(struct join *j, struct error *e) {
         struct enroll_trust trust = { .pins = j->pins };
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
@@ -59,9 +60,8 @@ static int check_master(struct join *j, struct error *e) {
         if (r < 0 || (r = enroll_tls_client(&trust, &tls, e)) < 0)
                 return r;
         if ((r = enroll_conn_open(&conn, tls, fd, false, JOIN_CONNECT_MS, e)) == 0)
-                printf("[join] %s is a master of the cluster with the CA hash sha256:%.16s...; this "
-                       "machine would "
-                       "join it as %s at %s\n",
+                printf("[join] %s is a master of the cluster with CA hash sha256:%.16s...; this machine "
+                       "would join as %s at %s\n",
                        config_host_port(j->host, j->port, server), trust.cluster_id, j->state.node_name,
                        local);
         else if (*trust.refusal.message && e)
@@ -76,15 +76,16 @@ static int dry_new(struct join *j, struct error *e) {
 
         if (r == 0 && (r = check_master(j, e)) == 0) {
                 name_files(j);
-                printf("Dry run: nothing was changed, and the token was not used. What the files hold comes "
-                       "with the "
-                       "cluster's configuration, at enrolment.\n");
+                printf("Dry run: nothing was changed, and the token was not used. File contents cannot be "
+                       "shown, because they depend on the cluster's configuration, which is received at "
+                       "enrollment.\n");
         }
         j->ctx.config = NULL;
         return r;
 }
 
-/* Enrolled before: the cluster's configuration is here, and every file can be shown. */
+/* Performs the dry run of a machine that has already enrolled. The cluster's configuration is known, so
+ * every file can be shown. */
 static int dry_known(struct join *j, struct error *e) {
         struct phase_ctx *ctx = &j->ctx;
         int r = join_load_config(j, e);

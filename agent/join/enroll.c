@@ -19,13 +19,14 @@ static int64_t own_clock(void *userdata) {
         return enroll_clock_now(*(const double *)userdata);
 }
 
-/* A CA of another cluster would be found when ours is written; find it before the token is used. */
+/* Detects the CA of another cluster before the token is used. Otherwise the conflict would appear only
+ * when our CA is written. */
 static int check_old_ca(const struct join *j, const struct config *c, struct error *e) {
         struct pki_error pe = { 0 };
         char path[PATH_MAX], pin[PKI_PIN_SIZE];
 
         if (root_path_below(path, j->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
         if (access(path, F_OK) < 0)
                 return 0;
         if (pki_ca_pin(path, pin, &pe) < 0)
@@ -33,10 +34,8 @@ static int check_old_ca(const struct join *j, const struct config *c, struct err
         for (size_t i = 0; i < j->pins.n; i++)
                 if (!strcmp(pin, j->pins.v[i]))
                         return 0;
-        return error_set(
-                e, EXIT_FAILED,
-                "%s is the CA of another cluster (%s); `triarch reset` takes this machine back to before",
-                path, pin);
+        return error_set(e, EXIT_FAILED,
+                         "%s is the CA of another cluster (%s). Run `triarch reset` to remove it", path, pin);
 }
 
 static bool worth_waiting(const struct enroll_refusal *f, int64_t deadline_us) {
@@ -44,15 +43,16 @@ static bool worth_waiting(const struct enroll_refusal *f, int64_t deadline_us) {
                monotonic_us() + f->retry_s * INT64_C(1000000) < deadline_us;
 }
 
-/* A master that is full ends the connection of who has been silent for longest, which may have been us. Where
- * many call again at once it takes some tries. */
+/* Pauses and returns true if a closed connection should be retried. A master at its connection limit
+ * closes the connection that has been idle longest, which may be ours. If many clients reconnect at once,
+ * several attempts are needed. */
 static bool worth_another_try(unsigned cuts, int64_t deadline_us) {
         unsigned pause_ms = cuts * CUT_PAUSE_MS < CUT_PAUSE_MAX_MS ? cuts * CUT_PAUSE_MS : CUT_PAUSE_MAX_MS;
 
         if (cuts == TRIES_MAX || monotonic_us() + pause_ms * INT64_C(1000) >= deadline_us)
                 return false;
         if (cuts == 1) {
-                printf("[enrol] the connection was cut; trying up to %d times\n", TRIES_MAX);
+                printf("[enrol] the connection was closed; trying up to %d times\n", TRIES_MAX);
                 fflush(stdout);
         }
         wait_pause(pause_ms);
@@ -70,13 +70,14 @@ static int one_try(struct join *j, struct enroll_joiner *joiner, struct enroll_r
                 return fd;
         snprintf(j->state.address, sizeof j->state.address, "%s", local);
         joiner->address = j->state.address;
-        /* From here on the token may be spent on this key: it must outlive a crash. */
+        /* From here on the token may be bound to this key, so the key must survive a crash. */
         if ((r = join_state_save(j->root, &j->state, e)) < 0)
                 return r;
         return enroll_request_bundle(fd, joiner, ret, e);
 }
 
-static int ask_master(struct join *j, const struct config *c, struct enroll_result *ret, struct error *e) {
+static int request_enrollment(struct join *j, const struct config *c, struct enroll_result *ret,
+                              struct error *e) {
         int64_t deadline_us = monotonic_us() + c->timeouts.discovery_us;
         struct clock_state clock;
         CLEANUP(freep) char *csr = NULL;
@@ -103,7 +104,8 @@ static int ask_master(struct join *j, const struct config *c, struct enroll_resu
                 }
                 if (r != -EACCES || !worth_waiting(&ret->refusal, deadline_us))
                         break;
-                clean_line(stdout, "[enrol] waiting %u s: %s", ret->refusal.retry_s, ret->refusal.message);
+                clean_line(stdout, "[enrol] retrying in %u s: %s", ret->refusal.retry_s,
+                           ret->refusal.message);
                 fflush(stdout);
                 wait_pause(ret->refusal.retry_s * 1000);
                 r = 0;
@@ -118,14 +120,14 @@ static int store_bundle(struct join *j, const struct enroll_bundle *b, struct er
         int r = enroll_bundle_encode(b, &text, &size);
 
         if (r < 0) {
-                return error_errno(e, r, NULL, "cannot write the bundle");
+                return error_errno(e, r, NULL, "failed to encode the enrollment bundle");
         }
         r = join_file_put(j->root, JOIN_BUNDLE, text, size, e);
         secret_free(text);
         return r;
 }
 
-/* The bundle that an earlier run got, or the master's answer now. Refused: nothing stays. */
+/* Requests the bundle from the master and stores it. If the master refuses, the journal is removed. */
 static int get_bundle(struct join *j, const struct config *c, struct enroll_bundle *ret, struct error *e) {
         struct enroll_result result = { 0 };
         bool had_base = join_base_exists(j->root);
@@ -134,10 +136,10 @@ static int get_bundle(struct join *j, const struct config *c, struct enroll_bund
 
         if ((r = phase_clock_gate(&j->ctx, e)) < 0 || (r = check_old_ca(j, c, e)) < 0)
                 return r;
-        printf("[enrol] asking %s to join as %s\n", config_host_port(j->host, j->port, server),
+        printf("[enrol] sending a request to %s to join as %s\n", config_host_port(j->host, j->port, server),
                j->state.node_name);
         fflush(stdout);
-        r = ask_master(j, c, &result, e);
+        r = request_enrollment(j, c, &result, e);
         if (r == 0)
                 r = store_bundle(j, &result.bundle, e);
         if (r < 0 && (r == -EACCES || (!result.sent && !j->resumed)))
@@ -159,7 +161,7 @@ int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e)
         r = enroll_bundle_decode(text, size, ret);
         secret_free(text);
         if (r < 0)
-                error_set(e, EXIT_FAILED, "the join journal is damaged; `triarch reset` starts over");
+                error_set(e, EXIT_FAILED, "the join journal is corrupt. Run `triarch reset` to start over");
         return r;
 }
 
@@ -167,7 +169,8 @@ static int note_cluster(struct join_state *s, const struct enroll_bundle *b, str
         char pin[PKI_PIN_SIZE];
 
         if (enroll_bundle_pin(b, pin) < 0)
-                return error_set(e, EXIT_FAILED, "the master's bundle has no CA certificate");
+                return error_set(e, EXIT_FAILED,
+                                 "the enrollment bundle from the master contains no CA certificate");
         snprintf(s->cluster_id, sizeof s->cluster_id, "%.*s", PKI_CLUSTER_ID_SIZE - 1,
                  pin + strlen("sha256:"));
         s->position = b->position;
@@ -181,7 +184,7 @@ static int note_cluster(struct join_state *s, const struct enroll_bundle *b, str
         return 0;
 }
 
-/* The cluster's configuration with this node's own values. */
+/* Stores the cluster's configuration, merged with this node's own values. */
 static int make_config(struct join *j, const struct enroll_bundle *b, struct error *e) {
         struct config_flags flags = j->flags;
         CLEANUP(config_freep) struct config *c = NULL;
@@ -195,7 +198,7 @@ static int make_config(struct join *j, const struct enroll_bundle *b, struct err
         flags.ignore_preflight_errors = NULL;
         flags.join = true;
         flags.worker = j->worker;
-        if (!b->config) /* cannot be: a bundle is decoded as a whole */
+        if (!b->config) /* cannot happen: a bundle is decoded as a whole */
                 return -EBADMSG;
         if ((n = asprintf(&both, "%s%s%s", b->config, j->overlay ? CONFIG_JOIN_SEPARATOR : "",
                           j->overlay ? j->overlay : "")) < 0)
@@ -203,14 +206,14 @@ static int make_config(struct join *j, const struct enroll_bundle *b, struct err
         if ((r = config_parse(both, (size_t)n, "the configuration from the master", &flags, &c, e)) < 0)
                 return r;
         if ((r = join_witness_useful(c, e)) < 0) {
-                join_journal_remove(j->root, false); /* with the CA's keys in it */
+                join_journal_remove(j->root, false); /* it contains the CA keys */
                 return r;
         }
         for (size_t i = 0; i < c->vips.n; i++)
                 if (!config_member(&c->vips.items[i], c->node_name))
                         c->vips.items[i].priority = (uint8_t)priority;
         if ((r = config_render(c, false, &text, &size)) < 0) {
-                return error_errno(e, r, NULL, "cannot write this machine's configuration");
+                return error_errno(e, r, NULL, "failed to render this machine's configuration");
         }
         return join_file_put(j->root, JOIN_CONFIG, text, size, e);
 }
@@ -222,7 +225,8 @@ int join_load_config(struct join *j, struct error *e) {
         int r = join_file_get(j->root, JOIN_CONFIG, &text, &size, e);
 
         if (r == -ENOENT)
-                return error_set(e, EXIT_FAILED, "the join journal lost its %s; `triarch reset` starts over",
+                return error_set(e, EXIT_FAILED,
+                                 "%s is missing from the join journal. Run `triarch reset` to start over",
                                  JOIN_CONFIG);
         if (r < 0 || (r = config_parse(text, size, JOIN_CONFIG, &flags, &j->config, e)) < 0)
                 return r;
@@ -235,8 +239,8 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
         struct config_flags flags = j->flags;
         int r;
 
-        /* The defaults of a master, such as its runtime's socket; the endpoint is not known yet, and
-         * whatever else the cluster has comes with the bundle. */
+        /* Use a master's defaults, such as the runtime socket. The endpoint is not known yet, and the
+         * cluster's other settings arrive with the bundle. */
         flags.cluster = true;
         flags.join = true;
         flags.control_plane_endpoint = j->host;
@@ -245,26 +249,27 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
                 return r;
         snprintf(j->state.node_name, sizeof j->state.node_name, "%s", (*ret)->node_name);
         j->ctx.config = *ret;
-        if (*j->root || (*ret)->skip_phases.n > 0) /* join can skip nothing but preflight */
+        if (*j->root || (*ret)->skip_phases.n > 0) /* preflight is the only phase that join can skip */
                 return 0;
         return preflight_run(&j->ctx, false, e);
 }
 
-/* That of a run which was killed before its journal said whose it is. */
+/* Checks the bundle against the requested cluster and role. It may come from a run that was killed before
+ * it recorded the cluster in the journal. */
 static int check_bundle(const struct join *j, const struct enroll_bundle *b, struct error *e) {
         char pin[PKI_PIN_SIZE];
         bool same = j->pins.n == 0;
 
         if (enroll_bundle_pin(b, pin) < 0)
-                return error_set(e, EXIT_FAILED, "the join journal is damaged; `triarch reset` starts over");
+                return error_set(e, EXIT_FAILED,
+                                 "the join journal is corrupt. Run `triarch reset` to start over");
         for (size_t i = 0; i < j->pins.n; i++)
                 same |= !strcmp(pin, j->pins.v[i]);
         if (same && b->role == j->state.role)
                 return 0;
         return error_set(
                 e, EXIT_INPUT,
-                "this machine is on its way into %s cluster as a %s; `triarch reset` takes it back to "
-                "before",
+                "this machine is already joining %s cluster as a %s. Run `triarch reset` to start over",
                 same ? "the" : "another", enroll_role_name(b->role));
 }
 
@@ -291,11 +296,12 @@ static int make_directory_of(const char *path, struct error *e) {
 
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
         if ((r = file_mkdir_p(dir, 0755)) < 0)
-                return error_errno(e, r, NULL, "cannot make %s", dir);
+                return error_errno(e, r, NULL, "failed to create %s", dir);
         return r;
 }
 
-/* Not phase_put_file(): what differs is never shown, keys are among them. */
+/* Writes one file of the bundle. phase_put_file() is not used, because it prints a diff and some files are
+ * keys. */
 static int put_entry(struct join *j, enum enroll_entry i, const char *text, struct error *e) {
         const struct enroll_entry_place *place = enroll_entry_place(i);
         char path[PATH_MAX], *old = NULL;
@@ -305,7 +311,8 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
         int r;
 
         if (enroll_entry_path(i, j->root, j->config->cert_dir, &j->config->etcd_external, path) < 0)
-                return error_set(e, EXIT_FAILED, "no path for %s, or too long a one", place->name);
+                return error_set(e, EXIT_FAILED, "the path for %s is not configured or is too long",
+                                 place->name);
         if (place->etcd == ENROLL_EXTERNAL_ETCD && (r = make_directory_of(path, e)) < 0)
                 return r;
         if (place->agent && (r = phase_agent_gid(&j->ctx, &gid, e)) < 0)
@@ -322,11 +329,9 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
                 r = -EEXIST;
         if (r < 0) {
                 return error_file(e, r, path, "%s",
-                                  r == -EEXIST
-                                          ? "exists and is not the cluster's; `triarch reset` takes this "
-                                            "machine back to "
-                                            "before"
-                                          : strerror(-r));
+                                  r == -EEXIST ? "the file exists and differs from the cluster's copy. Run "
+                                                 "`triarch reset` to start over"
+                                               : strerror(-r));
         }
         phase_report(&j->ctx, "certs", true, path + strlen(j->root));
         return 0;
@@ -342,10 +347,10 @@ int join_shared_pki(struct join *j, struct error *e) {
         if (r == 0 && (root_path(dirs[0], j->root, j->config->cert_dir) < 0 ||
                        root_path_below(dirs[1], j->root, j->config->cert_dir, "etcd") < 0 ||
                        root_path(dirs[2], j->root, TRIARCH_PKI_DIR) < 0))
-                r = error_set(e, EXIT_FAILED, "the certificates' directory has too long a name");
+                r = error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
         for (size_t i = 0; i < n_dirs && r == 0; i++)
                 if ((r = file_mkdir_p(dirs[i], 0755)) < 0)
-                        error_set(e, EXIT_FAILED, "cannot make %s: %s", dirs[i], strerror(-r));
+                        error_set(e, EXIT_FAILED, "failed to create %s: %s", dirs[i], strerror(-r));
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES && r == 0; i++)
                 if (b.entries[i])
                         r = put_entry(j, i, b.entries[i], e);

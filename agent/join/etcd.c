@@ -21,13 +21,14 @@ int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64
         own_url(j, PORT_ETCD_MEMBERS, x->peer_url);
         own_url(j, PORT_ETCD_CLIENTS, x->client_url);
         if (j->state.n_endpoints == 0 && !join_etcd_is_external(j))
-                return error_set(e, EXIT_FAILED, "the master named no voting member of etcd");
+                return error_set(e, EXIT_FAILED, "the master did not list any voting etcd member");
         if (etcd_files_init(&x->files, j->root, j->config->cert_dir) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
         return 0;
 }
 
-/* The voters may be others by the time that the join is taken up or taken back. Who answered stays first. */
+/* Updates the stored endpoints, because the voters may have changed by the time the join is resumed or
+ * undone. The endpoint that responded comes first. */
 static void note_members(struct join_etcd *x, size_t answered) {
         struct join_state *s = &x->join->state;
 
@@ -59,13 +60,13 @@ bool join_etcd_list(struct join_etcd *x) {
 int join_etcd_pause(struct join_etcd *x, struct error *e) {
         if (wait_is_over(&x->waiting))
                 return error_file(e, -ETIMEDOUT, NULL,
-                                  "gave up after %.0f s waiting %s: %.800s; `triarch join` again goes on "
-                                  "from here, `triarch join --undo` takes it back",
+                                  "timed out after %.0f s waiting %s: %.800s. Run `triarch join` again to "
+                                  "resume, or `triarch join --undo` to undo the join",
                                   wait_seconds(&x->waiting), x->what, x->why.message);
         if (strncmp(x->why.message, x->told, sizeof x->told) != 0)
                 x->waiting.told_us = 0;
         if (wait_tells(&x->waiting)) {
-                clean_line(stdout, "[etcd] waiting %s, %u s more at most: %s", x->what,
+                clean_line(stdout, "[etcd] waiting %s (up to %u s more): %s", x->what,
                            wait_left_s(&x->waiting), x->why.message);
                 fflush(stdout);
                 memcpy(x->told, x->why.message, sizeof x->told);

@@ -1,4 +1,4 @@
-/* What the steps of a join share that ask the voters of etcd until something is so. */
+/* Helpers for the join steps that poll etcd's voting members until a condition holds. */
 #ifndef AGENT_JOIN_ETCD_H
 #define AGENT_JOIN_ETCD_H
 
@@ -11,28 +11,28 @@ struct join_etcd {
         struct join *join;
         char peer_url[256], client_url[256]; /* of this machine */
         struct etcd_files files;
-        struct etcd_client client;     /* of the voter that answered last */
-        struct etcd_members members;   /* its answer */
-        const struct etcd_member *own; /* among them; NULL: not there */
+        struct etcd_client client;     /* for the voter that responded last */
+        struct etcd_members members;   /* that voter's member list */
+        const struct etcd_member *own; /* this machine's entry, or NULL */
 
-        const char *what; /* is waited for */
+        const char *what; /* completes "waiting ..." in messages */
         int64_t limit_us;
         struct waiting waiting;
-        struct error why; /* not yet */
-        char told[32];    /* how that began when it was last said */
+        struct error why; /* why the condition does not hold yet */
+        char told[32];    /* start of the reason that was printed last */
 };
 
-/* The administrator's etcd has the members that it has. */
+/* Returns true if etcd is external. A join does not change the membership of an external etcd. */
 static inline bool join_etcd_is_external(const struct join *j) {
         return j->config->etcd_external.endpoints.n > 0;
 }
 
 int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64_t limit_us, struct error *e);
-/* The members anew, from any voter. False with x->why: none answers. */
+/* Refreshes the member list from any voter. Returns false with x->why if no voter responds. */
 bool join_etcd_list(struct join_etcd *x);
-/* Says x->why when it changes, and every ten seconds, and pauses. -ETIMEDOUT at the limit. */
+/* Prints x->why when it changes and every ten seconds, then pauses. Returns -ETIMEDOUT at the time limit. */
 int join_etcd_pause(struct join_etcd *x, struct error *e);
-/* Things have moved: the limit counts from now. */
+/* Restarts the time limit, because there was progress. */
 void join_etcd_moved(struct join_etcd *x);
 
 #endif

@@ -1,4 +1,4 @@
-/* How this machine becomes a learner of etcd, also a second time. */
+/* The step that adds this machine to etcd as a learner, or adds it again after a removal. */
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -10,7 +10,7 @@
 #include "agent/util/file.h"
 #include <inttypes.h>
 
-enum { PATIENCE_MIN_US = 10000000, RESTART_S = 90, IN_LINE_MS = 800 };
+enum { PATIENCE_MIN_US = 10000000, RESTART_S = 90, SLOT_PAUSE_MS = 800 };
 
 int join_initial_cluster(const struct etcd_members *m, const char *name, const char *peer_url, char *out,
                          size_t size) {
@@ -23,7 +23,8 @@ int join_initial_cluster(const struct etcd_members *m, const char *name, const c
                 char id[17];
                 int n;
 
-                /* A member that has not started has no name yet: etcd compares URLs, any name will do. */
+                /* A member that has not started has no name yet. etcd compares only URLs, so any name
+                 * works. */
                 snprintf(id, sizeof id, "%" PRIx64, v->id);
                 n = snprintf(out + at, size - at, "%s%s=%s", i ? "," : "",
                              own        ? name
@@ -37,8 +38,8 @@ int join_initial_cluster(const struct etcd_members *m, const char *name, const c
         return 0;
 }
 
-/* The pod's manifest names the members it found when it was made; until this member has started, the list
- * has to be the current one. */
+/* Records the member list for --initial-cluster. The list must be current until this member has started,
+ * so a manifest with an outdated list is removed. */
 static int note_cluster(struct join *j, const struct etcd_members *m, const char *url, bool started,
                         struct error *e) {
         char list[sizeof j->state.initial_cluster], path[PATH_MAX];
@@ -47,24 +48,25 @@ static int note_cluster(struct join *j, const struct etcd_members *m, const char
         if (started && *j->state.initial_cluster)
                 return 0;
         if ((r = join_initial_cluster(m, j->state.node_name, url, list, sizeof list)) < 0)
-                return error_set(e, EXIT_FAILED, "etcd has too many members for its command line");
+                return error_set(e, EXIT_FAILED, "etcd has too many members to list in --initial-cluster");
         if (*j->state.initial_cluster && strcmp(j->state.initial_cluster, list) != 0 &&
             phase_path(&j->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
-                return error_errno(e, r, NULL, "cannot replace %s", path);
+                return error_errno(e, r, NULL, "failed to replace %s", path);
         }
         memcpy(j->state.initial_cluster, list, sizeof list);
         return join_state_save(j->root, &j->state, e);
 }
 
-/* "3.6" of "3.6.8" or "v3.6.8-0"; 0: it is no such version. */
+/* Parses the major and minor version of "3.6.8" or "v3.6.8-0" as 3006. Returns 0 if the text is invalid. */
 static unsigned minor_version(const char *text) {
         unsigned major, minor;
 
         return sscanf(text + (*text == 'v'), "%3u.%3u", &major, &minor) == 2 ? major * 1000 + minor : 0;
 }
 
-/* An etcd refuses to start beside members that are all of a newer minor version. Once it is added, nobody
- * else can join. -EPROTONOSUPPORT with *e; a version that cannot be asked or read is no obstacle. */
+/* Returns -EPROTONOSUPPORT with *e if all members run a newer minor version than this machine would. Such
+ * an etcd refuses to start, and once it is added, it blocks all other joins. The check passes if a version
+ * cannot be fetched or parsed. */
 static int check_version(const struct join *j, const struct etcd_client *client, struct error *e) {
         struct static_pod_image image;
         struct etcd_version v;
@@ -74,11 +76,9 @@ static int check_version(const struct join *j, const struct etcd_client *client,
             etcd_version(client, &v, &unused) < 0 || minor_version(v.cluster) <= minor_version(image.tag))
                 return 0;
         error_set(e, EXIT_FAILED,
-                  "the cluster's etcd is %s, and this machine's would be %s (%s/etcd), which cannot join it: "
-                  "the "
-                  "master that let this machine in sent an older configuration than runs there; upgrade "
-                  "triarch "
-                  "there, then `triarch join --undo` and join here again",
+                  "the cluster runs etcd %s, but this machine would run %s (%s/etcd), which is too old to "
+                  "join. The master that enrolled this machine sent an outdated configuration. Upgrade "
+                  "triarch on that master, then run `triarch join --undo` here and join again",
                   v.server, image.tag, image.repository);
         return -EPROTONOSUPPORT;
 }
@@ -87,8 +87,8 @@ static bool has_data(const struct join *j) {
         return root_has_below(j->root, j->config->etcd_data_dir, "member");
 }
 
-/* A kubelet holds a container that has often ended back for up to five minutes, unless it is new itself. */
-static int end_back_off(const struct join *j, struct error *e) {
+/* Restarts the kubelet to clear its crash loop back-off, which can delay a container by five minutes. */
+static int clear_back_off(const struct join *j, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
@@ -97,22 +97,23 @@ static int end_back_off(const struct join *j, struct error *e) {
         return (r = unit_bus_open(&b, e)) < 0 ? r : unit_restart(b, UNIT_KUBELET, RESTART_S, e);
 }
 
-/* etcd does not start with the data of a removed member. A learner's data is a copy, and nothing is lost. */
+/* Stops the removed learner and deletes its data, because etcd does not start with the data of a removed
+ * member. A learner's data is only a copy, so nothing is lost. */
 static int drop_learner(struct join *j, struct error *e) {
         CLEANUP(reset_done) struct reset r = { 0 };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
-        puts("[etcd] this machine's learner was removed from the cluster: it begins anew");
+        puts("[etcd] this machine's learner was removed from the cluster; adding it again");
         if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
             (k = reset_manifests(&r, true, e)) < 0 || (!*j->root && (k = unit_bus_open(&b, e)) < 0))
                 return k;
         if (b)
                 reset_wait_for_pods(&r, b, true);
-        return (k = reset_etcd_data(&r, e)) < 0 ? k : end_back_off(j, e);
+        return (k = reset_etcd_data(&r, e)) < 0 ? k : clear_back_off(j, e);
 }
 
-static int back_to_add(struct join *j, struct error *e) {
+static int rewind_to_add(struct join *j, struct error *e) {
         bool later = false;
 
         for (const struct join_step *step = join_steps(j->state.role); step->word; step++)
@@ -121,7 +122,8 @@ static int back_to_add(struct join *j, struct error *e) {
         return join_state_save(j->root, &j->state, e);
 }
 
-/* The members, after a removal of this machine's learner that was announced and not carried out. */
+/* Lists the members, after completing a removal of this machine's learner that was announced but not
+ * carried out. */
 static bool list_settled(struct join_etcd *x) {
         struct learner_note note;
 
@@ -135,7 +137,8 @@ static bool list_settled(struct join_etcd *x) {
                (etcd_member_remove(&x->client, x->own->id, &x->why) == 0 && join_etcd_list(x));
 }
 
-/* An etcd without data starts only with the members as they are now. */
+/* Returns true if the stored member list is outdated. An etcd without data starts only with the current
+ * list. */
 static bool list_is_stale(const struct join_etcd *x) {
         const struct join_state *s = &x->join->state;
         size_t n = 1;
@@ -149,36 +152,36 @@ static bool list_is_stale(const struct join_etcd *x) {
 }
 
 int join_etcd_resume(struct join *j, struct error *e) {
-        char said[LOG_TAIL_SIZE];
+        char last_log[LOG_TAIL_SIZE];
         struct join_etcd x;
         int r;
 
         if (join_etcd_is_external(j) || !join_state_has(&j->state, "etcd-add"))
                 return 0;
-        if ((r = join_etcd_begin(&x, j, "for etcd's members", j->config->timeouts.etcd_call_us, e)) < 0)
+        if ((r = join_etcd_begin(&x, j, "for the etcd member list", j->config->timeouts.etcd_call_us, e)) < 0)
                 return r;
-        /* The quorum may need this machine's vote, and the next steps may be what brings it back. */
+        /* Continue anyway: the quorum may need this machine's vote, which the next steps may restore. */
         if (!list_settled(&x))
                 return 0;
         if (!x.own && join_state_has(&j->state, "etcd-promote"))
                 return error_set(e, EXIT_FAILED,
-                                 "this machine had a vote in etcd and was removed from the cluster; run "
-                                 "`triarch join --undo`, then join with a new token");
+                                 "this machine was a voting etcd member and has been removed from the "
+                                 "cluster. Run `triarch join --undo`, then join with a new token");
         if (!x.own)
-                return (r = drop_learner(j, e)) < 0 ? r : back_to_add(j, e);
-        /* An API server ends again and again beside a learner. */
+                return (r = drop_learner(j, e)) < 0 ? r : rewind_to_add(j, e);
+        /* An API server crash-loops while its etcd is a learner. */
         if (x.own->learner && root_has(j->root, tmpl_path("kube-apiserver", NULL)) &&
-            (r = end_back_off(j, e)) < 0)
+            (r = clear_back_off(j, e)) < 0)
                 return r;
         if (!x.own->learner || learner_is_called())
                 return 0;
-        log_tail_of_pod(j->root, "etcd", 0, said);
-        if (*said && (r = end_back_off(j, e)) < 0)
+        log_tail_of_pod(j->root, "etcd", 0, last_log);
+        if (*last_log && (r = clear_back_off(j, e)) < 0)
                 return r;
-        return (*x.own->name ? !has_data(j) : list_is_stale(&x)) ? back_to_add(j, e) : 0;
+        return (*x.own->name ? !has_data(j) : list_is_stale(&x)) ? rewind_to_add(j, e) : 0;
 }
 
-static void wait_in_line(struct join_etcd *x, struct learner_watch *watch) {
+static void wait_for_slot(struct join_etcd *x, struct learner_watch *watch) {
         for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
                 if (m->learner) {
                         if (learner_watch(watch, &x->client, &x->members, m, &x->why))
@@ -187,7 +190,8 @@ static void wait_in_line(struct join_etcd *x, struct learner_watch *watch) {
                 }
 }
 
-/* 1: this machine is a member; 0: not yet, x->why says why; negative with *e: for good. */
+/* Returns 1 if this machine is a member, 0 with x->why if not yet, or a negative value with *e on a
+ * permanent failure. */
 static int try_add(struct join_etcd *x, struct learner_watch *watch, struct error *e) {
         struct join *j = x->join;
         struct etcd_members with;
@@ -195,13 +199,14 @@ static int try_add(struct join_etcd *x, struct learner_watch *watch, struct erro
         int r;
 
         if (!list_settled(x)) {
-                watch->id = 0; /* no learner is to blame for such a time */
+                watch->id = 0; /* do not count this time against the other learner */
                 return 0;
         }
         if ((r = join_mark(j->root, JOIN_MEMBER, e)) < 0)
                 return r;
         if (x->own && *x->own->name && !has_data(j)) {
-                clean_line(stdout, "[etcd] the member %s at %s lost its data: removing it to add it anew",
+                clean_line(stdout,
+                           "[etcd] member %s at %s has lost its data; removing it and adding it again",
                            x->own->name, x->peer_url);
                 if ((r = etcd_member_remove(&x->client, x->own->id, &x->why)) < 0 && r != -ENOENT)
                         return 0;
@@ -212,15 +217,16 @@ static int try_add(struct join_etcd *x, struct learner_watch *watch, struct erro
         if ((r = check_version(j, &x->client, e)) < 0)
                 return r;
         if ((r = etcd_member_add_learner(&x->client, x->peer_url, &id, &with, &x->why)) == 0) {
-                printf("[etcd] added %s as a learner, id %" PRIx64 "\n", x->peer_url, id);
+                printf("[etcd] added %s as a learner with ID %" PRIx64 "\n", x->peer_url, id);
                 fflush(stdout);
                 x->members = with;
                 return 1;
         }
-        /* While a voter is away etcd adds nobody, and the place would be of no use. */
+        /* Compete for the slot only on this error. While a voter is down, etcd adds no member, so freeing
+         * the slot would not help. */
         if (r == -EAGAIN && strstr(x->why.message, "too many learner"))
-                wait_in_line(x, watch);
-        return 0; /* -EEXIST: the next list shows it */
+                wait_for_slot(x, watch);
+        return 0; /* after -EEXIST, the next list contains the member */
 }
 
 int join_etcd_add(struct join *j, struct error *e) {
@@ -233,12 +239,12 @@ int join_etcd_add(struct join *j, struct error *e) {
 
         if (join_etcd_is_external(j))
                 return *j->root ? 0 : preflight_run_external_etcd(&j->ctx, e);
-        if ((r = join_etcd_begin(&x, j, "to become a learner of etcd",
+        if ((r = join_etcd_begin(&x, j, "to be added to etcd as a learner",
                                  watch.patience_us + t->control_plane_us, e)) < 0)
                 return r;
         (void)learner_peer_files(j->root, j->config->cert_dir, &watch.peer); /* shorter than x.files */
         while ((r = try_add(&x, &watch, e)) == 0 && (r = join_etcd_pause(&x, e)) == 0)
                 if (watch.id)
-                        wait_pause(IN_LINE_MS); /* each refusal is an entry in etcd's log */
+                        wait_pause(SLOT_PAUSE_MS); /* each refusal adds an entry to etcd's log */
         return r < 0 ? r : note_cluster(j, &x.members, x.peer_url, x.own && *x.own->name, e);
 }

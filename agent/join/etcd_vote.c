@@ -1,4 +1,4 @@
-/* From a learner of etcd to a voter that serves. */
+/* The steps that take this machine's etcd from a learner to a voter that serves clients. */
 #include "agent/base/monotonic.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/join/etcd.h"
@@ -6,42 +6,43 @@
 #include "agent/members/masters.h"
 #include <errno.h>
 
-enum { SERVE_TIMEOUT_MS = 1500, LOOK_US = 3000000 };
+enum { SERVE_TIMEOUT_MS = 1500, PROBE_INTERVAL_US = 3000000 };
 
-/* What was last seen of this machine's learner. */
-struct sight {
+/* The result of the last probe of this machine's learner. */
+struct probe_state {
         int64_t at_us;
-        uint64_t data_bytes, behind; /* the best so far */
+        uint64_t data_bytes, behind; /* best values so far */
         char cause[LEARNER_CAUSE_SIZE];
-        bool starting, well;
+        bool starting, caught_up;
 };
 
-/* Now and then: a join that goes well is over before the first look. Errors as learner_tell(). */
-static int look(struct join_etcd *x, struct sight *s) {
+/* Probes the learner at intervals; a normal join finishes before the first probe. Returns the errors of
+ * learner_tell(). */
+static int probe(struct join_etcd *x, struct probe_state *s) {
         struct learner_facts f;
         struct error unused;
-        bool nearer = false, was_starting = s->starting;
+        bool progressed = false, was_starting = s->starting;
 
-        if (monotonic_us() - s->at_us < LOOK_US && !wait_is_over(&x->waiting))
+        if (monotonic_us() - s->at_us < PROBE_INTERVAL_US && !wait_is_over(&x->waiting))
                 return 0;
         learner_probe(x->join->root, x->join->config, &x->client, &x->members, x->own, &f);
         s->at_us = monotonic_us();
-        s->well = f.called && f.behind == 0;
+        s->caught_up = f.called && f.behind == 0;
         s->starting = f.listens && !f.answers;
-        if (!s->starting || was_starting || !*s->cause) /* one that ends again and again starts, too */
+        if (!s->starting || was_starting || !*s->cause) /* a crash loop also looks like starting */
                 learner_cause(&f, s->cause);
         if (f.called && (f.behind == LEARNER_SILENT ? f.data_bytes > s->data_bytes : f.behind < s->behind)) {
                 s->data_bytes = f.data_bytes;
                 s->behind = f.behind < s->behind ? f.behind : s->behind;
-                nearer = true;
+                progressed = true;
                 join_etcd_moved(x);
         }
-        return learner_tell(&x->client, x->own, s->cause, nearer, &unused);
+        return learner_tell(&x->client, x->own, s->cause, progressed, &unused);
 }
 
-/* Until `try` says 0 of this machine's member, which is then x->own. */
+/* Polls until `try` returns 0 for this machine's member, which is x->own. */
 static int until(struct join_etcd *x, int (*try)(struct join_etcd *x), struct error *e) {
-        struct sight s = { .at_us = monotonic_us(), .behind = LEARNER_SILENT };
+        struct probe_state s = { .at_us = monotonic_us(), .behind = LEARNER_SILENT };
         int r;
 
         do {
@@ -49,20 +50,22 @@ static int until(struct join_etcd *x, int (*try)(struct join_etcd *x), struct er
                         continue;
                 if ((r = x->own ? try(x) : -ECANCELED) == 0)
                         return 0;
-                if (r == -ECANCELED || look(x, &s) == -ECANCELED)
+                if (r == -ECANCELED || probe(x, &s) == -ECANCELED)
                         return error_file(e, -ECANCELED, NULL,
-                                          "this machine's learner was removed from etcd, by a machine that "
-                                          "waited for its place or by a person%s%s; `triarch join` again "
-                                          "adds it anew, `triarch join --undo` takes the join back",
+                                          "this machine's learner was removed from etcd, either by another "
+                                          "joining machine or by an operator%s%s. Run `triarch join` to add "
+                                          "it again, or `triarch join --undo` to undo the join",
                                           *s.cause ? ". It had not caught up: " : "", s.cause);
-                if (*s.cause && !s.well)
+                if (*s.cause && !s.caught_up)
                         error_set(&x->why, EXIT_FAILED, "%s", s.cause);
         } while ((r = join_etcd_pause(x, e)) == 0);
         return r;
 }
 
 static int has_started(struct join_etcd *x) {
-        return *x->own->name ? 0 : error_set(&x->why, EXIT_FAILED, "the others have not heard of it yet");
+        return *x->own->name
+                       ? 0
+                       : error_set(&x->why, EXIT_FAILED, "the other members have not seen it start yet");
 }
 
 int join_etcd_started(struct join *j, struct error *e) {
@@ -73,8 +76,8 @@ int join_etcd_started(struct join *j, struct error *e) {
         return r < 0 || join_etcd_is_external(j) ? r : until(&x, has_started, e);
 }
 
-/* In place of a membership, beside an etcd that has the members that it has. */
-static int enlist(struct join *j, struct error *e) {
+/* Registers this master in an external etcd, instead of adding a member. */
+static int register_external(struct join *j, struct error *e) {
         struct join_etcd x;
         int r = join_etcd_begin(&x, j, "for the external etcd", j->config->timeouts.etcd_call_us, e);
 
@@ -85,7 +88,8 @@ static int enlist(struct join *j, struct error *e) {
                         return r;
                 r = masters_enlist(j->config, &x.client, &x.why);
                 if (r > 0)
-                        printf("[etcd] enlisted as a master in the external etcd at %s\n", x.client.endpoint);
+                        printf("[etcd] registered this master in the external etcd at %s\n",
+                               x.client.endpoint);
                 if (r >= 0)
                         return 0;
                 if (r != -EAGAIN) {
@@ -96,22 +100,24 @@ static int enlist(struct join *j, struct error *e) {
         return r;
 }
 
-/* etcd would promote a learner that has caught up and then ended, and a cluster of one would lose its quorum.
- * It would also promote one that nobody can call, which can never be sent a snapshot. */
+/* Promotes the learner if it responds and is reachable. etcd alone would promote a learner that caught up
+ * and then crashed, which makes a single-member cluster lose its quorum. It would also promote an
+ * unreachable learner, which can never receive a snapshot. */
 static int promote(struct join_etcd *x) {
         int r;
 
         if (x->own->learner) {
                 if (learner_behind(&x->client, x->own) == LEARNER_SILENT)
-                        return error_set(&x->why, EXIT_FAILED, "it does not answer its clients yet");
+                        return error_set(&x->why, EXIT_FAILED, "the learner does not respond to clients yet");
                 if (!learner_is_called())
-                        return error_set(&x->why, EXIT_FAILED, "the others have not connected to it yet");
+                        return error_set(&x->why, EXIT_FAILED,
+                                         "the other members have not connected to the learner yet");
                 if ((r = learner_promote(&x->client, x->own, &x->why)) < 0)
                         return r;
-                puts("[etcd] this machine is a voting member now");
+                puts("[etcd] this machine is now a voting member");
                 fflush(stdout);
         }
-        (void)learner_note_delete(&x->client, x->peer_url, &x->why); /* nobody reads a voter's */
+        (void)learner_note_delete(&x->client, x->peer_url, &x->why); /* a voter's note is never read */
         return 0;
 }
 
@@ -120,26 +126,27 @@ int join_etcd_promote(struct join *j, struct error *e) {
         int r;
 
         if (join_etcd_is_external(j))
-                return enlist(j, e);
-        r = join_etcd_begin(&x, j, "for etcd to make this machine a voting member",
+                return register_external(j, e);
+        r = join_etcd_begin(&x, j, "for etcd to promote this machine to a voting member",
                             j->config->timeouts.etcd_call_us, e);
         return r < 0 ? r : until(&x, promote, e);
 }
 
-/* A voting member need not serve: etcd first publishes its name through raft, and hears nothing of it when
- * the snapshot that it got holds that already; it tries again after 5 s and two election time-outs. etcd 3.6
- * compacts its log after a hundred entries, so every joining member gets a snapshot. Its port is open
- * meanwhile, so only an answer tells. */
+/* A voting member may not serve yet. etcd first publishes its name through raft, and misses the
+ * confirmation if the snapshot that it received already contains the entry. It then retries after 5 s plus
+ * two election timeouts. etcd 3.6 compacts its log after a hundred entries, so every joining member
+ * receives a snapshot. The port is already open during this time, so only a successful request shows that
+ * it serves. */
 int join_etcd_serves(struct join *j, struct error *e) {
         struct join_etcd x;
-        int r = join_etcd_begin(&x, j, "for this machine's etcd to serve",
+        int r = join_etcd_begin(&x, j, "for this machine's etcd to serve clients",
                                 j->config->timeouts.control_plane_us, e);
 
         if (r < 0 || join_etcd_is_external(j))
                 return r;
         x.client = etcd_client_with(&x.files, x.client_url, SERVE_TIMEOUT_MS);
         while (r == 0 && etcd_member_list(&x.client, &x.members, &x.why) < 0) {
-                error_set(&x.why, EXIT_FAILED, "it votes, but does not answer its clients yet");
+                error_set(&x.why, EXIT_FAILED, "it is a voting member, but does not respond to clients yet");
                 r = join_etcd_pause(&x, e);
         }
         return r;

@@ -1,4 +1,4 @@
-/* What a machine had before its join, in the places that reset clears. */
+/* The record of what existed on a machine before its join, in the locations that reset clears. */
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/unit.h"
@@ -6,7 +6,7 @@
 #include "pki/kubelet.h"
 #include <glob.h>
 
-/* The file or directory, and what is directly in it. */
+/* Lists a file, or a directory and its direct entries. */
 static void list(FILE *out, const char *root, const char *dir, const char *below) {
         char path[PATH_MAX], pattern[PATH_MAX];
         glob_t g = { 0 };

@@ -11,7 +11,7 @@
 #include "agent/runtime/run.h"
 #include <errno.h>
 
-#define JOIN_FIRST "first-start" /* the runtime's socket, as long as the pod may be there */
+#define JOIN_FIRST "first-start" /* holds the runtime's socket while the pod may exist */
 
 enum { PAUSE_MS = 20, ASK_MS = 1000, STALL_US = 5000000 };
 
@@ -19,8 +19,8 @@ struct first {
         struct join_etcd etcd;
         struct static_pod pod;
         struct cri *cri;
-        char metrics[METRICS_URL_SIZE]; /* the only port that answers before etcd serves */
-        uint64_t goal;                  /* an index of the log at which this machine is a member */
+        char metrics[METRICS_URL_SIZE]; /* the only port that responds before etcd serves */
+        uint64_t goal;                  /* a raft index at which this machine is a member */
 };
 
 static void first_done(struct first *f) {
@@ -28,7 +28,7 @@ static void first_done(struct first *f) {
         cri_free(f->cri);
 }
 
-/* Such a kubelet may have begun with the manifest already. */
+/* Returns true if the kubelet is configured, and so may already have started the pod from the manifest. */
 static bool kubelet_can_run(const struct join *j) {
         return root_has(j->root, tmpl_path("kubelet-config", NULL));
 }
@@ -37,13 +37,13 @@ static int read_pod(struct first *f, const struct join *j, struct error *why) {
         const char *urls, *lacks;
 
         if (static_pod_load(j->root, "etcd", &f->pod, why) < 0)
-                return error_set(why, EXIT_FAILED, "its manifest cannot be read");
+                return error_set(why, EXIT_FAILED, "failed to read the etcd manifest");
         if ((lacks = run_missing(&f->pod)))
-                return error_set(why, EXIT_FAILED, "its pod has a value of \"%s\" that needs a kubelet",
-                                 lacks);
+                return error_set(why, EXIT_FAILED,
+                                 "the etcd pod has a value for \"%s\" that requires a kubelet", lacks);
         if ((urls = static_pod_flag(&f->pod, "listen-metrics-urls")))
                 config_metrics_url(j->config, urls, f->metrics);
-        return *f->metrics ? 0 : error_set(why, EXIT_FAILED, "it has no plain port for metrics");
+        return *f->metrics ? 0 : error_set(why, EXIT_FAILED, "etcd has no plain HTTP metrics port");
 }
 
 static int find_image(struct first *f, const struct join *j, struct error *why) {
@@ -53,23 +53,23 @@ static int find_image(struct first *f, const struct join *j, struct error *why) 
 
         if (r == 0 && name && name->value)
                 r = cri_image_status(f->cri, name->value, &image, why);
-        return r == 0 ? error_set(why, EXIT_FAILED, "its image is not here yet") : r;
+        return r == 0 ? error_set(why, EXIT_FAILED, "the etcd image has not been pulled yet") : r;
 }
 
 static int find_goal(struct first *f, struct join *j, struct error *why) {
         struct etcd_status voter;
-        int r = join_etcd_begin(&f->etcd, j, "for etcd's members", STALL_US, why);
+        int r = join_etcd_begin(&f->etcd, j, "for the etcd member list", STALL_US, why);
 
         while (r == 0 && !(join_etcd_list(&f->etcd) && f->etcd.own))
                 r = join_etcd_pause(&f->etcd, why);
         if (r < 0 || !f->etcd.own->learner)
-                return error_set(why, EXIT_FAILED, "no voter lists it as a learner");
+                return error_set(why, EXIT_FAILED, "no voter lists this machine as a learner");
         if ((r = etcd_status(&f->etcd.client, &voter, why)) == 0)
                 f->goal = voter.committed;
         return r;
 }
 
-/* One that a killed join has left goes on. */
+/* Starts the pod, or reuses a running pod from an interrupted join. */
 static int start(struct first *f, const struct join *j, struct error *why) {
         const char *socket = j->config->cri_socket;
         int r = run_is_running(f->cri, why);
@@ -93,7 +93,8 @@ static bool has_data(const struct first *f) {
                etcd_gauge(text, size, "etcd_server_proposals_applied_total ", &applied) && applied >= f->goal;
 }
 
-/* A large snapshot takes its time. A machine that waits for the learner's place is told so. */
+/* Returns true if the data is still growing, because a large snapshot takes time. The progress is also
+ * published for any machine that waits for the learner slot. */
 static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
         struct learner_facts facts;
         struct error unused;
@@ -102,9 +103,10 @@ static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
         if (!facts.called || facts.data_bytes == *bytes)
                 return false;
         *bytes = facts.data_bytes;
-        printf("[etcd] %llu MiB so far\n", (unsigned long long)(*bytes >> 20));
+        printf("[etcd] received %llu MiB so far\n", (unsigned long long)(*bytes >> 20));
         fflush(stdout);
-        return learner_tell(&x->client, x->own, "it gets the data", true, &unused) != -ECANCELED;
+        return learner_tell(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
+               -ECANCELED;
 }
 
 static int fetch(struct first *f, struct error *why) {
@@ -120,10 +122,10 @@ static int fetch(struct first *f, struct error *why) {
                         if (has_data(f))
                                 return 0;
                         if (run_is_running(f->cri, why) == 0)
-                                return error_set(why, EXIT_FAILED, "it has ended");
+                                return error_set(why, EXIT_FAILED, "etcd has exited");
                 }
         } while (!wait_is_over(&whole) && data_grows(&f->etcd, &bytes));
-        return error_set(why, EXIT_FAILED, "the data does not come");
+        return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
 }
 
 int join_first_end(const char *root, struct error *e) {
@@ -156,6 +158,7 @@ int join_first_start(struct join *j, struct error *e) {
         bool fetched = !*j->root && !join_etcd_is_external(j) && !kubelet_can_run(j) && get_data(j);
         int r = join_first_end(j->root, e);
 
-        /* This etcd will vote before an API server asks it: the kubelet may start all pods together. */
+        /* This etcd will be a voter before an API server queries it, so the kubelet may start all pods
+         * together. */
         return r < 0 || !fetched ? r : phase_control_plane(&j->ctx, "all", e);
 }

@@ -1,5 +1,5 @@
-/* A master that joins, and the proven generation. That comes from etcd: the bundle has a fixed list of
- * entries, which masters of older releases share. */
+/* Access to the current generation for a joining master. The generation is read from etcd, because the
+ * bundle has a fixed list of entries that masters of older releases share. */
 #include "agent/clients/etcd_own.h"
 #include "agent/generation/record.h"
 #include "agent/join/etcd.h"
@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-static int ask(struct join *j, struct declared *ret, struct error *e) {
+static int load_declared(struct join *j, struct declared *ret, struct error *e) {
         struct join_etcd x;
         int r = join_etcd_begin(&x, j, "for the cluster's generation", j->config->timeouts.etcd_call_us, e);
 
@@ -25,9 +25,9 @@ static int ask(struct join *j, struct declared *ret, struct error *e) {
         return r;
 }
 
-/* Enrolment has written that file, and has compared the clocks. A time that is still to come was a wrong
- * clock's. */
-static bool came_since_enrolment(const json_t *generation) {
+/* Returns true if the generation is newer than JOIN_CONFIG. Enrollment wrote that file and compared the
+ * clocks. A timestamp in the future came from a wrong clock, and is ignored. */
+static bool changed_since_enrollment(const json_t *generation) {
         json_int_t at = json_integer_value(json_object_get(generation, "at"));
         struct stat st;
 
@@ -35,7 +35,8 @@ static bool came_since_enrolment(const json_t *generation) {
                at > st.st_mtime && at <= time(NULL);
 }
 
-/* A change sees a joiner only once it is a member of etcd, and images may take long. */
+/* A rollout sees a joining master only once it is an etcd member, and pulling images before that can take
+ * long. */
 int join_check_generation(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *proven = NULL;
         CLEANUP(declared_done) struct declared d = { 0 };
@@ -44,17 +45,17 @@ int join_check_generation(struct join *j, struct error *e) {
 
         if (*j->root)
                 return 0;
-        if ((r = ask(j, &d, e)) < 0 || !d.proven || (r = generation_config(d.proven, c, &proven, e)) < 0)
+        if ((r = load_declared(j, &d, e)) < 0 || !d.proven ||
+            (r = generation_config(d.proven, c, &proven, e)) < 0)
                 return r;
-        if (!declared_wanted(&d) && !came_since_enrolment(d.proven) &&
+        if (!declared_wanted(&d) && !changed_since_enrollment(d.proven) &&
             live_config_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(proven) ||
              config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))
                 return 0;
         error_set(e, EXIT_FAILED,
-                  "the cluster's configuration has changed since this machine was let in, or is changing "
-                  "now; run "
-                  "`triarch reset` here, and join anew");
+                  "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
+                  "progress. Run `triarch reset` here, then join again");
         return -ESTALE;
 }
 
@@ -67,11 +68,11 @@ int join_patches(struct join *j, struct error *e) {
 
         if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
-        if ((r = ask(j, &d, e)) < 0 || !generation_patches_dir(generation_patches(d.proven), dir))
+        if ((r = load_declared(j, &d, e)) < 0 || !generation_patches_dir(generation_patches(d.proven), dir))
                 return r;
         if ((r = generation_patches_write(generation_patches(d.proven), dir, e)) < 0)
                 return r;
-        printf("[join] the patches of generation %lld are in %s\n", (long long)generation_number(d.proven),
+        printf("[join] stored the patches of generation %lld in %s\n", (long long)generation_number(d.proven),
                dir);
         if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
                 return error_memory(e);

@@ -8,7 +8,7 @@
 #include <openssl/crypto.h>
 
 #define STATE "state.json"
-#define DONE  "done" /* a word in each line: beside STATE, whose fields are fixed */
+#define DONE  "done" /* one word per line; separate because STATE's fields are fixed */
 enum { FILE_MAX = 256 * 1024, STEPS_MAX = 32, JOURNAL_VERSION = 2 };
 
 static int fail(struct error *e, int r, const char *name, const char *what) {
@@ -41,7 +41,7 @@ int join_file_put(const char *root, const char *name, const void *data, size_t s
 
         if ((r = make_dirs(root)) == 0 && (r = path_of(path, root, name)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, data, size, 0);
-        return r < 0 ? fail(e, r, name, "cannot write the join journal") : 0;
+        return r < 0 ? fail(e, r, name, "failed to write the join journal") : 0;
 }
 
 int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size, struct error *e) {
@@ -50,7 +50,7 @@ int join_file_get(const char *root, const char *name, char **ret, size_t *ret_si
 
         if (r == 0)
                 r = file_read(path, FILE_MAX, ret, ret_size);
-        return r < 0 && r != -ENOENT ? fail(e, r, name, "cannot read the join journal") : r;
+        return r < 0 && r != -ENOENT ? fail(e, r, name, "failed to read the join journal") : r;
 }
 
 int join_file_remove(const char *root, const char *name, struct error *e) {
@@ -59,7 +59,7 @@ int join_file_remove(const char *root, const char *name, struct error *e) {
 
         if (r == 0)
                 r = file_remove(path);
-        return r < 0 ? fail(e, r, name, "cannot remove from the join journal") : 0;
+        return r < 0 ? fail(e, r, name, "failed to remove the file from the join journal") : 0;
 }
 
 bool join_has(const char *root, const char *name) {
@@ -70,7 +70,7 @@ int join_mark(const char *root, const char *name, struct error *e) {
         return join_has(root, name) ? 0 : join_file_put(root, name, "", 0, e);
 }
 
-/* Release 0.1.0 writes neither file, and asks after that step. */
+/* Older releases write neither JOIN_MEMBER nor JOIN_FOUND, and add the member after the step kubeconfig. */
 bool join_may_be_member(const char *root, const struct join_state *s) {
         return join_has(root, JOIN_MEMBER) || *s->initial_cluster ||
                (!join_has(root, JOIN_FOUND) && join_state_has(s, "kubeconfig"));
@@ -80,7 +80,7 @@ bool join_base_exists(const char *root) {
         return root_has(root, TRIARCH_STATE_DIR);
 }
 
-/* STATE goes first: without it the rest means nothing. */
+/* STATE is removed first, because the other files are ignored without it. */
 void join_journal_remove(const char *root, bool base_too) {
         const struct dirent *entry;
         char path[PATH_MAX];
@@ -115,7 +115,7 @@ void join_state_drop(struct join_state *s, const char *word) {
                         memmove(s->done[i], s->done[--s->n_done], JOIN_WORD_SIZE);
 }
 
-/* What "step" of STATE counts. These lists never change. */
+/* Returns the steps that the field "step" of STATE counts. These lists must never change. */
 static const char *const *numbered(enum enroll_role role) {
         static const char *const master[] = {
                 "enrol",   "host",          "runtime",       "images",        "shared-pki",
@@ -139,8 +139,8 @@ bool join_word_has_number(enum enroll_role role, const char *word) {
         return false;
 }
 
-/* Up to the first that is not done. The last one counts only with the end: who reads the number has to run a
- * step to finish. */
+/* Counts the steps before the first incomplete one. The last step counts only when the join has finished,
+ * because a release that reads the number must run at least one step to finish. */
 static int number_of(const struct join_state *s) {
         const char *const *words = numbered(s->role);
         int n = 0;
@@ -159,8 +159,8 @@ static int words_save(const char *root, const struct join_state *s, struct error
         return join_file_put(root, DONE, text, at, e);
 }
 
-/* Beside those of the number, which is ahead when the power was cut between the two files, or when a release
- * without words went on. */
+/* Adds the stored words to those that the step number implies. The number is ahead after a power loss
+ * between writing the two files, or if an older release without words continued the join. */
 static int words_load(const char *root, struct join_state *s, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char *rest;
@@ -182,7 +182,7 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
 
         for (size_t i = 0; i < s->n_endpoints; i++)
                 if (json_array_append_new(endpoints, json_string(s->endpoints[i])) < 0)
-                        return fail(e, -ENOMEM, STATE, "cannot write the join journal");
+                        return fail(e, -ENOMEM, STATE, "failed to write the join journal");
         hex_encode(s->key, sizeof s->key, key);
         o = json_pack("{s:i, s:s, s:i, s:b, s:s, s:s, s:s, s:i, s:O, s:s, s:s}", "version", JOURNAL_VERSION,
                       "role", enroll_role_name(s->role), "step", number_of(s), "finished", s->finished,
@@ -192,7 +192,7 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
         OPENSSL_cleanse(key, sizeof key);
         text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
         if (!text)
-                return fail(e, -ENOMEM, STATE, "cannot write the join journal");
+                return fail(e, -ENOMEM, STATE, "failed to write the join journal");
         r = join_file_put(root, STATE, text, strlen(text), e);
         secret_free(text);
         return r < 0 ? r : words_save(root, s, e);
@@ -259,6 +259,8 @@ int join_state_load(const char *root, struct join_state *ret, struct error *e) {
         r = state_from_text(text, size, ret);
         secret_free(text);
         if (r < 0)
-                return fail(e, r, STATE, "not a join journal of this version; `triarch reset` starts over");
+                return fail(e, r, STATE,
+                            "failed to parse the join journal, which is corrupt or from another version (run "
+                            "`triarch reset` to start over)");
         return *ret->cluster_id ? words_load(root, ret, e) : 0;
 }

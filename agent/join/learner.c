@@ -12,7 +12,7 @@
 enum {
         KEY_SIZE = 300,
         ASK_MS = 2000,
-        ANNOUNCED_MS = 3000, /* a promotion begins so soon after its announcement, or not at all */
+        ANNOUNCED_MS = 3000, /* maximum delay between announcing and starting a promotion */
         PROMOTE_MS = 9000,
         PROMOTION_OVER_MS = ANNOUNCED_MS + PROMOTE_MS + 3000,
 };
@@ -43,7 +43,7 @@ int learner_note_get(const struct etcd_client *c, const struct etcd_member *m, s
         return 0;
 }
 
-/* -EAGAIN also when it has changed since it was read. */
+/* Stores the note. Also returns -EAGAIN if the note has changed since it was read. */
 static int note_put(const struct etcd_client *c, const struct etcd_member *m, struct learner_note *n,
                     struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
@@ -51,13 +51,13 @@ static int note_put(const struct etcd_client *c, const struct etcd_member *m, st
         char key[KEY_SIZE];
         int r;
 
-        clean_blank(n->cause); /* it may be cut within a character */
+        clean_blank(n->cause); /* it may be truncated inside a character */
         o = json_pack("{s:s, s:b, s:I, s:s, s:s}", "member", n->member, "promoting", n->promoting, "progress",
                       (json_int_t)n->progress, "cause", n->cause, "removedBy", n->removed_by);
         if (!o || !(text = json_dumps(o, JSON_COMPACT)))
                 return error_memory(e);
         r = etcd_put_if(c, key_of(m->peer_url, key), n->revision, text, strlen(text), e);
-        return r == 0  ? error_file(e, -EAGAIN, NULL, "another machine has just changed %s", key)
+        return r == 0  ? error_file(e, -EAGAIN, NULL, "another machine changed %s concurrently", key)
                : r < 0 ? r
                        : 0;
 }
@@ -74,7 +74,8 @@ static int own_note(const struct etcd_client *c, const struct etcd_member *own, 
 
         return r < 0 || !*ret->removed_by
                        ? r
-                       : error_file(e, -ECANCELED, NULL, "%s takes its place", ret->removed_by);
+                       : error_file(e, -ECANCELED, NULL, "%s is removing this learner in order to join",
+                                    ret->removed_by);
 }
 
 int learner_tell(const struct etcd_client *c, const struct etcd_member *own, const char *cause, bool progress,
@@ -110,7 +111,7 @@ int learner_promote(const struct etcd_client *c, const struct etcd_member *own, 
         if (r < 0)
                 return r;
         if (wait_is_over(&fresh))
-                return error_file(e, -EAGAIN, NULL, "etcd at %s answers too slowly", c->endpoint);
+                return error_file(e, -EAGAIN, NULL, "etcd at %s responds too slowly", c->endpoint);
         return etcd_member_promote(&bounded, own->id, e);
 }
 
@@ -133,7 +134,7 @@ uint64_t learner_behind(const struct etcd_client *voter, const struct etcd_membe
         return ahead.committed > own.applied ? ahead.committed - own.applied : 0;
 }
 
-/* The voters' sum of a series about their snapshots to the member `id`. */
+/* Sums, over all voters, a metric about their snapshot transfers to the member `id`. */
 static double snapshots(const struct etcd_client *c, const struct etcd_members *members, uint64_t id,
                         const char *what) {
         char series[128];
@@ -155,7 +156,8 @@ static double snapshots(const struct etcd_client *c, const struct etcd_members *
         return sum;
 }
 
-/* A learner serves no clients until it has its first snapshot, and its join may be dead. The sender knows. */
+/* Returns true if a snapshot is being sent to the learner. This asks the senders, because a learner serves
+ * no clients before its first snapshot, and its join may have been killed. */
 static bool receives_snapshot(const struct learner_watch *w, const struct etcd_client *c,
                               const struct etcd_members *members, const struct etcd_member *m) {
         struct etcd_client peer = etcd_client_with(&w->peer, m->peer_url, c->timeout_ms);
@@ -167,18 +169,18 @@ static bool receives_snapshot(const struct learner_watch *w, const struct etcd_c
                etcd_version(&peer, &version, &unused) == 0;
 }
 
-static bool came_nearer(struct learner_watch *w, uint64_t id, uint64_t behind, int64_t progress) {
-        bool nearer = w->id != id || behind < w->behind;
+static bool made_progress(struct learner_watch *w, uint64_t id, uint64_t behind, int64_t progress) {
+        bool progressed = w->id != id || behind < w->behind;
 
-        if (nearer)
+        if (progressed)
                 w->behind = behind;
-        nearer |= progress != w->progress;
+        progressed |= progress != w->progress;
         w->id = id;
         w->progress = progress;
-        return nearer;
+        return progressed;
 }
 
-/* 1: it is one; 0: it votes, or is gone. */
+/* Returns 1 if the member is a learner, or 0 if it is a voter or was removed. */
 static int is_learner(const struct etcd_client *c, uint64_t id, struct error *e) {
         struct etcd_members now;
         int r = etcd_member_list(c, &now, e);
@@ -189,17 +191,17 @@ static int is_learner(const struct etcd_client *c, uint64_t id, struct error *e)
         return r;
 }
 
-/* 1: removed; 0: it is no learner any more. */
+/* Removes the learner. Returns 1 if it was removed, or 0 if it is no longer a learner. */
 static int evict(const char *by, const struct etcd_client *c, const struct etcd_member *m,
                  struct learner_note *n, struct error *e) {
-        int r = is_learner(c, m->id, e); /* or the note that was read may be its successor's */
+        int r = is_learner(c, m->id, e); /* otherwise the note may be its successor's */
 
         snprintf(n->removed_by, sizeof n->removed_by, "%s", by);
         if (r <= 0 || (r = note_put(c, m, n, e)) < 0)
                 return r;
         if (n->promoting) {
                 clean_line(stdout,
-                           "[etcd] the learner %s has asked for its vote: waiting %d s whether it gets it",
+                           "[etcd] learner %s has requested promotion; waiting up to %d s for the result",
                            m->peer_url, PROMOTION_OVER_MS / 1000);
                 fflush(stdout);
                 for (struct waiting w = wait_begin(PROMOTION_OVER_MS * UINT64_C(1000), 500);
@@ -211,12 +213,14 @@ static int evict(const char *by, const struct etcd_client *c, const struct etcd_
         return 1;
 }
 
-static const char *how_it_is(const struct etcd_member *m, const struct learner_note *n, uint64_t behind) {
+static const char *describe_learner(const struct etcd_member *m, const struct learner_note *n,
+                                    uint64_t behind) {
         if (*n->cause)
                 return n->cause;
         if (!*m->name)
                 return "its etcd has not started";
-        return behind == LEARNER_SILENT ? "its etcd does not answer" : "its etcd runs, and has no vote yet";
+        return behind == LEARNER_SILENT ? "its etcd does not respond"
+                                        : "its etcd is running, but has not been promoted yet";
 }
 
 bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const struct etcd_members *members,
@@ -229,10 +233,10 @@ bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const s
         if (learner_note_get(c, m, &n, why) < 0)
                 return false;
         error_set(why, EXIT_FAILED,
-                  "%s is a learner, and etcd has one at a time; it is removed after %d s without progress. "
-                  "On that machine: %s",
-                  m->peer_url, patience_s, how_it_is(m, &n, behind));
-        if (came_nearer(w, m->id, behind, n.progress) || (over && receives_snapshot(w, c, members, m))) {
+                  "%s is already a learner, and etcd allows only one at a time. It will be removed after %d "
+                  "s without progress. On that machine: %s",
+                  m->peer_url, patience_s, describe_learner(m, &n, behind));
+        if (made_progress(w, m->id, behind, n.progress) || (over && receives_snapshot(w, c, members, m))) {
                 w->failures = snapshots(c, members, m->id, "failures");
                 w->moved_us = monotonic_us();
                 return true;
@@ -240,9 +244,9 @@ bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const s
         if (!over || evict(w->name, c, m, &n, why) <= 0)
                 return false;
         clean_line(stdout,
-                   "[etcd] removed the learner %s, which made no progress for %d s; `triarch join` there "
-                   "begins anew. On that machine: %s",
-                   m->peer_url, patience_s, how_it_is(m, &n, behind));
+                   "[etcd] removed learner %s, which made no progress for %d s; run `triarch join` there to "
+                   "add it again. On that machine: %s",
+                   m->peer_url, patience_s, describe_learner(m, &n, behind));
         fflush(stdout);
         return true;
 }

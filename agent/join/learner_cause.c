@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-enum { PROBE_MS = 2000, MIB = 1 << 20, WAL_BYTES = 64 * MIB /* which etcd takes at once */ };
+enum { PROBE_MS = 2000, MIB = 1 << 20, WAL_BYTES = 64 * MIB /* preallocated by etcd */ };
 
-static bool has_caller(const char *table) {
+static bool has_peer_connection(const char *table) {
         FILE *f = fopen(table, "re");
         unsigned port, state;
         bool found = false;
@@ -30,10 +30,10 @@ static bool has_caller(const char *table) {
 }
 
 bool learner_is_called(void) {
-        return has_caller("/proc/net/tcp") || has_caller("/proc/net/tcp6");
+        return has_peer_connection("/proc/net/tcp") || has_peer_connection("/proc/net/tcp6");
 }
 
-static void look_at_disk(const char *root, struct learner_facts *f) {
+static void probe_disk(const char *root, struct learner_facts *f) {
         const struct dirent *entry;
         char path[PATH_MAX];
         struct statvfs fs;
@@ -62,8 +62,9 @@ static int try_connect(const char *url) {
         return fd < 0 ? fd : 0;
 }
 
-/* As one member calls another. A voter that dislikes the address in a certificate just hangs up. */
-static void look_at_peer(const struct etcd_files *files, const char *url, bool own, struct learner_facts *f) {
+/* Connects as an etcd peer would. A voter that rejects the address in a certificate just closes the
+ * connection. */
+static void probe_peer(const struct etcd_files *files, const char *url, bool own, struct learner_facts *f) {
         struct etcd_client peer = etcd_client_with(files, url, PROBE_MS);
         struct etcd_version version;
         struct error why = { 0 };
@@ -80,12 +81,12 @@ static void look_at_peer(const struct etcd_files *files, const char *url, bool o
                 f->answers = r == 0;
         }
         if (r < 0 && !own && strstr(why.message, "time"))
-                snprintf(f->unreached, sizeof f->unreached, "%.255s (connected, but no answer)", url);
+                snprintf(f->unreached, sizeof f->unreached, "%.255s (connected, but no response)", url);
         else if (r < 0 && (!own || strstr(why.message, "certificate")))
                 snprintf(f->refused, sizeof f->refused, "%.399s", why.message);
 }
 
-static void look_at_pod(const char *root, struct learner_facts *f) {
+static void probe_pod(const char *root, struct learner_facts *f) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char manifest[PATH_MAX];
         struct stat st;
@@ -113,52 +114,56 @@ void learner_probe(const char *root, const struct config *c, const struct etcd_c
         if (learner_peer_files(root, c->cert_dir, &peer) == 0)
                 for (const struct etcd_member *m = members->v; m < members->v + members->n; m++)
                         if (m == own || !m->learner)
-                                look_at_peer(&peer, m->peer_url, m == own, ret);
+                                probe_peer(&peer, m->peer_url, m == own, ret);
         ret->behind = ret->answers ? learner_behind(voter, own) : LEARNER_SILENT;
-        look_at_disk(root, ret);
-        look_at_pod(root, ret);
+        probe_disk(root, ret);
+        probe_pod(root, ret);
 }
 
-#define SAY(...) snprintf(out, LEARNER_CAUSE_SIZE, __VA_ARGS__)
+#define SET_CAUSE(...) snprintf(out, LEARNER_CAUSE_SIZE, __VA_ARGS__)
 
 static void why_not_running(const struct learner_facts *f, char out[LEARNER_CAUSE_SIZE]) {
-        const char *said = *f->kubelet_said ? f->kubelet_said : "nothing";
+        const char *last_log = *f->kubelet_said ? f->kubelet_said : "none";
 
         if (*f->kubelet && strcmp(f->kubelet, "active") != 0)
-                SAY("the kubelet does not run (%s), see `journalctl -u kubelet`; it said: %s", f->kubelet,
-                    said);
+                SET_CAUSE("the kubelet is not running (%s); see `journalctl -u kubelet`. Last log line: %s",
+                          f->kubelet, last_log);
         else if (strstr(f->etcd_said, "incompatible with") || strstr(f->etcd_said, "downgrade"))
-                SAY("the version of etcd's image does not fit the cluster's; its last words: %s",
-                    f->etcd_said);
+                SET_CAUSE("the etcd image's version is incompatible with the cluster. Last log line: %s",
+                          f->etcd_said);
         else if (*f->etcd_said)
-                SAY("etcd starts and ends, its log is in /var/log/pods; its last words: %s", f->etcd_said);
+                SET_CAUSE("etcd keeps exiting; see its log in /var/log/pods. Last log line: %s",
+                          f->etcd_said);
         else
-                SAY("the kubelet has not started etcd's pod, see `journalctl -u kubelet`; it said: %s", said);
+                SET_CAUSE("the kubelet has not started the etcd pod; see `journalctl -u kubelet`. Last log "
+                          "line: %s",
+                          last_log);
 }
 
-/* What makes etcd end comes before the fact that it ends. */
+/* The reasons why etcd exits are checked before the fact that it exits. */
 void learner_cause(const struct learner_facts *f, char out[LEARNER_CAUSE_SIZE]) {
         if (f->free_bytes < WAL_BYTES || strstr(f->etcd_said, "no space left"))
-                SAY("the disk of %.256s is full (%" PRIu64 " MiB free); make room there", f->data_dir,
-                    f->free_bytes / MIB);
+                SET_CAUSE("the disk that holds %.256s is full (%" PRIu64 " MiB free). Free up space on it",
+                          f->data_dir, f->free_bytes / MIB);
         else if (*f->refused)
-                SAY("a peer certificate is not accepted; check the dates and addresses in etcd/peer.crt, and "
-                    "the clocks: %s",
-                    f->refused);
+                SET_CAUSE("a peer certificate was rejected. Check the clocks, and the dates and addresses in "
+                          "etcd/peer.crt. The error was: %s",
+                          f->refused);
         else if (*f->unreached)
-                SAY("no connection goes out to the member %s; open that port in the firewalls between",
-                    f->unreached);
+                SET_CAUSE("cannot connect to the member %s. Open that port in the firewalls between the "
+                          "masters",
+                          f->unreached);
         else if (!f->listens)
                 why_not_running(f, out);
         else if (!f->answers)
-                SAY("etcd is starting; its last line: %s", *f->etcd_said ? f->etcd_said : "none");
+                SET_CAUSE("etcd is still starting. Last log line: %s", *f->etcd_said ? f->etcd_said : "none");
         else if (!f->called)
-                SAY("no connection comes in from the other members; open TCP port %d of the new machine in "
-                    "the firewalls between",
-                    PORT_ETCD_MEMBERS);
+                SET_CAUSE("the other members cannot connect to the learner. Open TCP port %d to the new "
+                          "machine in the firewalls between the masters",
+                          PORT_ETCD_MEMBERS);
         else if (f->behind == LEARNER_SILENT)
-                SAY("etcd is connected and receives the cluster's data: %" PRIu64 " MiB so far",
-                    f->data_bytes / MIB);
+                SET_CAUSE("etcd is connected and is receiving the cluster's data: %" PRIu64 " MiB so far",
+                          f->data_bytes / MIB);
         else
-                SAY("etcd is connected and catches up: %" PRIu64 " entries behind", f->behind);
+                SET_CAUSE("etcd is connected and is catching up: %" PRIu64 " entries behind", f->behind);
 }

@@ -9,17 +9,18 @@
 
 enum { LIMIT_S = 120, PAUSE_MS = 300 };
 
-static void say(void *userdata, const char *text) {
+static void print_progress(void *userdata, const char *text) {
         (void)userdata;
         clean_line(stdout, "[vip] %s", text);
         fflush(stdout);
 }
 
-/* Who is asked: this machine's own etcd (NULL), or, while that does not serve yet, the others in turn. */
-static const char *ask_whom(const struct join *j, bool others, unsigned turn) {
+/* Selects the etcd endpoint: NULL for the local etcd or, while that does not serve yet, the other members
+ * in round-robin order. */
+static const char *pick_endpoint(const struct join *j, bool others, unsigned attempt) {
         if (!others || j->config->etcd_external.endpoints.n > 0 || j->state.n_endpoints == 0)
                 return NULL;
-        return j->state.endpoints[turn % j->state.n_endpoints];
+        return j->state.endpoints[attempt % j->state.n_endpoints];
 }
 
 static int try_once(struct join *j, const char *endpoint, int (*try)(struct reconcile *x, struct error *e),
@@ -29,34 +30,35 @@ static int try_once(struct join *j, const char *endpoint, int (*try)(struct reco
 
         if (r < 0)
                 return r;
-        x.say = say;
+        x.say = print_progress;
         x.agent = true;
         return try(&x, e);
 }
 
-/* Until `try` says 1, with its reasons. */
+/* Polls until `try` returns 1, and prints the reason while waiting. */
 static int until(struct join *j, const char *what, bool others,
                  int (*try)(struct reconcile *x, struct error *e), struct error *e) {
         struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
-        unsigned turn = 0;
+        unsigned attempt = 0;
         int r;
 
         if (!config_by_majority(j->config))
                 return 0;
         if ((r = config_resolve(j->config, e)) < 0)
                 return r;
-        while ((r = try_once(j, ask_whom(j, others, turn++), try, e)) == 0) {
+        while ((r = try_once(j, pick_endpoint(j, others, attempt++), try, e)) == 0) {
                 if (wait_is_over(&w)) {
                         char why[sizeof e->message];
 
                         memcpy(why, e->message, sizeof why);
-                        error_set(e, EXIT_FAILED,
-                                  "gave up after %d s waiting %s: %.600s; `triarch join` goes on from here",
-                                  LIMIT_S, what, why);
+                        error_set(
+                                e, EXIT_FAILED,
+                                "timed out after %d s waiting %s: %.600s. Run `triarch join` again to resume",
+                                LIMIT_S, what, why);
                         return -ETIMEDOUT;
                 }
                 if (wait_tells(&w)) {
-                        clean_line(stdout, "[vip] waiting %s, %u s more at most: %s", what, wait_left_s(&w),
+                        clean_line(stdout, "[vip] waiting %s (up to %u s more): %s", what, wait_left_s(&w),
                                    e->message);
                         fflush(stdout);
                 }
@@ -74,10 +76,10 @@ static int fetch(struct reconcile *x, struct error *e) {
 }
 
 int join_members_fetch(struct join *j, struct error *e) {
-        return until(j, "for the list of the virtual address's members", true, fetch, e);
+        return until(j, "for the VIP member list", true, fetch, e);
 }
 
-/* The list with this machine in it, as it was just stored. */
+/* Warns about the size of the member list that was just stored, which includes this machine. */
 static void warn_size(const struct join *j) {
         const struct vip_config *v = config_vip(j->config);
         struct vrrp_list list;
@@ -95,7 +97,7 @@ static void warn_size(const struct join *j) {
 }
 
 int join_members_enter(struct join *j, struct error *e) {
-        int r = until(j, "to have a vote on the virtual address", false, reconcile_enter, e);
+        int r = until(j, "to become a voting member for the VIP", false, reconcile_enter, e);
 
         if (r == 0)
                 warn_size(j);

@@ -1,4 +1,5 @@
-/* The master that this machine replaces, kept in the journal beyond the bundle. */
+/* The record of the master that this machine replaces. It stays in the journal after the bundle is
+ * deleted. */
 #include "agent/join/run.h"
 #include <errno.h>
 
@@ -19,16 +20,18 @@ static int replace(struct join *j, bool joined, struct error *e) {
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
         if (leaver_parse(text, size, &old) < 0)
-                return error_set(e, EXIT_FAILED, "the join journal is damaged; `triarch reset` starts over");
+                return error_set(e, EXIT_FAILED,
+                                 "the join journal is corrupt. Run `triarch reset` to start over");
         if (*j->root)
                 return error_set(e, EXIT_INPUT,
-                                 "the token replaces %s, which a tree cannot do; start the machine, and run "
-                                 "`triarch join` there",
+                                 "the token replaces %s, which is not possible with --root. Boot the machine "
+                                 "and run `triarch join` there",
                                  old.name);
         return j->replace(j, &old, joined, e);
 }
 
-/* One step, so that a join that waited in vain to be added looks again whether the old master still lives. */
+/* These form one step, so that a join that timed out while being added checks again whether the old master
+ * is still running. */
 int join_replace_and_add(struct join *j, struct error *e) {
         int r = replace(j, false, e);
 

@@ -33,8 +33,8 @@ bool reset_keeps(const struct reset *r, const char *name) {
         return false;
 }
 
-/* A worker has no config.yaml, and a master gets it late: the journal of its join tells what it was made
- * from. */
+/* Falls back to the configuration in the join journal. A worker has no config.yaml, and a master gets it
+ * late in the join. */
 static void load_journal(struct reset *r) {
         const struct config_flags none = { 0 };
         CLEANUP(freep) char *text = NULL;
@@ -51,8 +51,8 @@ static void load_journal(struct reset *r) {
                 return;
         if (config_parse(text, size, JOIN_CONFIG, &none, &r->config, &why) < 0)
                 reset_warn(r,
-                           "the configuration in the join journal cannot be read (%s); the usual places "
-                           "are reset",
+                           "failed to read the configuration in the join journal (%s); resetting the default "
+                           "paths",
                            why.message);
 }
 
@@ -74,7 +74,7 @@ static bool leaves_only_witnesses(const struct reset *r) {
         return any;
 }
 
-/* A configuration that cannot be read must not keep anybody from resetting: then defaults serve. */
+/* An unreadable configuration must not prevent a reset, so the defaults are used instead. */
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e) {
         const struct config_flags none = { 0 };
         char path[PATH_MAX];
@@ -82,9 +82,9 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
 
         *ret = (struct reset){ .root = root };
         if (root_path(path, root, TRIARCH_CONFIG_FILE) < 0)
-                return error_set(e, EXIT_INPUT, "--root is too long");
+                return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if (access(path, F_OK) == 0 && config_load(path, &none, &ret->config, &why) < 0)
-                reset_warn(ret, "%s cannot be read (%s); the usual places are reset", TRIARCH_CONFIG_FILE,
+                reset_warn(ret, "failed to read %s (%s); resetting the default paths", TRIARCH_CONFIG_FILE,
                            why.message);
         load_journal(ret);
         ret->last_master = leaves_only_witnesses(ret);

@@ -1,5 +1,6 @@
-/* `triarch reset`: takes a machine back to before init or join. Deletes exactly what triarch makes; can be
- * killed anywhere and run again, because what tells what is to be done is deleted last. */
+/* The steps of `triarch reset`, which returns a machine to its state before init or join. Reset deletes
+ * exactly what triarch creates. It can be interrupted at any point and run again, because the files that
+ * describe what to delete are deleted last. */
 #ifndef AGENT_JOIN_RESET_H
 #define AGENT_JOIN_RESET_H
 
@@ -7,62 +8,63 @@
 #include "agent/clients/unit.h"
 #include "agent/config/settings.h"
 
-/* What the machine says about itself; fields are "" or default when it does not say. */
+/* The machine's state. Unknown fields are "" or have their default. */
 struct reset {
-        const char *root;      /* "" or DIR: only files then */
-        struct config *config; /* /etc/triarch/config.yaml, or a worker's in its journal; NULL: none */
+        const char *root;      /* "" or DIR; with DIR, only files are reset */
+        struct config *config; /* /etc/triarch/config.yaml, or the join journal's copy; may be NULL */
         char cert_dir[PATH_MAX], etcd_dir[PATH_MAX];
-        bool worker;      /* by the journal of its join */
-        bool last_master; /* all others are witnesses */
-        bool left;        /* etcd's other members do not count it any more */
+        bool worker;      /* according to the join journal */
+        bool last_master; /* all other members are witnesses */
+        bool left;        /* no longer a member of the remaining etcd cluster */
         char node_name[254];
-        char *found; /* owned; what stays, as JOIN_FOUND has it. NULL: all goes */
+        char *found; /* owned; what to keep, in JOIN_FOUND's format, or NULL */
         unsigned removed, warnings;
 };
 
-/* Read from config.yaml and the static pod of etcd. cert_dir: of --cert-dir, or NULL. */
+/* Loads the state from config.yaml and the join journal. cert_dir is the value of --cert-dir, or NULL. */
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
 void reset_done(struct reset *r);
-bool reset_keeps(const struct reset *r, const char *name); /* is it in r->found? */
+bool reset_keeps(const struct reset *r, const char *name); /* true if r->found lists it */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/* This node's member, through the other members. Never fails: what cannot be done is a loud warning. */
+/* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
+ * warning. */
 void reset_etcd_member(struct reset *r);
-/* A master's Node object, once it has left etcd and its own API server has ended, through which its kubelet
- * would go on reporting. Never fails, as above. */
+/* Deletes a master's Node object. Call it after the master has left etcd and its API server has stopped,
+ * because its kubelet would keep reporting through that API server. Never fails, as above. */
 void reset_node(struct reset *r);
-int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, and fails */
-/* A worker's Node, by its kubelet's own credentials; to be called when the kubelet has ended, which would say
- * otherwise. Never fails, as above; twenty seconds at most. */
+int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, but can fail */
+/* Marks a worker's Node as not Ready, with the kubelet's own credentials. Call it after the kubelet has
+ * stopped, or the kubelet would overwrite the status. Never fails, as above; takes at most 20 seconds. */
 void reset_node_not_ready(struct reset *r);
-/* This machine out of the list of the virtual address's members, before etcd loses it (lease rule 12). Never
- * fails, as above; waits half a minute at most. */
+/* Removes this machine from the VIP member list. Call it before the etcd member is removed (lease rule
+ * 12). Never fails, as above; waits at most 30 seconds. */
 void reset_vip_member(struct reset *r);
-/* Agent and enrolment off, the address off the interface, the static pods ended but for etcd. b: NULL under a
- * root, here and below. */
+/* Stops the agent and the enrollment service, removes the VIP from the interface, and stops all static
+ * pods except etcd. With --root, b is NULL here and below. */
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
-/* Then etcd, and the kubelet. */
+/* Stops etcd and then the kubelet. This is the next step. */
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
-/* Then the host's settings, and reset_files(). */
+/* Restores the host's settings and calls reset_files(). This is the last step. */
 int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
-/* The static pods' manifests deleted, etcd's last and only if asked. */
+/* Deletes the static pod manifests. etcd's manifest is deleted last, and only if `etcd` is set. */
 int reset_manifests(struct reset *r, bool etcd, struct error *e);
-/* Waits, while the kubelet runs, at most a minute: until nothing listens on the ports of the pods whose
- * manifests were deleted and, with etcd's, until the kubelet has cleared the static pods away. */
+/* Waits at most a minute, and only if the kubelet is running, until the ports of the deleted static pods
+ * are closed. If `etcd` is set, also waits until the kubelet has cleaned up the static pods. */
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
-/* Directories of static pods, or of other pods, in the kubelet's directory of pods. */
+/* Counts the directories of static pods, or of all other pods, in the kubelet's pod directory. */
 unsigned reset_count_pods(const char *dir, bool of_static);
 int reset_etcd_data(struct reset *r, struct error *e);
-/* That, and everything else. */
+/* Deletes etcd's data and all other files that triarch created. */
 int reset_files(struct reset *r, struct error *e);
 
-/* etcd's own account of itself, from the command line in its static pod (pure). */
+/* etcd's settings, from the command line in its static pod manifest. Parsing them is pure. */
 struct reset_etcd {
         char name[254], peer_url[256], initial_cluster[2048], data_dir[PATH_MAX], ca_file[PATH_MAX];
 };
 int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e);
-/* Where other members can be asked: client URLs from initial_cluster ("a=https://x:2380,..."), without
- * peer_url's own; i-th into out, false past the end (pure). */
+/* Derives the client URL of the i-th other member from initial_cluster ("a=https://x:2380,..."), skipping
+ * peer_url. Returns false past the end. Pure. */
 bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]);
 
 #endif

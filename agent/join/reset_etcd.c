@@ -42,7 +42,7 @@ int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, stru
         return 0;
 }
 
-/* Members listen for clients on 2379 beside their peers' 2380, as kubeadm has it. */
+/* Assumes kubeadm's ports: a member with peer port 2380 serves clients on 2379. */
 bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]) {
         for (const char *s = m->initial_cluster; *s;) {
                 size_t n = strcspn(s, ",");
@@ -73,8 +73,8 @@ static void add_endpoint(struct endpoints *l, const char *url) {
                 snprintf(l->v[l->n++], sizeof l->v[0], "%s", url);
 }
 
-/* The members of the virtual address are etcd's. After `kubeadm upgrade` a manifest names its own machine
- * alone. */
+/* Adds the VIP members, which are also the etcd members. After `kubeadm upgrade`, a manifest lists only
+ * its own machine. */
 static void add_listed(const struct reset *r, const char *name, struct endpoints *l) {
         char path[PATH_MAX], url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
         struct vrrp_list list;
@@ -90,7 +90,8 @@ static void add_listed(const struct reset *r, const char *name, struct endpoints
         }
 }
 
-/* The others first: they are the ones that must agree, and this node's own etcd may be gone. */
+/* Collects the endpoints, other members first: they must agree to the removal, and the local etcd may be
+ * down. */
 static void collect(const struct reset *r, const struct reset_etcd *m, struct endpoints *l) {
         const struct vip_config *vip = r->config ? config_vip(r->config) : NULL;
         char url[256], own[256] = "";
@@ -118,7 +119,7 @@ static int find_files(const struct reset *r, const struct reset_etcd *m, struct 
         const char *slash = strrchr(m->ca_file, '/');
 
         if (!slash)
-                return error_set(e, EXIT_FAILED, "%s names no --trusted-ca-file", KUBE_ETCD_MANIFEST);
+                return error_set(e, EXIT_FAILED, "%s does not set --trusted-ca-file", KUBE_ETCD_MANIFEST);
         snprintf(dir, sizeof dir, "%s%.*s", r->root, (int)(slash - m->ca_file), m->ca_file);
         if (root_path(f->ca, r->root, m->ca_file) < 0 ||
             root_path(f->crt, dir, "/healthcheck-client.crt") < 0 ||
@@ -137,8 +138,9 @@ static const struct etcd_member *find_self(const struct etcd_members *list, cons
         return NULL;
 }
 
-/* A master that was removed while it was off does not know that. Its name may have been given away. */
-static bool is_namesake(const struct etcd_member *listed, const struct reset_etcd *m) {
+/* Returns true if the listed member is another machine with the same name. A master that was removed while
+ * it was powered off does not know that, and its name may have been reused. */
+static bool is_other_machine(const struct etcd_member *listed, const struct reset_etcd *m) {
         struct etcd_member own = { 0 };
         struct vrrp_ip here, there;
 
@@ -147,8 +149,8 @@ static bool is_namesake(const struct etcd_member *listed, const struct reset_etc
                !vrrp_ip_equal(&here, &there);
 }
 
-/* The first that answers for the cluster. One that is cut off does not, nor does one that has been removed;
- * so this node must not be asked alone. */
+/* Gets the member list from the first endpoint that can answer for the cluster. A partitioned or removed
+ * member cannot, so asking only this node is not enough. */
 static int list_members(const struct etcd_files *f, const struct endpoints *l, struct etcd_members *ret,
                         struct error *e) {
         int r = -ENOENT;
@@ -162,7 +164,7 @@ static int list_members(const struct etcd_files *f, const struct endpoints *l, s
         return r;
 }
 
-/* One round over the other members. */
+/* Tries the removal once through each of the other voters, until one succeeds. */
 static int remove_once(const struct etcd_files *f, const struct etcd_members *list,
                        const struct etcd_member *self, struct error *e) {
         int r = -ENOENT;
@@ -192,16 +194,16 @@ static int remove_self(const struct etcd_files *f, const struct etcd_members *li
         return r;
 }
 
-static void explain(struct reset *r, const struct reset_etcd *m, const struct error *e) {
+static void warn_not_removed(struct reset *r, const struct reset_etcd *m, const struct error *e) {
         reset_warn(r,
                    "THIS NODE'S ETCD MEMBER WAS NOT REMOVED: %s. The other masters still count %s (%s) as a "
-                   "member, and "
-                   "lose their quorum one failure earlier: remove it there",
+                   "member, so they tolerate one failure less. Remove it on one of them",
                    e->message, m->name, m->peer_url);
 }
 
 static void spare(struct reset *r, const struct etcd_member *namesake) {
-        clean_line(stdout, "[reset] the master %s at %s is another machine: it stays, and so does its Node",
+        clean_line(stdout,
+                   "[reset] the master %s at %s is a different machine; keeping its membership and its Node",
                    namesake->name, namesake->peer_url);
         *r->node_name = '\0';
         r->left = false;
@@ -218,8 +220,8 @@ static void spare_external(struct reset *r, const struct etcd_client *client) {
                         spare(r, &rest.v[i]);
 }
 
-/* An administrator's etcd keeps its members and the cluster's objects; of this machine it has an entry in the
- * list of masters. */
+/* Removes this machine from the list of masters in an external etcd. That etcd keeps its members and the
+ * cluster's objects. */
 static void leave_external(struct reset *r) {
         const struct external_etcd *x = &r->config->etcd_external;
         struct etcd_client client;
@@ -235,21 +237,20 @@ static void leave_external(struct reset *r) {
                 return;
         }
         r->left = left > 0;
-        printf("[reset] the external etcd does not list this machine as a master any more, %zu are left\n",
+        printf("[reset] removed this machine from the list of masters in the external etcd (%zu remaining)\n",
                left);
         if (left)
                 spare_external(r, &client);
         else
-                printf("[reset] kept in the external etcd: the cluster's objects; if nobody needs them: "
-                       "etcdctl "
-                       "--endpoints %s del %s --prefix\n",
+                printf("[reset] kept the cluster's objects in the external etcd. To delete them, run: "
+                       "etcdctl --endpoints %s del %s --prefix\n",
                        client.endpoint, etcd_objects_prefix(r->config, prefix));
         if (x->key_file)
-                printf("[reset] kept: %s, %s, %s, the external etcd's\n", x->ca_file, x->cert_file,
-                       x->key_file);
+                printf("[reset] kept the client files for the external etcd: %s, %s, %s\n", x->ca_file,
+                       x->cert_file, x->key_file);
 }
 
-/* A join adds its member before it writes the manifest. */
+/* Leaves etcd using the join journal, because a join adds its member before it writes the manifest. */
 static void leave_by_journal(struct reset *r) {
         CLEANUP(join_done) struct join j = { .root = r->root };
         struct error e = { 0 };
@@ -259,7 +260,7 @@ static void leave_by_journal(struct reset *r) {
                 return;
         r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
         if (!r->left)
-                reset_warn(r, "etcd may still count this machine as a member: %s; remove it on a master",
+                reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
                            e.message);
 }
 
@@ -275,7 +276,7 @@ void reset_etcd_member(struct reset *r) {
         size_t size;
 
         if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
-                *r->node_name = '\0'; /* its Node is gone, and the name may be another master's by now */
+                *r->node_name = '\0'; /* its Node is deleted, and the name may have been reused */
                 return;
         }
         if (r->config && !r->worker && r->config->etcd_external.endpoints.n) {
@@ -288,30 +289,30 @@ void reset_etcd_member(struct reset *r) {
                 return;
         }
         if (reset_etcd_parse(text, size, &m, &e) < 0 || find_files(r, &m, &f, &e) < 0) {
-                explain(r, &m, &e);
+                warn_not_removed(r, &m, &e);
                 return;
         }
         collect(r, &m, l);
         if (list_members(&f, l, list, &e) < 0) {
-                explain(r, &m, &e);
+                warn_not_removed(r, &m, &e);
                 return;
         }
         self = find_self(list, &m);
-        if (self && is_namesake(self, &m)) {
+        if (self && is_other_machine(self, &m)) {
                 spare(r, self);
                 return;
         }
         if (self && list->n == 1) {
-                puts("[reset] this node is the only etcd member: there is nobody to leave");
+                puts("[reset] this node is the only etcd member; skipping member removal");
                 return;
         }
         if (self && remove_self(&f, list, self, &e) < 0) {
-                explain(r, &m, &e);
+                warn_not_removed(r, &m, &e);
                 return;
         }
         r->left = true;
         if (self)
-                clean_line(stdout, "[reset] etcd member %s removed, %zu are left", m.name, list->n - 1);
+                clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m.name, list->n - 1);
         else
-                puts("[reset] etcd no longer counts this node as a member");
+                puts("[reset] this node is no longer an etcd member");
 }

@@ -12,7 +12,7 @@
 #include <glob.h>
 #include <sys/stat.h>
 
-/* The file, and the temporary file of it that a killed run may have left (agent/util/file.h). */
+/* Removes the file, and the temporary file that an interrupted run may have left (agent/util/file.h). */
 static int remove_file(struct reset *r, const char *path, struct error *e) {
         char real[PATH_MAX], temp[PATH_MAX];
         const char *name = strrchr(path, '/') + 1;
@@ -23,11 +23,11 @@ static int remove_file(struct reset *r, const char *path, struct error *e) {
         if (root_path(real, r->root, path) < 0 ||
             snprintf(temp, sizeof temp, "%s%.*s.%s.triarch", r->root, (int)(name - path), path, name) >=
                     (int)sizeof temp)
-                return error_errno(e, -ENAMETOOLONG, path, "cannot be removed");
+                return error_errno(e, -ENAMETOOLONG, path, "failed to remove");
         if (faccessat(AT_FDCWD, real, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
                 r->removed++;
         if ((k = file_remove(temp)) < 0 || (k = file_remove(real)) < 0)
-                return error_errno(e, k, path, "cannot be removed");
+                return error_errno(e, k, path, "failed to remove");
         return 0;
 }
 
@@ -39,14 +39,15 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
         return 0;
 }
 
-/* Snapshots have every key of the cluster in them: they go where the cluster lives on without this machine,
- * whose other masters have theirs. Those of the last master may be all that is left of it. */
+/* Returns true if the path must be kept. Snapshots contain every key of the cluster, so they are deleted
+ * if the cluster continues without this machine; the other masters have their own. The last master's
+ * snapshots are kept, because they may be all that remains of the cluster. */
 static bool stays(const struct reset *r, const char *path) {
         return reset_keeps(r, path) || ((!r->left || r->last_master) && !strcmp(path, TRIARCH_SNAPSHOT_DIR));
 }
 
-/* What is in the directory, depth first; links are removed, not followed. FTW_MOUNT would
- * skip everything on an overlay file system, whose files have another device than its directories. */
+/* Empties the directory, depth first. Links are removed, not followed. FTW_MOUNT would skip everything on
+ * an overlay file system, where files and directories have different device numbers. */
 static int empty_dir(struct reset *r, const char *path, struct error *e) {
         const struct dirent *entry;
         char real[PATH_MAX];
@@ -55,12 +56,12 @@ static int empty_dir(struct reset *r, const char *path, struct error *e) {
         DIR *d;
 
         if (root_path(real, r->root, path) < 0)
-                return error_errno(e, -ENAMETOOLONG, path, "cannot be removed");
-        /* Behind a link only where it is known what was there before. */
+                return error_errno(e, -ENAMETOOLONG, path, "failed to remove");
+        /* Follow a symbolic link only if the previous contents of the directory are known. */
         if ((reset_keeps(r, path) ? stat(real, &st) : lstat(real, &st)) < 0 || !S_ISDIR(st.st_mode))
                 return 0;
         if (!(d = opendir(real)))
-                return error_errno(e, -errno, path, "cannot be removed");
+                return error_errno(e, -errno, path, "failed to remove");
         while (k == 0 && (entry = readdir(d))) {
                 if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..") ||
                     (k = root_path_below(real, r->root, path, entry->d_name)) < 0 ||
@@ -70,7 +71,7 @@ static int empty_dir(struct reset *r, const char *path, struct error *e) {
                 k = k < 0 ? -errno : -k;
         }
         closedir(d);
-        return k < 0 ? error_errno(e, k, path, "cannot be removed") : 0;
+        return k < 0 ? error_errno(e, k, path, "failed to remove") : 0;
 }
 
 int reset_etcd_data(struct reset *r, struct error *e) {
@@ -90,7 +91,7 @@ static int remove_glob(struct reset *r, const char *pattern, struct error *e) {
         int k = 0;
 
         if (root_path(real, r->root, pattern) < 0)
-                return error_errno(e, -ENAMETOOLONG, pattern, "cannot be removed");
+                return error_errno(e, -ENAMETOOLONG, pattern, "failed to remove");
         if (glob(real, GLOB_NOSORT, NULL, &g) == 0)
                 for (size_t i = 0; i < g.gl_pathc && k == 0; i++)
                         k = remove_file(r, g.gl_pathv[i] + strlen(r->root), e);
@@ -110,7 +111,7 @@ int reset_manifests(struct reset *r, bool etcd, struct error *e) {
         return 0;
 }
 
-/* What the kubelet keeps for itself stays, and does no harm to the next join. */
+/* Removes triarch's kubelet files. The kubelet's own state is kept, and does not affect the next join. */
 static int remove_kubelet(struct reset *r, struct error *e) {
         const char *name;
         int k;
@@ -143,7 +144,8 @@ static int remove_pki(struct reset *r, struct error *e) {
         return 0;
 }
 
-/* An external etcd's files are the administrator's, unless it is known that a join brought them. */
+/* Removes the client files for an external etcd. They belong to the operator, unless the journal shows
+ * that a join created them. */
 static int remove_external(struct reset *r, struct error *e) {
         const struct external_etcd *x = &r->config->etcd_external;
         const char *const files[] = { x->ca_file, x->cert_file, x->key_file };
@@ -162,7 +164,7 @@ static int empty_state(struct reset *r, struct error *e) {
         return k;
 }
 
-/* config.yaml goes last: it tells a repeated reset where everything is. */
+/* config.yaml is removed last, because a repeated reset needs it to find everything else. */
 static const char *const own_files[] = {
         TRIARCH_ENROLL_DROPIN, TRIARCH_MEMBERS_FILE, TRIARCH_MEMBER_ID,
         TRIARCH_VIP_KEY,       TRIARCH_VIP_BOX_KEY,  TRIARCH_GONE_FILE,

@@ -1,7 +1,7 @@
-/* The node as the cluster has it: a master's goes with its membership, or a join of the same machine would be
- * taken for one of a master that is only away. A worker's kubelet may not delete its node, but say what state
- * it is in: one that is not Ready gives its name to whoever joins next, at once instead of when the cluster
- * misses it. */
+/* The Node object during reset. A master's Node is deleted together with its etcd membership; otherwise a
+ * later join of the same machine would look like the join of a master that is only offline. A worker's
+ * kubelet may not delete its Node, but may update its status. Marking the Node not Ready frees the name
+ * for the next join immediately, instead of after the node monitor's timeout. */
 #include "agent/base/jread.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -13,7 +13,7 @@
 
 enum { CALL_MS = 5000, PATIENCE_MS = 15000 };
 
-/* admin.conf's server: the address of the control plane, which is another master's by now. */
+/* Deletes the Node through the server in admin.conf. That is the VIP, which another master holds by now. */
 static int delete_node(const char *conf, const char *name, struct error *e) {
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -23,7 +23,7 @@ static int delete_node(const char *conf, const char *name, struct error *e) {
                 return r;
         kube_limits(k, CALL_MS, PATIENCE_MS);
         if ((r = kube_delete(k, &ref, e)) == 0)
-                (void)traces_remove_node(k, name, e); /* or else Kubernetes collects them, later */
+                (void)traces_remove_node(k, name, e); /* on failure, Kubernetes collects them later */
         return r;
 }
 
@@ -32,9 +32,9 @@ int reset_node_delete(const struct reset *r, const char *name, struct error *e) 
         int k = root_path(conf, r->root, KUBE_ADMIN_CONF);
 
         if (k < 0)
-                return error_errno(e, k, KUBE_ADMIN_CONF, "cannot be read");
+                return error_errno(e, k, KUBE_ADMIN_CONF, "failed to read");
         if ((k = delete_node(conf, name, e)) == 0)
-                printf("[reset] Node %s deleted\n", name);
+                printf("[reset] deleted Node %s\n", name);
         return k == -ENOENT ? 0 : k;
 }
 
@@ -45,9 +45,10 @@ void reset_node(struct reset *r) {
         if (!r->left || r->last_master || !name)
                 return;
         if (reset_node_delete(r, name, &e) < 0)
-                reset_warn(r, "%s; the cluster still lists the node: on a master, kubectl delete node %s",
+                reset_warn(r,
+                           "%s. The Node still exists. To delete it, run on a master: kubectl delete node %s",
                            e.message, name);
-        *r->node_name = '\0'; /* what there is to say has been said */
+        *r->node_name = '\0'; /* suppresses further messages about the Node */
 }
 
 static int patch_ready(const char *conf, const char *name, struct error *e) {
@@ -82,11 +83,10 @@ void reset_node_not_ready(struct reset *r) {
                 return;
         k = patch_ready(conf, name, &e);
         if (k == 0)
-                printf("[reset] Node %s is not Ready any more: its name is free for a join\n", name);
+                printf("[reset] marked Node %s as not Ready; its name can be used for a new join\n", name);
         else if (k != -ENOENT)
-                reset_warn(
-                        r,
-                        "%s; the cluster takes the node for Ready until it misses it, some 50 s, and refuses "
-                        "its name to a join until then",
-                        e.message);
+                reset_warn(r,
+                           "%s. The Node stays Ready for about 50 s, until its heartbeat times out. A join "
+                           "with the same name is refused until then",
+                           e.message);
 }

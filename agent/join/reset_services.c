@@ -15,13 +15,14 @@ enum { STOP_TIMEOUT_S = 90, PODS_TIMEOUT_S = 60 };
 
 static const struct {
         const char *name;
-        bool agent; /* else the kubelet's turn, later */
+        bool agent; /* false for the kubelet, which is stopped later */
 } units[] = {
         { UNIT_UPKEEP, true },        { UNIT_RECONCILE, true }, { UNIT_RETIRE, true },   { UNIT_AGENT, true },
         { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },    { UNIT_KUBELET, false },
 };
 
-/* A static unit file (the enrolment service) is never enabled, and a missing one is already off. */
+/* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a
+ * missing unit needs nothing. */
 static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct error *e) {
         bool changed, enabled;
         char state[32];
@@ -56,12 +57,12 @@ static bool flush_address(const struct vrrp_ip *ip, struct error *e) {
         int k = vrrp_address_flush(ip, NULL, &removed);
 
         if (k < 0) {
-                error_set(e, EXIT_FAILED, "the virtual address %s cannot be removed: %s", vrrp_ip_text(ip).v,
+                error_set(e, EXIT_FAILED, "failed to remove the VIP %s: %s", vrrp_ip_text(ip).v,
                           strerror(-k));
                 return false;
         }
         if (removed)
-                printf("[reset] %s removed from the interface\n", vrrp_ip_text(ip).v);
+                printf("[reset] removed the VIP %s from the interface\n", vrrp_ip_text(ip).v);
         return true;
 }
 
@@ -81,7 +82,7 @@ static int agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
         return flush_addresses(r->config, e) ? 0 : -EIO;
 }
 
-/* The first port of a static pod on which something listens, 0 when none. */
+/* Returns the first static pod port that is still in use, or 0. */
 static unsigned busy_port(const struct reset *r, bool etcd) {
         const unsigned ports[] = { r->config ? r->config->bind_port : PORT_API_SERVER, PORT_SCHEDULER,
                                    PORT_CONTROLLER_MANAGER, PORT_ETCD_CLIENTS, PORT_ETCD_MEMBERS };
@@ -92,7 +93,8 @@ static unsigned busy_port(const struct reset *r, bool etcd) {
         return 0;
 }
 
-/* The kubelet names a pod's directory by its uid: a static pod's is a hash without the dashes of a UUID. */
+/* The kubelet names a pod's directory after its UID. A static pod's UID is a hash, which has no dashes,
+ * unlike a UUID. */
 unsigned reset_count_pods(const char *dir, bool of_static) {
         DIR *d = opendir(dir);
         const struct dirent *entry;
@@ -111,43 +113,44 @@ static bool kubelet_runs(struct unit_bus *b) {
         return unit_state(b, UNIT_KUBELET, state, NULL) == 0 && !strcmp(state, "active");
 }
 
-static void warn_of_the_rest(struct reset *r, unsigned port) {
+static void warn_leftovers(struct reset *r, unsigned port) {
         unsigned others = reset_count_pods(KUBELET_PODS, false);
 
         if (port)
                 reset_warn(r,
-                           "something still listens on port %u: end the containers that are left through the "
-                           "container runtime",
+                           "port %u is still in use. Stop the remaining containers through the container "
+                           "runtime",
                            port);
         if (others)
                 reset_warn(r,
-                           "%u other pods were on this machine (" KUBELET_PODS
-                           "): end their containers through the container runtime",
+                           "%u other pods were running on this machine (" KUBELET_PODS
+                           "). Stop their containers through the container runtime",
                            others);
 }
 
-/* The kubelet ends a static pod when its manifest is gone, so it must still run here. Its ports are closed
- * before its sandbox is gone; of that the pod's directory tells, which the kubelet removes last. */
+/* The kubelet stops a static pod when its manifest is deleted, so the kubelet must still be running here.
+ * A pod's ports close before its sandbox is removed. The pod's directory, which the kubelet removes last,
+ * shows when the sandbox is gone. */
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
         bool runs = kubelet_runs(b);
         unsigned port = 0, pods = 0;
         struct error why;
 
         if (etcd && join_first_end(r->root, &why) < 0)
-                reset_warn(r, "the pod of etcd's first start is left: %s", why.message);
+                reset_warn(r, "failed to remove the temporary pod for etcd's first start: %s", why.message);
         for (unsigned tenths = 0; tenths < PODS_TIMEOUT_S * 10; tenths++) {
                 port = busy_port(r, etcd);
                 pods = etcd ? reset_count_pods(KUBELET_PODS, true) : 0;
                 if (!runs || (!port && !pods))
                         break;
                 if (tenths % 100 == 0)
-                        printf("[reset] waiting for the static pods to end (%s %u; %u s of %d s)\n",
+                        printf("[reset] waiting for the static pods to stop (%s %u; %u s of %d s)\n",
                                port ? "port" : "pods left:", port ? port : pods, tenths / 10, PODS_TIMEOUT_S);
                 fflush(stdout);
                 wait_pause(100);
         }
         if (etcd)
-                warn_of_the_rest(r, port);
+                warn_leftovers(r, port);
 }
 
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {

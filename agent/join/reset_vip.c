@@ -7,8 +7,8 @@
 
 enum { LIMIT_S = 30, PAUSE_MS = 300 };
 
-/* The agent still runs: it gives the address up as soon as it is not in the list, and tells the others the
- * list. */
+/* The agent is still running here. It releases the VIP as soon as it is no longer in the member list, and
+ * sends the new list to the other members. */
 static int leave(struct reset *r, struct error *e) {
         struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         struct reconcile x;
@@ -30,11 +30,10 @@ void reset_vip_member(struct reset *r) {
             !root_has(r->root, TRIARCH_MEMBERS_FILE) || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return;
         if (config_resolve(r->config, &e) == 0 && leave(r, &e) == 1)
-                puts("[reset] this machine has no vote on the virtual address any more");
+                puts("[reset] removed this machine from the VIP member list");
         else
                 reset_warn(r,
-                           "this machine could not be taken out of the list of the virtual address's "
-                           "members: %s; the "
-                           "others take it out when etcd has lost it",
+                           "failed to remove this machine from the VIP member list: %s. The other masters "
+                           "will remove it once it is no longer an etcd member",
                            e.message);
 }

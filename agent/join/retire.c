@@ -17,11 +17,11 @@
 enum { MANIFEST_MAX = 1 << 20, UNIT_TIMEOUT_S = 90, GRACE_S = 2, CALL_MS = 5000, PATIENCE_MS = 15000 };
 enum { PROBE_TIMEOUT_MS = 250, CLOSED_MS = 3000 };
 
-/* etcd first: with it ends the second quorum. */
+/* etcd comes first, because stopping it ends the second quorum. */
 static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler" };
 
-/* Under a name that is free. */
-static int keep(const char *root, const char *pod, const char *text, size_t size) {
+/* Saves a copy of the manifest under an unused name. */
+static int save_manifest(const char *root, const char *pod, const char *text, size_t size) {
         char name[128], path[PATH_MAX];
         int r;
 
@@ -35,8 +35,8 @@ static int keep(const char *root, const char *pod, const char *text, size_t size
         return file_write(path, 0600, (gid_t)-1, text, size, FILE_EXCL);
 }
 
-/* Copied, not renamed: the kubelet's directory may be a mount of its own. */
-static int set_aside(const char *root, const char *pod, struct error *e) {
+/* Moves a manifest by copying and deleting, because the manifests directory may be a separate mount. */
+static int move_manifest(const char *root, const char *pod, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[128], path[PATH_MAX];
         size_t size;
@@ -46,13 +46,13 @@ static int set_aside(const char *root, const char *pod, struct error *e) {
         if (!root_has(root, name))
                 return 0;
         if ((r = root_path(path, root, name)) < 0 || (r = file_read(path, MANIFEST_MAX, &text, &size)) < 0 ||
-            (r = keep(root, pod, text, size)) < 0 || (r = file_remove(path)) < 0)
-                return error_errno(e, r, name, "it cannot be moved to " KUBE_RETIRED_DIR);
-        printf("[retire] %s moved to " KUBE_RETIRED_DIR "\n", name);
+            (r = save_manifest(root, pod, text, size)) < 0 || (r = file_remove(path)) < 0)
+                return error_errno(e, r, name, "failed to move to " KUBE_RETIRED_DIR);
+        printf("[retire] moved %s to " KUBE_RETIRED_DIR "\n", name);
         return 0;
 }
 
-/* An external etcd on this machine is the administrator's, also as a static pod. */
+/* Skips etcd if it is external. It then belongs to the operator, even if it runs here as a static pod. */
 static size_t first_pod(const struct config *c) {
         return c->etcd_external.endpoints.n ? 1 : 0;
 }
@@ -76,7 +76,7 @@ static bool listens(const struct vrrp_ip *address, uint16_t port) {
         return fd < 0 || connect(fd, (struct sockaddr *)&at, size) == 0;
 }
 
-/* Of the first pod that still runs; 0: none does. */
+/* Returns the port of the first pod that is still running, or 0. */
 static unsigned open_port(const struct reconcile *x) {
         const uint16_t ports[ARRAY_SIZE(pods)] = { PORT_ETCD_MEMBERS, x->config->bind_port,
                                                    PORT_CONTROLLER_MANAGER, PORT_SCHEDULER };
@@ -88,8 +88,8 @@ static unsigned open_port(const struct reconcile *x) {
         return 0;
 }
 
-/* The kubelet ends a pod whose manifest is gone. One that has just begun has no port yet: so they must stay
- * closed. */
+/* Waits for the kubelet to stop the pods whose manifests were removed. A pod that is just starting has no
+ * open port yet, so the ports must stay closed for a while. */
 static void leave_to_kubelet(const struct reconcile *x) {
         struct waiting w = wait_begin(UNIT_TIMEOUT_S * UINT64_C(1000000), PROBE_TIMEOUT_MS);
 
@@ -97,22 +97,22 @@ static void leave_to_kubelet(const struct reconcile *x) {
                 closed_ms = open_port(x) ? 0 : closed_ms + PROBE_TIMEOUT_MS;
 }
 
-/* By the runtime where it answers: the kubelet may be slow, or dead. */
+/* Stops the containers through the runtime if it responds, because the kubelet may be slow or dead. */
 static int stop_pods_and_kubelet(const struct reconcile *x, struct unit_bus *b, struct error *e) {
         bool by_runtime = stop_containers(x->config, e) >= 0;
         int r;
 
         if (!by_runtime) {
-                clean_line(stdout, "[retire] the kubelet is to end the pods: %s", e->message);
+                clean_line(stdout, "[retire] waiting for the kubelet to stop the pods: %s", e->message);
                 leave_to_kubelet(x);
         }
         if ((r = unit_stop(b, UNIT_CERTS, UNIT_TIMEOUT_S, e)) < 0 || /* it may restart the kubelet */
             (r = unit_stop(b, UNIT_KUBELET, UNIT_TIMEOUT_S, e)) < 0)
                 return r;
-        return by_runtime ? stop_containers(x->config, e) : 0; /* what it has started meanwhile */
+        return by_runtime ? stop_containers(x->config, e) : 0; /* any that the kubelet restarted */
 }
 
-/* The agent first: it reads at its start that it has retired. */
+/* Restarts the agent first, because it reads the retired marker at startup. */
 static int stop_services(const struct reconcile *x, struct error *e) {
         static const char *const others[] = { UNIT_ENROLL_SOCKET, UNIT_ENROLL, UNIT_UPKEEP };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
@@ -131,7 +131,7 @@ static int stop_services(const struct reconcile *x, struct error *e) {
         if ((r = unit_disable(b, UNIT_KUBELET, &changed, e)) < 0 ||
             (r = unit_disable(b, UNIT_ENROLL_SOCKET, &changed, e)) < 0)
                 return r;
-        puts("[retire] the kubelet is stopped and disabled");
+        puts("[retire] stopped and disabled the kubelet");
         return 0;
 }
 
@@ -146,7 +146,8 @@ static bool has_address(const json_t *node, const struct vrrp_ip *own) {
         return false;
 }
 
-/* After a boot the kubelet may have been faster than we. The name may also be another machine's by now. */
+/* Deletes the Node, which the kubelet may have registered again after a boot. Skips it if another machine
+ * uses the name by now. */
 static int delete_node(const struct reconcile *x, const struct etcd_members *masters, struct error *e) {
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = x->config->node_name };
         CLEANUP(jread_decref) json_t *node = NULL;
@@ -162,7 +163,7 @@ static int delete_node(const struct reconcile *x, const struct etcd_members *mas
         if ((r = kube_get(k, &ref, &node, e)) < 0 || !has_address(node, &x->self))
                 return r;
         if ((r = traces_remove_node(k, ref.name, e)) == 0)
-                clean_line(stdout, "[retire] Node %s deleted", ref.name);
+                clean_line(stdout, "[retire] deleted Node %s", ref.name);
         return r;
 }
 
@@ -175,17 +176,16 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
         client.tenant = x->client.tenant;
         if (port)
                 return error_set(e, EXIT_FAILED,
-                                 "something still listens on port %u: end it through the container runtime",
+                                 "port %u is still in use. Stop the container through the container runtime",
                                  port);
         if ((r = masters_list(x->config, &client, &masters, e)) < 0)
                 return r;
         if (!*x->root && (r = delete_node(x, &masters, e)) < 0 && r != -ENOENT)
-                clean_line(stdout,
-                           "[retire] %s; if the cluster still lists this node: kubectl delete node %s",
+                clean_line(stdout, "[retire] %s. If the Node still exists, run: kubectl delete node %s",
                            e->message, x->config->node_name);
         if ((r = gone_forget(&client, vrrp_ip_text(&x->self).v, e)) < 0)
                 return r;
-        puts("[retire] nothing of the control plane runs here any more");
+        puts("[retire] all control plane components on this machine are stopped");
         note->confirmed = true;
         return retired_store(x->root, note, e);
 }
@@ -195,13 +195,13 @@ int retire_run(struct reconcile *x, struct error *e) {
         int r = 0;
 
         if (retired_refuse(x->root, e) == 0)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "this machine was neither given up nor removed; `triarch reset` takes it out");
+                return error_set(e, EXIT_FAILED,
+                                 "this machine has not been removed from the cluster, by a recovery or "
+                                 "otherwise. Run `triarch reset` to remove it");
         setlinebuf(stdout);
         clean_line(stdout, "[retire] %s", e->message);
         for (size_t i = first_pod(x->config); i < ARRAY_SIZE(pods) && r == 0; i++)
-                r = set_aside(x->root, pods[i], e);
+                r = move_manifest(x->root, pods[i], e);
         if (r < 0 || (!*x->root && (r = stop_services(x, e)) < 0) ||
             (r = retired_load(x->root, &note, e)) < 0)
                 return r;

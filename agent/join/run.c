@@ -26,9 +26,9 @@ static int check_words(const struct join_state *s, struct error *e) {
                         step++;
                 if (!step->word && !join_word_has_number(s->role, s->done[i]))
                         return error_set(e, EXIT_FAILED,
-                                         "a newer triarch has begun to join this machine, and one of its "
-                                         "steps (%s) is not known here; go on with that one, or take the "
-                                         "machine back by `triarch reset`",
+                                         "a newer triarch started this join, and its step \"%s\" is unknown "
+                                         "to this version. Resume with the newer version, or run `triarch "
+                                         "reset` to start over",
                                          s->done[i]);
         }
         return 0;
@@ -41,21 +41,22 @@ static int load_state(struct join *j, struct error *e) {
         j->resumed = r == 0;
         if (r == 0 && join_has(j->root, JOIN_UNDO))
                 return error_set(e, EXIT_FAILED,
-                                 "an earlier join is half taken back; `triarch join --undo` completes that");
+                                 "an earlier join is only partly undone. Run `triarch join --undo` to finish "
+                                 "undoing it");
         if (r != -ENOENT)
                 return r;
         if (j->flags.dry_run) {
                 j->state = (struct join_state){ 0 };
                 return 0;
         }
-        join_journal_remove(j->root, false); /* what a killed undo may have left */
+        join_journal_remove(j->root, false); /* leftovers of an interrupted undo */
         j->state = (struct join_state){ .role = role_asked(j) };
         if ((r = pki_x25519_generate(j->state.key, pub)) < 0)
-                return error_errno(e, r, NULL, "cannot make a key");
+                return error_errno(e, r, NULL, "failed to generate a key");
         return r;
 }
 
-/* A journal stands for one node of one cluster. */
+/* Checks the arguments against the journal, which is valid for only one node of one cluster. */
 static int check_same(const struct join *j, struct error *e) {
         const struct join_state *s = &j->state;
         bool same = j->pins.n == 0 || !*s->cluster_id;
@@ -63,24 +64,21 @@ static int check_same(const struct join *j, struct error *e) {
         for (size_t i = 0; i < j->pins.n; i++)
                 same |= !strncmp(j->pins.v[i] + strlen("sha256:"), s->cluster_id, PKI_CLUSTER_ID_SIZE - 1);
         if (!same)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "this machine %s another cluster (its CA's hash begins with sha256:%s); `triarch "
-                        "reset` takes it back to before",
-                        s->finished ? "belongs to" : "is on its way into", s->cluster_id);
+                return error_set(e, EXIT_INPUT,
+                                 "this machine %s another cluster (CA hash sha256:%s...). Run `triarch "
+                                 "reset` to start over",
+                                 s->finished ? "belongs to" : "is already joining", s->cluster_id);
         if (*s->cluster_id && s->role != role_asked(j))
                 return error_set(
                         e, EXIT_INPUT,
-                        "this machine %s the cluster as a %s, not as a %s; `triarch reset` takes it back to "
-                        "before",
-                        s->finished ? "is in" : "is on its way into", enroll_role_name(s->role),
+                        "this machine %s the cluster as a %s, not as a %s. Run `triarch reset` to start over",
+                        s->finished ? "has joined" : "is already joining", enroll_role_name(s->role),
                         enroll_role_name(role_asked(j)));
         if (*s->cluster_id && j->flags.node_name && strcasecmp(j->flags.node_name, s->node_name) != 0)
                 return error_set(
                         e, EXIT_INPUT,
-                        "this machine %s the cluster as %s, not as %s; `triarch reset` takes it back to "
-                        "before",
-                        s->finished ? "is in" : "is on its way into", s->node_name, j->flags.node_name);
+                        "this machine %s the cluster as %s, not as %s. Run `triarch reset` to start over",
+                        s->finished ? "has joined" : "is already joining", s->node_name, j->flags.node_name);
         return join_witness_same(j, e);
 }
 
@@ -89,19 +87,18 @@ static int check_needed(const struct join *j, struct error *e) {
                 return 0;
         if (!j->host)
                 return error_set(e, EXIT_INPUT,
-                                 "which master? triarch join %sHOST[:PORT] --token T "
-                                 "--discovery-token-ca-cert-hash sha256:HEX",
+                                 "the address of a master is required. Usage: triarch join %sHOST[:PORT] "
+                                 "--token T --discovery-token-ca-cert-hash sha256:HEX",
                                  j->worker ? "--worker " : "");
         if (!j->token)
                 return error_set(e, EXIT_INPUT,
-                                 "--token-file or --token is missing; `triarch token create "
-                                 "%s--print-join-command` on a "
-                                 "master prints the whole command",
+                                 "--token-file or --token is required. To print the join command, run "
+                                 "`triarch token create %s--print-join-command` on a master",
                                  j->worker ? "--worker " : "");
         if (j->pins.n == 0)
                 return error_set(e, EXIT_INPUT,
-                                 "--discovery-token-ca-cert-hash is missing: without it anyone could "
-                                 "answer as the master");
+                                 "--discovery-token-ca-cert-hash is required: without it, any host could "
+                                 "impersonate the master");
         return 0;
 }
 
@@ -116,8 +113,7 @@ static int run_steps(struct join *j, struct error *e) {
         int r;
 
         if (j->state.n_done > 0) {
-                printf("[join] going on where an earlier run stopped, as %s at %s\n", j->state.node_name,
-                       j->state.address);
+                printf("[join] resuming an earlier join as %s at %s\n", j->state.node_name, j->state.address);
                 if ((r = join_load_config(j, e)) < 0 || (r = join_etcd_resume(j, e)) < 0)
                         return r;
         }
@@ -145,8 +141,7 @@ static int dry_run(struct join *j, struct error *e) {
         return join_dry_run(j, e);
 }
 
-/* What has ended or is gone of a master's certificates and kubeconfigs is made again, by what is in force
- * today. */
+/* Regenerates a master's expired or missing certificates and kubeconfigs, using the current configuration. */
 static int complete(struct join *j, struct error *e) {
         struct config *now;
         char file[PATH_MAX];
@@ -183,24 +178,24 @@ int join_run(struct join *j, struct error *e) {
         phase_sweep(j->root, j->config ? j->config->cert_dir : NULL);
         if ((r = load_state(j, e)) < 0 || (r = check_same(j, e)) < 0)
                 return r;
-        j->state.role = role_asked(j); /* nothing was done yet as another */
+        j->state.role = role_asked(j); /* no step has run in a different role */
         if (j->state.finished) {
                 if ((r = complete(j, e)) < 0)
                         return r;
-                printf("This machine has joined already, as %s at %s: %s.\n", j->state.node_name,
+                printf("This machine has already joined as %s at %s: %s.\n", j->state.node_name,
                        j->state.address,
-                       j->ctx.made ? "only what was missing was made" : "nothing was changed");
+                       j->ctx.made ? "only missing or expired files were recreated" : "nothing was changed");
                 return 0;
         }
         if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 || (r = run_steps(j, e)) < 0)
                 return r;
         if (j->worker)
-                printf("\nThis machine is a worker now: %s at %s.\n", j->state.node_name, j->state.address);
+                printf("\nThis machine is now a worker: %s at %s.\n", j->state.node_name, j->state.address);
         else if (j->config->witness)
-                printf("\nThis machine is a witness now: %s at %s. It votes, and runs no API server.\n",
+                printf("\nThis machine is now a witness: %s at %s. It votes, but runs no API server.\n",
                        j->state.node_name, j->state.address);
         else
-                printf("\nThis machine is a master now: %s at %s, the cluster's number %u.\n",
+                printf("\nThis machine is now a master: %s at %s, number %u in the cluster.\n",
                        j->state.node_name, j->state.address, j->state.position + 1);
         return 0;
 }

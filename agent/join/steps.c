@@ -31,8 +31,8 @@ static int step_kubeconfig(struct join *j, struct error *e) {
         return phase_kubeconfig(&j->ctx, "all", e);
 }
 
-/* An external etcd gets no member: there the step is its preflight, which tells best why it cannot be asked.
- */
+/* No member is added to an external etcd. In that case the step starts with etcd's preflight checks, which
+ * give the best error if it is unreachable. */
 static int step_etcd_add(struct join *j, struct error *e) {
         bool external = j->config->etcd_external.endpoints.n > 0;
         int r;
@@ -77,12 +77,14 @@ static int step_mark(struct join *j, struct error *e) {
         return r < 0 ? r : phase_mark_control_plane(&j->ctx, NULL, e);
 }
 
-/* The member is added before etcd's pod exists, which needs the list of members, and promoted after the
- * kubelet has started it. The API server comes when that etcd has all data, after its first start
- * (first_start.h) or else with its vote: before, it would give up after 20 s and be held back by the kubelet.
- * The agent starts beside it, with the list of the address's members as the others have it, without a vote;
- * then this machine adds itself, and the others have somebody to ask from their first claim on.
- * Controller-manager and scheduler start beside all that, and are waited for last. */
+/* The member is added before the etcd pod is created, because the pod needs the member list. It is
+ * promoted after the kubelet has started the pod. The API server starts once this etcd has all data: after
+ * the first start (first_start.h), or else after promotion. If it started earlier, it would exit after 20
+ * s and the kubelet would back off.
+ *
+ * The agent starts alongside the API server, with the current VIP member list and without a vote. This
+ * machine then adds itself to the list, so the other members can reach it from their first claim on. The
+ * controller manager and the scheduler start in parallel and are awaited last. */
 static const struct join_step master_steps[] = {
         { "enrol", join_enroll },
         { "host", step_host },
@@ -109,7 +111,7 @@ static const struct join_step master_steps[] = {
         { "replace", join_replace_end },
         { 0 },
 };
-/* Without an agent: a worker votes on nothing and holds no address. */
+/* A worker runs no agent: it does not vote and never holds the VIP. */
 static const struct join_step worker_steps[] = {
         { "enrol", join_enroll },
         { "host", step_host },

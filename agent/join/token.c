@@ -9,8 +9,8 @@
 
 enum { TEXT_MAX = 4096 };
 
-#define REMEDY "`triarch token create` on a master prints a token"
-#define FORM   "six letters and digits, a dot, and sixteen more, all lower case"
+#define REMEDY "Run `triarch token create` on a master to create a token"
+#define FORM   "expected 6 lowercase letters or digits, a dot, and 16 more"
 
 static bool take(const char *text, char out[PKI_TOKEN_SIZE]) {
         const char *token = pki_token_find(text);
@@ -20,15 +20,15 @@ static bool take(const char *text, char out[PKI_TOKEN_SIZE]) {
         return token != NULL;
 }
 
-/* Line by line, for nobody may end what comes on a pipe. NUL bytes are passed over: they are half of UTF-16.
- */
+/* Reads line by line, because the writer may never close the pipe. NUL bytes are skipped, so that UTF-16
+ * text works. */
 static bool find_token(FILE *f, char out[PKI_TOKEN_SIZE]) {
         char line[TEXT_MAX + 1];
         bool found = false;
         size_t n = 0;
         int c = 0;
 
-        setvbuf(f, NULL, _IONBF, 0); /* no copy stays in a buffer */
+        setvbuf(f, NULL, _IONBF, 0); /* leave no copy in a stdio buffer */
         for (size_t i = 0; i < TEXT_MAX && c != EOF && !found; i++) {
                 c = getc(f);
                 if (c > 0 && c != '\n')
@@ -43,7 +43,7 @@ static bool find_token(FILE *f, char out[PKI_TOKEN_SIZE]) {
         return found;
 }
 
-/* Also one with a letter too few or too many. */
+/* Returns true if the name looks like a token, even with one character too few or too many. */
 static bool is_like_token(const char *file) {
         size_t id = strcspn(file, "."), all = strlen(file);
 
@@ -57,22 +57,21 @@ int join_token_read(const char *file, char out[PKI_TOKEN_SIZE], struct error *e)
         int error = errno;
 
         if (!f && error == ENOENT && is_like_token(file))
-                return error_set(
-                        e, EXIT_INPUT,
-                        "--token-file: want the name of a file, and this looks like the token itself; "
-                        "--token takes it, or --token-file - on standard input");
+                return error_set(e, EXIT_INPUT,
+                                 "--token-file: expected a file name, but the value looks like a token. Pass "
+                                 "it with --token, or on standard input with --token-file -");
         found = f && find_token(f, out);
         if (f)
                 error = ferror(f) ? errno : 0;
         if (f && !input)
                 fclose(f);
         return found ? 0
-                     : error_set(e, EXIT_INPUT, "--token-file: %s: %s; " REMEDY,
+                     : error_set(e, EXIT_INPUT, "--token-file: %s: %s. " REMEDY,
                                  input ? "standard input" : file,
-                                 error ? strerror(error) : "there is no token in it (" FORM ")");
+                                 error ? strerror(error) : "no token found (" FORM ")");
 }
 
-/* One line, or the signal that came first. */
+/* Reads one line and returns 0, or returns the number of a signal that arrived first. */
 static int read_line(int signals, char *line, size_t size) {
         struct pollfd p[] = { { .fd = signals, .events = POLLIN }, { .fd = STDIN_FILENO, .events = POLLIN } };
         struct signalfd_siginfo got;
@@ -83,12 +82,13 @@ static int read_line(int signals, char *line, size_t size) {
                         return 0;
         if (p[0].revents && read(signals, &got, sizeof got) == sizeof got)
                 return (int)got.ssi_signo;
-        n = read(STDIN_FILENO, line, size - 1); /* a terminal gives a line at a time */
+        n = read(STDIN_FILENO, line, size - 1); /* a terminal returns one line per read */
         line[n > 0 ? n : 0] = '\0';
         return 0;
 }
 
-/* The signals are blocked while the terminal is silent, and get their way when it is as it was. */
+/* Reads a line with echo disabled. The signals are blocked meanwhile, and are delivered after the terminal
+ * has been restored. */
 static int read_silently(const struct termios *before, const sigset_t *signals, int fd, char *line,
                          size_t size) {
         struct termios silent = *before;
@@ -98,7 +98,7 @@ static int read_silently(const struct termios *before, const sigset_t *signals, 
         silent.c_lflag &= ~(tcflag_t)ECHO;
         sigprocmask(SIG_BLOCK, signals, &mask);
         tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
-        fputs("Token, as `triarch token create` on a master prints it: ", stderr);
+        fputs("Enter the token (from `triarch token create` on a master): ", stderr);
         got = read_line(fd, line, size);
         tcsetattr(STDIN_FILENO, TCSAFLUSH, before);
         putc('\n', stderr);
@@ -120,13 +120,13 @@ int join_token_ask(char out[PKI_TOKEN_SIZE], struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
                 sigaddset(&signals, numbers[i]);
         if (tcgetattr(STDIN_FILENO, &before) < 0 || (fd = signalfd(-1, &signals, SFD_CLOEXEC)) < 0)
-                return error_set(e, EXIT_FAILED, "the terminal cannot be asked for the token: %s",
+                return error_set(e, EXIT_FAILED, "failed to prompt for the token on the terminal: %s",
                                  strerror(errno));
-        while (read_silently(&before, &signals, fd, line, sizeof line)) /* stopped, and here again */
+        while (read_silently(&before, &signals, fd, line, sizeof line)) /* stopped and continued */
                 ;
         found = take(line, out);
         OPENSSL_cleanse(line, sizeof line);
-        return found ? 0 : error_set(e, EXIT_INPUT, "that is no token (" FORM "); " REMEDY);
+        return found ? 0 : error_set(e, EXIT_INPUT, "invalid token (" FORM "). " REMEDY);
 }
 
 void join_token_hide(int argc, char **argv) {

@@ -1,20 +1,20 @@
-/* The token of `triarch join`: out of a file or of a terminal, and out of others' sight. None of the messages
- * repeats what was read. */
+/* Token input for `triarch join`: from a file or a terminal, hidden from other users. No error message
+ * repeats the input. */
 #ifndef AGENT_JOIN_TOKEN_H
 #define AGENT_JOIN_TOKEN_H
 
 #include "agent/base/error.h"
 #include "pki/proof.h"
 
-/* The first token in the first 4096 bytes of a file, a pipe or ("-") standard input, whatever stands around
- * it: a byte order mark, other lines, a whole `triarch join` command. Reads no further than its line. 0, or
- * negative with *e. */
+/* Reads the first token in the first 4096 bytes of a file, a pipe or standard input ("-"). Surrounding
+ * text is ignored: a byte order mark, other lines, or a whole `triarch join` command. Stops reading at the
+ * end of the token's line. Returns 0, or a negative value with *e. */
 int join_token_read(const char *file, char out[PKI_TOKEN_SIZE], struct error *e);
-/* The same of one line from the terminal on standard input, not shown while it is typed. Signals that end or
- * stop this program find the terminal as it was. */
+/* Prompts for the token on the terminal at standard input, and reads one line with echo disabled. The
+ * terminal is restored before a signal terminates or stops the program. */
 int join_token_ask(char out[PKI_TOKEN_SIZE], struct error *e);
-/* Every user of this machine may read the command line of every process. Overwrites what stands there behind
- * each --token. */
+/* Overwrites the value of each --token in argv, because every local user can read the command line of
+ * every process. */
 void join_token_hide(int argc, char **argv);
 
 #endif

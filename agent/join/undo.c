@@ -1,5 +1,5 @@
-/* `triarch join --undo`: the parts of reset, with two differences. What the machine had before stays. And
- * where the cluster cannot be told, it stops, and keeps the keys that the next try needs. */
+/* `triarch join --undo`, which runs the steps of reset with two differences. It keeps what the machine had
+ * before the join. If the cluster is unreachable, it stops and keeps the keys that the next attempt needs. */
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -13,14 +13,16 @@
 
 enum { LIMIT_US = 30000000 };
 
-static int not_told(const struct error *why, bool begun, struct error *e) {
+static int fail_unreachable(const struct error *why, bool begun, struct error *e) {
         return error_set(e, EXIT_FAILED,
-                         "the cluster cannot be told that this machine leaves: %.700s; %s. Run `triarch join "
-                         "--undo` again when it answers. `triarch reset` clears this machine without it",
-                         why->message, begun ? "the keys stay here until then" : "nothing was changed");
+                         "failed to remove this machine from the cluster: %.700s; %s. Run `triarch join "
+                         "--undo` again when the cluster is reachable, or run `triarch reset` to clean up "
+                         "this machine without the cluster",
+                         why->message,
+                         begun ? "the keys are kept for the next attempt" : "nothing was changed");
 }
 
-static bool answers(struct join_etcd *x) {
+static bool etcd_reachable(struct join_etcd *x) {
         const struct join *j = x->join;
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
 
@@ -30,35 +32,35 @@ static bool answers(struct join_etcd *x) {
                etcd_get(&x->client, MASTERS_KEY, &v, &x->why) == 0;
 }
 
-/* Two masters may each have let a machine of that name in. */
-static bool has_namesake(const struct join_etcd *x, const char *name) {
+/* Returns true if another member has this name. Two masters may each have enrolled a machine with it. */
+static bool name_in_use(const struct join_etcd *x, const char *name) {
         for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
                 if (m != x->own && !strcmp(m->name, name))
                         return true;
         return false;
 }
 
-static bool forgotten(struct join_etcd *x) {
+static bool forget_node(struct join_etcd *x) {
         const struct join *j = x->join;
 
-        return !j->forget || !root_has(j->root, TRIARCH_CONFIG_FILE) || has_namesake(x, j->state.node_name) ||
+        return !j->forget || !root_has(j->root, TRIARCH_CONFIG_FILE) || name_in_use(x, j->state.node_name) ||
                j->forget(&x->client, j->state.node_name, &x->why) >= 0;
 }
 
 static bool try_leave(struct join_etcd *x) {
         size_t left;
 
-        if (!answers(x))
+        if (!etcd_reachable(x))
                 return false;
         if (join_etcd_is_external(x->join))
-                return masters_delist(x->join->config, &x->client, &left, &x->why) >= 0 && forgotten(x);
+                return masters_delist(x->join->config, &x->client, &left, &x->why) >= 0 && forget_node(x);
         if (x->own) {
                 if (etcd_member_remove(&x->client, x->own->id, &x->why) < 0)
                         return false;
-                clean_line(stdout, "[reset] etcd member %s removed, %zu are left", x->peer_url,
+                clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", x->peer_url,
                            x->members.n - 1);
         }
-        return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0 && forgotten(x);
+        return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0 && forget_node(x);
 }
 
 int join_leave_etcd(struct join *j, struct error *e) {
@@ -71,21 +73,23 @@ int join_leave_etcd(struct join *j, struct error *e) {
         return r;
 }
 
-/* When the kubelet has ended, which might register it just then. */
+/* Deletes the Node. The kubelet must have stopped, or it might register the Node again. */
 static int leave_api(struct reset *r, const struct join_etcd *x, struct error *e) {
         struct error why;
 
-        if (*r->root || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") || has_namesake(x, r->node_name))
+        if (*r->root || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") || name_in_use(x, r->node_name))
                 return 0;
         if (root_has(r->root, KUBE_ADMIN_CONF))
-                return reset_node_delete(r, r->node_name, &why) < 0 ? not_told(&why, true, e) : 0;
+                return reset_node_delete(r, r->node_name, &why) < 0 ? fail_unreachable(&why, true, e) : 0;
         reset_node_not_ready(r);
-        printf("[reset] this machine may not delete its Node; on a master: kubectl delete node %s\n",
+        printf("[reset] this machine is not allowed to delete its Node. Run on a master: kubectl delete node "
+               "%s\n",
                r->node_name);
         return 0;
 }
 
-/* In the order of reset. etcd runs until it is removed: the quorum may need its vote for that. */
+/* Leaves the cluster, in the same order as reset. etcd runs until its member is removed, because the
+ * removal may need its vote for a quorum. */
 static int leave(struct join *j, struct reset *r, struct unit_bus *b, struct error *e) {
         bool member = join_may_be_member(j->root, &j->state);
         struct join_etcd x = { 0 };
@@ -93,8 +97,8 @@ static int leave(struct join *j, struct reset *r, struct unit_bus *b, struct err
 
         if (member && (k = join_etcd_begin(&x, j, "to leave etcd", LIMIT_US, e)) < 0)
                 return k;
-        if (member && !answers(&x))
-                return not_told(&x.why, join_has(j->root, JOIN_UNDO), e);
+        if (member && !etcd_reachable(&x))
+                return fail_unreachable(&x.why, join_has(j->root, JOIN_UNDO), e);
         if ((k = join_mark(j->root, JOIN_UNDO, e)) < 0)
                 return k;
         if (member && (join_etcd_is_external(j) || (x.own && !x.own->learner)))
@@ -102,7 +106,7 @@ static int leave(struct join *j, struct reset *r, struct unit_bus *b, struct err
         if ((k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
         if (member && join_leave_etcd(j, &x.why) < 0)
-                return not_told(&x.why, true, e);
+                return fail_unreachable(&x.why, true, e);
         if ((k = reset_etcd_off(r, b, e)) < 0 || (k = leave_api(r, &x, e)) < 0)
                 return k;
         return join_mark(j->root, JOIN_LEFT, e);
@@ -132,22 +136,22 @@ int join_undo(struct join *j, struct error *e) {
         if (r < 0)
                 return r;
         if (!root_has(j->root, JOIN_DIR)) {
-                puts("No join is under way on this machine: nothing was changed.");
+                puts("No join is in progress on this machine; nothing was changed.");
                 return 0;
         }
         if ((r = join_state_load(j->root, &j->state, e)) < 0 && r != -ENOENT)
                 return r;
         if (j->state.finished)
                 return error_set(e, EXIT_FAILED,
-                                 "this machine has finished its join, as %s: nothing was changed; `triarch "
-                                 "reset` takes it out of the cluster",
+                                 "this machine has already finished joining as %s, so nothing was changed. "
+                                 "Run `triarch reset` to remove it from the cluster",
                                  j->state.node_name);
-        /* Enrolment alone changes nothing but the journal. */
+        /* Enrollment by itself changes only the journal. */
         if ((j->state.n_done > 1 || (r == 0 && join_has(j->root, JOIN_FOUND))) && (r = roll_back(j, e)) < 0)
                 return r;
         join_journal_remove(j->root, false);
         if (root_has(j->root, JOIN_DIR))
-                return error_set(e, EXIT_FAILED, JOIN_DIR " cannot be removed; look at what is in it");
-        puts("The join is taken back. Container images, logs and the kubelet's own state stay.");
+                return error_set(e, EXIT_FAILED, "failed to remove " JOIN_DIR ". Check its contents");
+        puts("The join was undone. Container images, logs and the kubelet's own state were kept.");
         return 0;
 }

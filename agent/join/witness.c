@@ -1,9 +1,10 @@
-/* A witness joins by a master's token, bundle and steps. Its configuration says `witness: true`, and each
- * phase leaves out by that what a witness has not. */
+/* The checks for joining as a witness. A witness uses a master's token, bundle and steps. Its
+ * configuration has `witness: true`, which makes each phase skip what a witness does not need. */
 #include "agent/join/run.h"
 #include <errno.h>
 
-/* 1, 0; negative: the journal does not tell, which the step that needs it will say. */
+/* Returns 1 if the journal is a witness's, else 0. A negative value means that the journal is unreadable,
+ * which a later step reports. */
 static int was_witness(const struct join *j) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL;
@@ -22,19 +23,18 @@ int join_witness_same(const struct join *j, struct error *e) {
 
         if (was < 0 || was == j->flags.witness || (was && !j->host))
                 return 0;
-        return error_set(e, EXIT_INPUT,
-                         "this machine %s the cluster as a %s; %s --witness, or take it back to before by "
-                         "`triarch reset`",
-                         j->state.finished ? "is in" : "is on its way into",
-                         was ? "witness, not as a master" : "master, not as a witness",
-                         was ? "give" : "leave out");
+        return error_set(
+                e, EXIT_INPUT,
+                "this machine %s the cluster as a %s. %s --witness, or run `triarch reset` to start over",
+                j->state.finished ? "has joined" : "is already joining",
+                was ? "witness, not as a master" : "master, not as a witness", was ? "Add" : "Omit");
 }
 
 int join_witness_useful(const struct config *c, struct error *e) {
         if (!c->witness || !c->etcd_external.endpoints.n || config_by_majority(c))
                 return 0;
-        return error_set(e, EXIT_INPUT,
-                         "--witness: this cluster needs none, for its etcd is external and no majority "
-                         "elects its address; "
-                         "join as a master or a worker, with a new token");
+        return error_set(
+                e, EXIT_INPUT,
+                "--witness: this cluster does not need a witness, because its etcd is external and its VIP "
+                "is not elected by majority. Join as a master or a worker, with a new token");
 }

@@ -10,7 +10,8 @@
 
 enum { PAUSE_MS = 300, CALL_TIMEOUT_MS = 3000 };
 
-/* Like the journal's own key, it must outlive a crash: the token may have been spent on it. */
+/* Loads or generates the kubelet's key. Like the journal's own key it must survive a crash, because the
+ * token may already have been used for it. */
 static int stored_key(struct join *j, char **ret, struct error *e) {
         size_t size;
         int r = join_file_get(j->root, JOIN_KEY, ret, &size, e);
@@ -18,7 +19,7 @@ static int stored_key(struct join *j, char **ret, struct error *e) {
         if (r != -ENOENT)
                 return r;
         if ((r = pki_node_key(ret)) < 0)
-                return error_set(e, EXIT_FAILED, "cannot make a key: %s", strerror(-r));
+                return error_set(e, EXIT_FAILED, "failed to generate a key: %s", strerror(-r));
         return join_file_put(j->root, JOIN_KEY, *ret, strlen(*ret), e);
 }
 
@@ -29,8 +30,10 @@ int join_worker_key(struct join *j, char **ret_key_pem, char **ret_csr_pem, stru
         if (r < 0)
                 return r;
         if (ret_csr_pem && pki_node_request(key, ret_csr_pem) < 0)
-                return error_set(e, EXIT_FAILED,
-                                 "the join journal's %s is no key; `triarch reset` starts over", JOIN_KEY);
+                return error_set(
+                        e, EXIT_FAILED,
+                        "%s in the join journal is not a valid key. Run `triarch reset` to start over",
+                        JOIN_KEY);
         if (ret_key_pem)
                 *ret_key_pem = TAKE_PTR(key);
         return 0;
@@ -51,7 +54,8 @@ static int install(struct join *j, const char *key, const char *certificate, str
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
-/* The kubelet watches the directory of static pods, and complains for as long as it is not there. */
+/* Also creates the static pod directory, because the kubelet watches it and logs errors while it is
+ * missing. */
 int join_worker_credentials(struct join *j, struct error *e) {
         CLEANUP(secret_freep) char *key = NULL;
         struct enroll_bundle b = { 0 };
@@ -64,10 +68,11 @@ int join_worker_credentials(struct join *j, struct error *e) {
         if (r < 0)
                 return r;
         r = phase_path(&j->ctx, KUBE_MANIFESTS_DIR, dir) ? file_mkdir_p(dir, 0700) : -ENAMETOOLONG;
-        return r < 0 ? error_set(e, EXIT_FAILED, "cannot make %s: %s", KUBE_MANIFESTS_DIR, strerror(-r)) : 0;
+        return r < 0 ? error_set(e, EXIT_FAILED, "failed to create %s: %s", KUBE_MANIFESTS_DIR, strerror(-r))
+                     : 0;
 }
 
-/* 1: the API server has the node; 0 with the reason in *why: not yet. */
+/* Returns 1 if the Node exists, or 0 with the reason in *why if it does not exist yet. */
 static int registered(const struct join *j, struct error *why) {
         const struct kube_ref node = { .api_version = "v1", .kind = "Node", .name = j->state.node_name };
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -78,7 +83,7 @@ static int registered(const struct join *j, struct error *why) {
         kube_limits(k, CALL_TIMEOUT_MS, 0);
         r = kube_get(k, &node, NULL, why);
         if (r == -ENOENT)
-                error_set(why, EXIT_FAILED, "the API server has no node %s yet", j->state.node_name);
+                error_set(why, EXIT_FAILED, "Node %s does not exist yet", j->state.node_name);
         return r < 0 ? 0 : 1;
 }
 
@@ -89,7 +94,7 @@ static int mark(struct join *j, struct error *e) {
         return r < 0 ? r : phase_mark_worker(&j->ctx, k, e);
 }
 
-/* With the kubelet's own credentials, so that it is known that they work; the kubelet makes the node. */
+/* The kubelet registers the Node. Polling with the kubelet's own credentials also verifies that they work. */
 int join_worker_wait(struct join *j, struct error *e) {
         uint32_t limit_us = j->config->timeouts.tls_bootstrap_us;
         struct waiting w = wait_begin(limit_us, PAUSE_MS);
@@ -101,11 +106,10 @@ int join_worker_wait(struct join *j, struct error *e) {
         w.told_us = w.begun_us;
         while ((r = registered(j, &why)) == 0) {
                 if (wait_is_over(&w)) {
-                        error_set(
-                                e, EXIT_FAILED,
-                                "the kubelet has not registered this node, %d s were waited for it: %.600s; "
-                                "look at `journalctl -u kubelet`, then run this again",
-                                limit_s, why.message);
+                        error_set(e, EXIT_FAILED,
+                                  "the kubelet has not registered this node after %d s: %.600s. Check "
+                                  "`journalctl -u kubelet`, then run the command again",
+                                  limit_s, why.message);
                         return -ETIMEDOUT;
                 }
                 if (wait_tells(&w)) {
@@ -119,7 +123,6 @@ int join_worker_wait(struct join *j, struct error *e) {
                 *e = why;
                 return r;
         }
-        printf("[kubelet-wait] the node %s is registered after %.1f s\n", j->state.node_name,
-               wait_seconds(&w));
+        printf("[kubelet-wait] Node %s was registered after %.1f s\n", j->state.node_name, wait_seconds(&w));
         return mark(j, e);
 }

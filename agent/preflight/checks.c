@@ -22,7 +22,7 @@ static const struct preflight_check checks[] = {
         { "Port", FULL, E, preflight_port, PORT_CONTROLLER_MANAGER, "kube-controller-manager" },
         { "Port", ALL, E, preflight_port, PORT_KUBELET, "the kubelet" },
         { "Port", BOTH, E, preflight_port, PORT_ETCD_CLIENTS, "etcd (clients)" },
-        { "Port", BOTH, E, preflight_port, PORT_ETCD_MEMBERS, "etcd (members)" },
+        { "Port", BOTH, E, preflight_port, PORT_ETCD_MEMBERS, "etcd (peers)" },
         { "Port", BOTH, E, preflight_enroll_port, 0, NULL },
         { "Port", BOTH, E, preflight_metrics_port, 0, NULL },
         { "Port", BOTH, E, preflight_sealed_port, 0, NULL },
@@ -52,9 +52,9 @@ static const struct preflight_check checks[] = {
           NULL },
         { "CRI", ALL, E, preflight_cri, 0, NULL },
         { "ContainerRuntimeVersion", ALL, W, preflight_runtime_version, 0, NULL },
-        /* Who joins learns from the bundle whether flannel is wanted: phase runtime. */
+        /* A joining node learns from the bundle whether flannel is used, and checks in the phase runtime. */
         { "CNIPlugins", PREFLIGHT_INIT, W, preflight_cni, 0, NULL },
-        { "ImagePull", PREFLIGHT_INIT, E, preflight_images, 0, NULL }, /* who joins: phase images */
+        { "ImagePull", PREFLIGHT_INIT, E, preflight_images, 0, NULL }, /* on join: phase images */
         { "FileContent", ALL, E, preflight_is_one, 0, "/proc/sys/net/ipv4/ip_forward" },
         { "AgentUser", BOTH, E, preflight_agent_user, 0, NULL },
         { "TimeSync", ALL, E, preflight_time, 0, NULL },
@@ -85,7 +85,7 @@ void preflight_path_name(char out[96], const char *prefix, const char *path) {
                         *s = '-';
 }
 
-/* The text may have lines of its own. */
+/* Prints one finding. Its text may span several lines. */
 static void put(FILE *out, const char *level, const struct preflight_finding *f) {
         fprintf(out, "\t[%s %s]: ", level, f->name);
         clean_print(out, f->text, true);
@@ -127,15 +127,15 @@ static void run_checks(struct preflight *p, unsigned column) {
         unit_bus_free(TAKE_PTR(p->bus));
 }
 
-static int give_verdict(const struct preflight *p, const char *changed, struct error *e) {
+static int report_result(const struct preflight *p, const char *changed, struct error *e) {
         unsigned errors;
 
         fflush(stdout);
         if (!(errors = preflight_verdict(p->ctx->config, p->v, p->n, stderr)))
                 return 0;
         error_set(e, EXIT_PREFLIGHT,
-                  "%u preflight %s; %s. --ignore-preflight-errors=NAME,... makes a check a warning", errors,
-                  errors == 1 ? "check failed" : "checks failed", changed);
+                  "%u preflight %s; %s. Use --ignore-preflight-errors=NAME,... to treat a check as a warning",
+                  errors, errors == 1 ? "check failed" : "checks failed", changed);
         return -EPERM;
 }
 
@@ -148,12 +148,12 @@ int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e) {
                 return error_memory(e);
         p->ctx = ctx;
         p->rerun = rerun;
-        /* Without privilege the other checks would only tell of their own failures. */
+        /* Without root privileges, the other checks would report only their own permission errors. */
         if (!*ctx->root)
                 preflight_privileged(p, &privileged);
         if (!p->n || phase_ignored(ctx->config, "IsPrivilegedUser"))
                 run_checks(p, ctx->worker ? PREFLIGHT_WORKER : ctx->join ? PREFLIGHT_JOIN : PREFLIGHT_INIT);
-        return give_verdict(p, "nothing was changed", e);
+        return report_result(p, "nothing was changed", e);
 }
 
 static int run_late(const struct phase_ctx *ctx, unsigned column, const json_t *digests, struct error *e) {
@@ -164,7 +164,7 @@ static int run_late(const struct phase_ctx *ctx, unsigned column, const json_t *
         p->ctx = ctx;
         p->digests = digests;
         run_checks(p, column);
-        return give_verdict(p, "`triarch join` again goes on from here", e);
+        return report_result(p, "run `triarch join` again to resume from this step", e);
 }
 
 int preflight_run_joined(const struct phase_ctx *ctx, struct error *e) {
@@ -188,6 +188,6 @@ int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 *e = differs;
                 return ours;
         }
-        /* Files that differ are found again, and named, by their own checks. */
+        /* Files that differ are detected again and reported by their own checks. */
         return preflight_run(ctx, ours == 1, e);
 }

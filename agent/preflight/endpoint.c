@@ -1,8 +1,8 @@
 #include "agent/preflight/checks.h"
 #include <netdb.h>
 
-/* kubeconfigs, kubelets and kube-proxy go where this name leads. One that does not resolve is told to
- * /etc/hosts by the phase host. */
+/* Checks that controlPlaneEndpoint resolves to the VIP, because kubeconfigs, kubelets and kube-proxy
+ * connect to that name. If the name does not resolve at all, the phase host adds it to /etc/hosts. */
 void preflight_endpoint(struct preflight *p, const struct preflight_check *c) {
         const struct config *config = p->ctx->config;
         const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
@@ -21,10 +21,9 @@ void preflight_endpoint(struct preflight *p, const struct preflight_check *c) {
                 if (vrrp_ip_none(&ip) || config_is_vip(v, &ip))
                         continue;
                 preflight_add(p, c->level, c->name,
-                              "%s (controlPlaneEndpoint) leads to %s, not to the virtual address %s, and so "
-                              "would all "
-                              "clients; correct DNS or /etc/hosts, or ignore this where something of yours "
-                              "passes it on",
+                              "%s (controlPlaneEndpoint) resolves to %s, not to the VIP %s, so clients would "
+                              "not connect to the VIP. Correct DNS or /etc/hosts, or ignore this check if "
+                              "your own proxy forwards that address to the VIP",
                               config->endpoint_host, vrrp_ip_text(&ip).v,
                               vrrp_ip_text(&v->addresses[0].ip).v);
                 break;

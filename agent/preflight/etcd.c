@@ -1,4 +1,4 @@
-/* An administrator's etcd, before anything relies on it. */
+/* Preflight checks of an external etcd. */
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/etcd_tenant.h"
@@ -31,15 +31,16 @@ static void check_version(struct preflight *p, const struct preflight_check *c, 
         const char *least;
 
         if (!preflight_etcd_version(version, p->ctx->config->kubernetes_version, &least))
-                preflight_add(p, c->level, c->name,
-                              "etcd at %s is %s; Kubernetes %s wants %s at least: upgrade it", endpoint,
-                              version, p->ctx->config->kubernetes_version, least);
+                preflight_add(
+                        p, c->level, c->name,
+                        "etcd at %s has version %s, but Kubernetes %s requires at least %s. Upgrade etcd",
+                        endpoint, version, p->ctx->config->kubernetes_version, least);
 }
 
-/* With etcd's authentication on, the client's certificate names a user, who needs rights for what the API
- * server and we keep there. */
-static void check_rights(struct preflight *p, const struct preflight_check *c,
-                         const struct etcd_client *client) {
+/* Checks the client's permissions. If etcd authentication is enabled, the client certificate names a user,
+ * who needs access to the key prefixes of the API server and of triarch. */
+static void check_permissions(struct preflight *p, const struct preflight_check *c,
+                              const struct etcd_client *client) {
         char places[2][256] = { "", "/triarch/" };
 
         etcd_objects_prefix(p->ctx->config, places[0]);
@@ -49,14 +50,14 @@ static void check_rights(struct preflight *p, const struct preflight_check *c,
 
                 if (etcd_get(client, places[i], &v, &e) == -EACCES)
                         preflight_add(p, c->level, c->name,
-                                      "the user whom certFile names has no rights on %s in the etcd at %s "
-                                      "(%s); give its role them: etcdctl role grant-permission ROLE "
+                                      "the etcd user named in certFile has no permission on %s at %s (%s). "
+                                      "Grant it to the user's role: etcdctl role grant-permission ROLE "
                                       "--prefix=true readwrite %s",
                                       places[i], client->endpoint, e.message, places[i]);
         }
 }
 
-/* One that does not answer is no obstacle while another does. */
+/* An unreachable endpoint is only a warning as long as another endpoint responds. */
 void preflight_external_etcd(struct preflight *p, const struct preflight_check *c) {
         const struct str_list *l = &p->ctx->config->etcd_external.endpoints;
         struct etcd_files files;
@@ -76,20 +77,20 @@ void preflight_external_etcd(struct preflight *p, const struct preflight_check *
                 }
                 answered++;
                 check_version(p, c, l->items[i], version.server);
-                if (answered == 1) /* all of them have the same users */
-                        check_rights(p, c, &client);
+                if (answered == 1) /* all endpoints share the same users */
+                        check_permissions(p, c, &client);
         }
         for (size_t i = before; !answered && i < p->n; i++)
                 p->v[i].level = c->level;
 }
 
-/* The library's last word about the files. */
-static void tell(struct preflight *p, const struct preflight_check *c, const char *file) {
+/* Reports OpenSSL's last error for the file. */
+static void report_tls_error(struct preflight *p, const struct preflight_check *c, const char *file) {
         char why[200];
 
         ERR_error_string_n(ERR_peek_last_error(), why, sizeof why);
         ERR_clear_error();
-        preflight_add(p, c->level, c->name, "the external etcd's %s cannot be used: %s", file, why);
+        preflight_add(p, c->level, c->name, "failed to load %s for the external etcd: %s", file, why);
 }
 
 void preflight_external_etcd_files(struct preflight *p, const struct preflight_check *c) {
@@ -101,11 +102,11 @@ void preflight_external_etcd_files(struct preflight *p, const struct preflight_c
             etcd_own(p->ctx->config, p->ctx->root, &f, &first) < 0)
                 return;
         if (*f.ca && SSL_CTX_load_verify_file(ctx, f.ca) != 1)
-                tell(p, c, f.ca);
+                report_tls_error(p, c, f.ca);
         if (!*f.crt)
                 return;
         if (SSL_CTX_use_certificate_chain_file(ctx, f.crt) != 1)
-                tell(p, c, f.crt);
+                report_tls_error(p, c, f.crt);
         else if (SSL_CTX_use_PrivateKey_file(ctx, f.key, SSL_FILETYPE_PEM) != 1)
-                tell(p, c, f.key); /* also when it is another certificate's */
+                report_tls_error(p, c, f.key); /* also if it does not match the certificate */
 }

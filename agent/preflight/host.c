@@ -14,13 +14,15 @@
 #include <sys/sysinfo.h>
 #include <sys/un.h>
 
-enum { MIN_CPUS = 2, MIN_MEMORY_MB = 1700 }; /* kubeadm's */
-/* Of 512 MiB, kernel and firmware keep up to a fifth for themselves. */
+enum { MIN_CPUS = 2, MIN_MEMORY_MB = 1700 }; /* the same limits as kubeadm */
+/* On a 512 MiB machine, the kernel and firmware reserve up to a fifth of the memory. */
 enum { WITNESS_MEMORY_MB = 400 };
 
 void preflight_privileged(struct preflight *p, const struct preflight_check *c) {
         if (geteuid() != 0)
-                preflight_add(p, c->level, c->name, "this command changes the machine: run it as root");
+                preflight_add(
+                        p, c->level, c->name,
+                        "user is not running as root. This command changes the machine and requires root");
 }
 
 void preflight_cpus(struct preflight *p, const struct preflight_check *c) {
@@ -53,16 +55,15 @@ void preflight_firewalld(struct preflight *p, const struct preflight_check *c) {
             unit_state(p->bus, "firewalld.service", state, NULL) == 0 && !strcmp(state, "active"))
                 preflight_add(
                         p, c->level, c->name,
-                        "firewalld is active; open TCP %u, " PORT_TEXT(PORT_KUBELET) ", " PORT_TEXT(
-                                PORT_ETCD_CLIENTS) ", " PORT_TEXT(PORT_ETCD_MEMBERS) " and %u, and protocol "
-                                                                                     "112 "
-                                                                                     "(VRRP), "
+                        "firewalld is active. Open TCP ports %u, " PORT_TEXT(PORT_KUBELET) ", " PORT_TEXT(
+                                PORT_ETCD_CLIENTS) ", " PORT_TEXT(PORT_ETCD_MEMBERS) " and %u, and IP "
+                                                                                     "protocol 112 (VRRP), "
                                                                                      "between the masters",
                         p->ctx->config->bind_port, p->ctx->config->enroll_port);
 }
 
-/* A static pod that an earlier run of this very configuration has made is no obstacle; on join the
- * configuration is not known yet, so there only the journal of an earlier join tells (rerun). */
+/* Accepts a manifest that an earlier run wrote from the same configuration. On join the configuration is
+ * not known yet, so only the journal of an earlier join (rerun) makes an existing manifest acceptable. */
 void preflight_manifest(struct preflight *p, const struct preflight_check *c) {
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
         const char *path = tmpl_path(c->arg, NULL);
@@ -76,7 +77,7 @@ void preflight_manifest(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, c->level, name, "%s already exists", path);
         else if (phase_values_new(p->ctx, &v, &e) < 0 ||
                  (phase_wanted(v, c->arg) && phase_compare_template(p->ctx, v, c->arg, &e) < 0))
-                preflight_add(p, c->level, name, "%s %s", path, e.message);
+                preflight_add(p, c->level, name, "%s: %s", path, e.message);
 }
 
 void preflight_no_file(struct preflight *p, const struct preflight_check *c) {
@@ -85,7 +86,8 @@ void preflight_no_file(struct preflight *p, const struct preflight_check *c) {
         preflight_path_name(name, c->name, c->arg);
         if (!p->rerun && phase_path(p->ctx, c->arg, real) && access(real, F_OK) == 0)
                 preflight_add(p, c->level, name,
-                              "%s already exists; `triarch reset` takes a machine back to before", c->arg);
+                              "%s already exists. Run `triarch reset` to undo an earlier init or join",
+                              c->arg);
 }
 
 static bool dir_is_empty(const char *path) {
@@ -109,11 +111,11 @@ void preflight_etcd_dir(struct preflight *p, const struct preflight_check *c) {
             !dir_is_empty(real))
                 preflight_add(
                         p, c->level, name,
-                        "%s is not empty; it holds the data of an etcd: move it away, or `triarch reset`",
+                        "%s is not empty and may contain etcd data. Move it away, or run `triarch reset`",
                         dir);
 }
 
-/* /proc/swaps has a heading and then a line per area. */
+/* /proc/swaps has a header line, followed by one line per swap area. */
 void preflight_swap(struct preflight *p, const struct preflight_check *c) {
         CLEANUP(freep) char *text = NULL;
         const char *nl;
@@ -121,8 +123,9 @@ void preflight_swap(struct preflight *p, const struct preflight_check *c) {
 
         if (!host_will_do(p->ctx, "swap") && file_read("/proc/swaps", 65536, &text, &size) == 0 &&
             (nl = strchr(text, '\n')) && nl[1])
-                preflight_add(p, c->level, c->name,
-                              "swap is on; the kubelet does not start with it unless failSwapOn is false");
+                preflight_add(
+                        p, c->level, c->name,
+                        "swap is enabled. The kubelet does not start with swap unless failSwapOn is false");
 }
 
 void preflight_program(struct preflight *p, const struct preflight_check *c) {
@@ -136,7 +139,7 @@ void preflight_program(struct preflight *p, const struct preflight_check *c) {
                         return;
         }
         preflight_path_name(name, c->name, c->arg);
-        preflight_add(p, c->level, name, "the program %s, which the kubelet runs, is not installed", c->arg);
+        preflight_add(p, c->level, name, "%s is not installed, but the kubelet requires it", c->arg);
 }
 
 void preflight_hostname(struct preflight *p, const struct preflight_check *c) {
@@ -144,8 +147,8 @@ void preflight_hostname(struct preflight *p, const struct preflight_check *c) {
 
         if (gethostname(host, sizeof host - 1) == 0 && strcasecmp(host, p->ctx->config->node_name) != 0)
                 preflight_add(p, c->level, c->name,
-                              "the node will be called %s, but this machine's host name is %s; see that both "
-                              "lead here",
+                              "the node name %s differs from the host name %s. Make sure that both resolve "
+                              "to this machine",
                               p->ctx->config->node_name, host);
 }
 
@@ -156,11 +159,11 @@ void preflight_kubelet(struct preflight *p, const struct preflight_check *c) {
         if (!p->bus || unit_state(p->bus, UNIT_KUBELET, state, NULL) < 0)
                 return;
         if (!strcmp(state, "not-found"))
-                preflight_add(
-                        p, c->level, c->name,
-                        "there is no kubelet.service: install the kubelet, or it cannot be started later");
+                preflight_add(p, c->level, c->name,
+                              "kubelet.service does not exist. Install the kubelet, or a later phase will "
+                              "fail to start it");
         else if (unit_enabled(p->bus, UNIT_KUBELET, &enabled, NULL) == 0 && !enabled)
-                preflight_add(p, c->level, c->name, "kubelet.service is not enabled; this will be done");
+                preflight_add(p, c->level, c->name, "kubelet.service is not enabled; triarch will enable it");
 }
 
 void preflight_is_one(struct preflight *p, const struct preflight_check *c) {
@@ -172,9 +175,9 @@ void preflight_is_one(struct preflight *p, const struct preflight_check *c) {
                 return;
         preflight_path_name(name, c->name, c->arg);
         if (file_read(c->arg, 64, &text, &size) < 0)
-                preflight_add(p, c->level, name, "%s cannot be read", c->arg);
+                preflight_add(p, c->level, name, "failed to read %s", c->arg);
         else if (strcmp(text, "1\n") != 0)
-                preflight_add(p, c->level, name, "%s is %.*s, but pods need 1", c->arg,
+                preflight_add(p, c->level, name, "%s is set to %.*s, but pod networking requires 1", c->arg,
                               (int)strcspn(text, "\n"), text);
 }
 
@@ -183,8 +186,7 @@ void preflight_agent_user(struct preflight *p, const struct preflight_check *c) 
         char buffer[4096];
 
         if (getgrnam_r("triarch", &g, buffer, sizeof buffer, &found) || !found)
-                preflight_add(
-                        p, c->level, c->name,
-                        "there is no group \"triarch\", as which the agent runs; install the package, or run "
-                        "systemd-sysusers");
+                preflight_add(p, c->level, c->name,
+                              "the agent's group \"triarch\" does not exist. Install the triarch package, or "
+                              "run systemd-sysusers");
 }

@@ -10,7 +10,7 @@ void preflight_cri(struct preflight *p, const struct preflight_check *c) {
         struct cri_status status;
         struct error e;
 
-        /* The phase runtime is about to configure and start it, and asks it then. */
+        /* The phase runtime will configure, start and check the runtime. */
         if (runtime_will_do(p->ctx))
                 return;
         if (cri_new(p->ctx->config->cri_socket, &cri, &e) < 0 || cri_version(cri, &version, &e) < 0 ||
@@ -28,15 +28,15 @@ void preflight_runtime_version(struct preflight *p, const struct preflight_check
         struct error e;
         bool systemd;
 
-        /* A runtime that does not answer is the finding of the check before. */
+        /* An unreachable runtime is reported by the previous check. */
         if (cri_new(p->ctx->config->cri_socket, &cri, &e) < 0 || cri_version(cri, &version, &e) < 0)
                 return;
         if (cri_cgroup_systemd(cri, &systemd, &e) == -EOPNOTSUPP)
-                preflight_add(
-                        p, c->level, c->name,
-                        "%s %s cannot be asked for its cgroup driver (CRI's RuntimeConfig): the kubelet's "
-                        "configuration has to name the same; containerd from 2.0 and CRI-O from 1.28 say it",
-                        version.name, version.version);
+                preflight_add(p, c->level, c->name,
+                              "%s %s does not report its cgroup driver (CRI RuntimeConfig). Make sure that "
+                              "the kubelet is configured with the same driver, or use containerd 2.0 or "
+                              "CRI-O 1.28 or later",
+                              version.name, version.version);
 }
 
 void preflight_cni(struct preflight *p, const struct preflight_check *c) {
@@ -46,9 +46,9 @@ void preflight_cni(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, c->level, c->name, "%s", text);
 }
 
-/* Have the cluster's images there, by imagePullPolicy. One finding for each that cannot be had; a negative
- * errno with *e: the runtime could not be asked. */
-static int have_images(struct preflight *p, struct error *e) {
+/* Pulls the cluster's images according to imagePullPolicy, and adds a finding for each image that fails.
+ * Returns a negative errno with *e if the runtime is unreachable. */
+static int pull_images(struct preflight *p, struct error *e) {
         CLEANUP(images_list_done) struct str_list images = { 0 };
         CLEANUP(freep) struct image_result *results = NULL;
         const struct config *c = p->ctx->config;
@@ -73,10 +73,10 @@ void preflight_images(struct preflight *p, const struct preflight_check *c) {
         struct error e;
 
         (void)c;
-        /* A runtime that does not answer is the finding of another check; one that is about to be configured
-         * is asked afterwards, by the phase images. */
+        /* An unreachable runtime is reported by another check. If the runtime is about to be configured,
+         * the phase images pulls afterwards. */
         if (!runtime_will_do(p->ctx) && !phase_ignored(p->ctx->config, "ImagePull"))
-                (void)have_images(p, &e);
+                (void)pull_images(p, &e);
 }
 
 int phase_images(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -90,17 +90,17 @@ int phase_images(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if (!p)
                 return error_memory(e);
         p->ctx = ctx;
-        r = have_images(p, e);
+        r = pull_images(p, e);
         if (r < 0 && phase_ignored(c, "CRI")) {
-                clean_line(stdout, "[images] not looked at: %s", e->message);
+                clean_line(stdout, "[images] skipped: %s", e->message);
                 return 0;
         }
         fflush(stdout);
         if (r < 0 || !preflight_verdict(c, p->v, p->n, stderr))
                 return r;
         error_set(e, EXIT_PREFLIGHT,
-                  "%zu images cannot be had; what was had is kept, run it again. "
-                  "--ignore-preflight-errors=ImagePull leaves them to the kubelet",
-                  p->n);
+                  "failed to pull %zu %s. Run the command again to retry; images that were pulled are kept. "
+                  "Use --ignore-preflight-errors=ImagePull to let the kubelet pull them instead",
+                  p->n, p->n == 1 ? "image" : "images");
         return -EPERM;
 }

@@ -1,4 +1,4 @@
-/* Whether the kubelet that is installed can be a node of this cluster, on this machine. */
+/* Preflight checks that the installed kubelet is compatible with the cluster and with this machine. */
 #include "agent/base/program.h"
 #include "agent/preflight/checks.h"
 #include "templates/manifest.h"
@@ -8,14 +8,14 @@
 #include <sys/vfs.h>
 
 enum {
-        SAYS_MS = 20000, /* it answers at once, but a busy machine may take its time to start it */
-        OLDER = 3,       /* minor versions that a kubelet may be behind the API servers */
+        VERSION_TIMEOUT_MS = 20000, /* generous, because a busy machine may be slow to start it */
+        OLDER = 3,                  /* minor versions that a kubelet may lag behind the API servers */
 };
 
-bool preflight_kubelet_minor(const char *said, unsigned *ret_minor) {
+bool preflight_kubelet_minor(const char *output, unsigned *ret_minor) {
         unsigned patch;
 
-        return sscanf(said, " Kubernetes v1.%4u.%4u", ret_minor, &patch) == 2;
+        return sscanf(output, " Kubernetes v1.%4u.%4u", ret_minor, &patch) == 2;
 }
 
 const char *preflight_kubelet_skew(unsigned kubelet, const char *kubernetes) {
@@ -28,27 +28,28 @@ const char *preflight_kubelet_skew(unsigned kubelet, const char *kubernetes) {
         return NULL;
 }
 
-/* As kubeadm asks it: the one in PATH. False with what there is instead of a version in `said`. */
-static bool ask_version(char said[256], unsigned *ret_minor) {
+/* Runs `kubelet --version` from PATH, as kubeadm does. On failure, returns false and leaves the output or
+ * the error in the buffer. */
+static bool query_version(char output[256], unsigned *ret_minor) {
         static const char *const argv[] = { "kubelet", "--version", NULL };
-        int r = program_output(argv, SAYS_MS, said, 256);
+        int r = program_output(argv, VERSION_TIMEOUT_MS, output, 256);
 
-        said[strcspn(said, "\n")] = '\0';
-        if (r == 0 && preflight_kubelet_minor(said, ret_minor))
+        output[strcspn(output, "\n")] = '\0';
+        if (r == 0 && preflight_kubelet_minor(output, ret_minor))
                 return true;
         if (r < 0)
-                snprintf(said, 256, "%s", strerror(-r));
+                snprintf(output, 256, "%s", strerror(-r));
         return false;
 }
 
 const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]) {
-        char said[256];
+        char output[256];
         unsigned minor;
 
-        if (!ask_version(said, &minor) || !preflight_kubelet_skew(minor, CONFIG_DEFAULT_VERSION))
+        if (!query_version(output, &minor) || !preflight_kubelet_skew(minor, CONFIG_DEFAULT_VERSION))
                 return NULL;
         /* The default registry has no images with the suffix of a vendor's kubelet. */
-        return tmpl_version_find(tmpl_version_upstream(strchr(said, 'v'), out)) ? out : NULL;
+        return tmpl_version_find(tmpl_version_upstream(strchr(output, 'v'), out)) ? out : NULL;
 }
 
 void preflight_kubelet_tell_fallback(const struct config *c) {
@@ -61,19 +62,18 @@ void preflight_kubelet_tell_fallback(const struct config *c) {
                         c->kubernetes_version);
 }
 
-/* Without an answer nothing can be judged, which is worth a word. */
+/* If the version is unknown, the skew cannot be checked, which is reported as a warning. */
 void preflight_kubelet_version(struct preflight *p, const struct preflight_check *c) {
         const char *kubernetes = p->ctx->config->kubernetes_version, *why;
-        char said[256];
+        char output[256];
         unsigned minor;
 
-        if (!ask_version(said, &minor))
-                preflight_add(p, PREFLIGHT_WARNING, c->name, "`kubelet --version` tells no version: %s",
-                              said);
+        if (!query_version(output, &minor))
+                preflight_add(p, PREFLIGHT_WARNING, c->name,
+                              "failed to get the version from `kubelet --version`: %s", output);
         else if ((why = preflight_kubelet_skew(minor, kubernetes)))
-                preflight_add(p, c->level, c->name,
-                              "the kubelet here (%s) %s (%s); install the kubelet of %s", said, why,
-                              kubernetes, kubernetes);
+                preflight_add(p, c->level, c->name, "the installed kubelet (%s) %s (%s). Install kubelet %s",
+                              output, why, kubernetes, kubernetes);
 }
 
 static bool needs_cgroup_v2(unsigned minor) {
@@ -97,17 +97,16 @@ bool preflight_takes_cgroup_v1(const char *kubelet_config) {
 void preflight_cgroups(struct preflight *p, const struct preflight_check *c) {
         enum preflight_level level = PREFLIGHT_WARNING;
         struct statfs fs;
-        char said[256];
+        char output[256];
         unsigned minor;
 
         if (statfs("/sys/fs/cgroup", &fs) < 0 || fs.f_type == CGROUP2_SUPER_MAGIC)
                 return;
-        if (ask_version(said, &minor) && needs_cgroup_v2(minor) &&
+        if (query_version(output, &minor) && needs_cgroup_v2(minor) &&
             !preflight_takes_cgroup_v1(p->ctx->config->kubelet_config_text))
                 level = c->level;
-        preflight_add(
-                p, level, c->name,
-                "this machine has cgroup v1, with which kubelets from 1.35 on do not start: boot it with "
-                "systemd.unified_cgroup_hierarchy=1, or give a KubeletConfiguration with failCgroupV1: "
-                "false");
+        preflight_add(p, level, c->name,
+                      "this machine uses cgroup v1, on which kubelet 1.35 and later does not start. Boot "
+                      "with systemd.unified_cgroup_hierarchy=1, or provide a KubeletConfiguration with "
+                      "failCgroupV1: false");
 }

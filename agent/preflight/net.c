@@ -10,10 +10,11 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 
-/* Three default intervals of other makers' routers are 3 s; ours and most are heard within one second. */
+/* Three default advertisement intervals of other vendors' routers take 3 s, but triarch and most other
+ * routers advertise at least once per second. */
 enum { PROBE_MS = 1000, LISTEN_MS = 1500 };
 
-/* As a server would: TIME_WAIT of an earlier one is no obstacle. */
+/* Binds as a server would, so that sockets of an earlier server in TIME_WAIT do not count as a conflict. */
 static int try_bind(int type, const void *address, socklen_t size) {
         const struct sockaddr *sa = address;
         CLEANUP(closep) int fd = socket(sa->sa_family, type | SOCK_CLOEXEC, 0);
@@ -27,7 +28,7 @@ static int try_bind(int type, const void *address, socklen_t size) {
         return bind(fd, sa, size) < 0 || (type == SOCK_STREAM && listen(fd, 1) < 0) ? -errno : 0;
 }
 
-/* Whoever has the port, on an address of either family; where the kernel has no IPv6, of IPv4. */
+/* Tests the port on all IPv4 and IPv6 addresses, or only on IPv4 if the kernel has no IPv6. */
 static int try_any(int type, uint16_t port) {
         const struct sockaddr_in6 both = { .sin6_family = AF_INET6, .sin6_port = htons(port) };
         const struct sockaddr_in ipv4 = { .sin_family = AF_INET, .sin_port = htons(port) };
@@ -48,24 +49,25 @@ int preflight_try_datagrams(uint16_t port) {
         return try_any(SOCK_DGRAM, port);
 }
 
-static void tell_port(struct preflight *p, const struct preflight_check *c, const char *kind, unsigned port,
-                      const char *whose, int r) {
+static void report_port(struct preflight *p, const struct preflight_check *c, const char *kind, unsigned port,
+                        const char *purpose, int r) {
         char name[96];
 
         snprintf(name, sizeof name, "%s-%u", c->name, port);
         if (r == -EADDRINUSE)
-                preflight_add(p, c->level, name, "%s %u, which is for %s, is in use", kind, port, whose);
+                preflight_add(p, c->level, name, "%s %u is in use, but is required for %s", kind, port,
+                              purpose);
         else
-                preflight_add(p, c->level, name, "%s %u, which is for %s, cannot be used: %s", kind, port,
-                              whose, strerror(-r));
+                preflight_add(p, c->level, name, "failed to bind %s %u, which is required for %s: %s", kind,
+                              port, purpose, strerror(-r));
 }
 
 static void check_port(struct preflight *p, const struct preflight_check *c, unsigned port,
-                       struct in_addr address, const char *whose) {
+                       struct in_addr address, const char *purpose) {
         int r = p->rerun ? 0 : preflight_try_listen((uint16_t)port, address);
 
         if (r < 0)
-                tell_port(p, c, "port", port, whose, r);
+                report_port(p, c, "port", port, purpose, r);
 }
 
 void preflight_port(struct preflight *p, const struct preflight_check *c) {
@@ -80,7 +82,7 @@ void preflight_api_port(struct preflight *p, const struct preflight_check *c) {
 }
 
 void preflight_enroll_port(struct preflight *p, const struct preflight_check *c) {
-        check_port(p, c, p->ctx->config->enroll_port, (struct in_addr){ INADDR_ANY }, "enrolment");
+        check_port(p, c, p->ctx->config->enroll_port, (struct in_addr){ INADDR_ANY }, "enrollment");
 }
 
 void preflight_metrics_port(struct preflight *p, const struct preflight_check *c) {
@@ -93,7 +95,7 @@ void preflight_sealed_port(struct preflight *p, const struct preflight_check *c)
         int r = v && v->transport == VIP_TRANSPORT_SEALED && !p->rerun ? preflight_try_datagrams(v->port) : 0;
 
         if (r < 0)
-                tell_port(p, c, "UDP port", v->port, "the virtual address's members", r);
+                report_port(p, c, "UDP port", v->port, "the authenticated VIP transport", r);
 }
 
 void preflight_time(struct preflight *p, const struct preflight_check *c) {
@@ -105,7 +107,7 @@ void preflight_time(struct preflight *p, const struct preflight_check *c) {
         clock_read(config->health.clock.port, 1000, config->time_max_offset_s, &s);
         if (s.verdict == CLOCK_GOOD)
                 return;
-        /* The phase host is about to give chrony its servers, and waits for them. */
+        /* The phase host will configure chrony's servers and wait for synchronization. */
         if (s.verdict != CLOCK_OFFSET && config->time_servers.n > 0 && host_will_do(p->ctx, "time"))
                 return;
         clock_gettime(CLOCK_REALTIME, &now);
@@ -114,8 +116,7 @@ void preflight_time(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, c->level, c->name, "the clock is wrong (%s): %s", s.reason, both);
         else
                 preflight_add(p, c->level, c->name,
-                              "the clock is not known to be right (%s); start chronyd and wait until it is "
-                              "synchronised",
+                              "cannot verify the clock (%s). Start chronyd and wait until it is synchronized",
                               s.reason);
 }
 
@@ -130,8 +131,8 @@ static struct vrrp_ip host_address(const struct ifaddrs *i) {
         return vrrp_ip_of_sockaddr(&sa);
 }
 
-/* Does an address of the interface (any, when NULL), of the VIP's family, satisfy the test? `seen`: the last
- * of them, for the message. */
+/* Returns true if `test` accepts an address of the VIP's family on the interface (NULL: any interface).
+ * `seen` receives the last address tested, for the error message. */
 static bool interface_has(const char *interface, const struct vip_config *vip,
                           bool (*test)(const struct vip_config *vip, const struct vrrp_ip *a),
                           struct vrrp_ip_text *seen) {
@@ -172,7 +173,8 @@ void preflight_vip_interface(struct preflight *p, const struct preflight_check *
                               "no interface of this machine has an address in the network of %s/%u",
                               address.v, vip->addresses[0].prefix);
         else if (!if_nametoindex(vip->interface))
-                preflight_add(p, c->level, c->name, "there is no interface %s, which is to carry %s",
+                preflight_add(p, c->level, c->name,
+                              "interface %s, which is configured for the VIP %s, does not exist",
                               vip->interface, address.v);
         else if (!interface_has(vip->interface, vip, carries_network, &seen))
                 preflight_add(p, c->level, c->name,
@@ -188,8 +190,8 @@ static bool has_interface(const struct vip_config *v) {
         return v && v->interface && if_nametoindex(v->interface);
 }
 
-/* This host's own addresses answer no probe of its own, so they are looked at first. Without the
- * interface there is a finding of VIPInterface already. */
+/* Checks that the VIP is unused. Local addresses do not answer this host's own probe, so they are checked
+ * first. A missing interface is already reported by VIPInterface. */
 void preflight_vip(struct preflight *p, const struct preflight_check *c) {
         const struct vip_config *vip = config_vip(p->ctx->config);
         struct vrrp_ip_text seen;
@@ -202,13 +204,15 @@ void preflight_vip(struct preflight *p, const struct preflight_check *c) {
         address = vrrp_ip_text(&vip->addresses[0].ip);
         if (interface_has(NULL, vip, is_the_vip, &seen))
                 preflight_add(p, c->level, c->name,
-                              "this machine has %s already; remove it (another VRRP program?)", address.v);
+                              "the VIP %s is already assigned to this machine. Remove it, and check whether "
+                              "another VRRP daemon is running",
+                              address.v);
         else if ((r = vrrp_neighbour_probe(vip->interface, &vip->addresses[0].ip, PROBE_MS, mac)) > 0)
                 preflight_add(p, c->level, c->name,
-                              "%s is in use: %02x:%02x:%02x:%02x:%02x:%02x answers for it on %s", address.v,
-                              mac[0], mac[1], mac[2], mac[3], mac[4], mac[5], vip->interface);
+                              "the VIP %s is already in use by %02x:%02x:%02x:%02x:%02x:%02x on %s",
+                              address.v, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5], vip->interface);
         else if (r < 0)
-                preflight_add(p, c->level, c->name, "whether %s is in use could not be asked on %s: %s",
+                preflight_add(p, c->level, c->name, "failed to check whether the VIP %s is in use on %s: %s",
                               address.v, vip->interface, strerror(-r));
 }
 
@@ -234,12 +238,12 @@ void preflight_vrid(struct preflight *p, const struct preflight_check *c) {
         if (r >= 0)
                 r = vrrp_port_heard(p->vrid_fd, left_ms > 0 ? (unsigned)left_ms : 0, &who);
         if (r > 0)
-                preflight_add(
-                        p, c->level, c->name,
-                        "the virtual router ID %u is in use on %s, by %s: choose another (virtualRouterID)",
-                        vip->vrid, vip->interface, vrrp_ip_text(&who).v);
+                preflight_add(p, c->level, c->name,
+                              "the virtual router ID %u is already in use on %s by %s. Choose a different "
+                              "virtualRouterID",
+                              vip->vrid, vip->interface, vrrp_ip_text(&who).v);
         else if (r < 0)
                 preflight_add(p, PREFLIGHT_WARNING, c->name,
-                              "whether the virtual router ID %u is in use on %s could not be heard: %s",
+                              "failed to check whether the virtual router ID %u is in use on %s: %s",
                               vip->vrid, vip->interface, strerror(-r));
 }

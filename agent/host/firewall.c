@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <systemd/sd-bus.h>
 
-/* firewalld's D-Bus interface (firewalld.dbus(5)): what runs, and what is kept, are told separately, so that
- * nothing of the administrator's that is not yet permanent is lost by a reload. runtimeToPermanent would make
- * his experiments permanent. */
+/* firewalld's D-Bus interface (firewalld.dbus(5)). The runtime and permanent configurations are changed
+ * separately: a reload would discard the operator's runtime-only rules, and runtimeToPermanent would make
+ * them permanent. */
 #define FW_NAME   "org.fedoraproject.FirewallD1"
 #define FW_PATH   "/org/fedoraproject/FirewallD1"
 #define FW_ZONE   FW_NAME ".zone"
@@ -36,10 +36,10 @@ static void add_vips(const struct config *c, struct host_port *out, size_t *n) {
                         seen |= c->vips.items[k].transport == VIP_TRANSPORT_SEALED &&
                                 c->vips.items[k].port == v->port;
                 if (sealed && !seen)
-                        add_port(out, n, v->port, "udp", "virtual address, sealed");
+                        add_port(out, n, v->port, "udp", "VIP, authenticated transport");
         }
         if (ip && *n < HOST_MAX_PORTS)
-                out[(*n)++] = (struct host_port){ "", "vrrp", "virtual address, VRRP (protocol 112)" };
+                out[(*n)++] = (struct host_port){ "", "vrrp", "VIP, VRRP (protocol 112)" };
 }
 
 size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST_MAX_PORTS]) {
@@ -58,11 +58,11 @@ size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST
                 add_port(out, &n, c->bind_port, "tcp", "API server");
         if (c->etcd_external.endpoints.n == 0) {
                 add_port(out, &n, PORT_ETCD_CLIENTS, "tcp", "etcd, clients");
-                add_port(out, &n, PORT_ETCD_MEMBERS, "tcp", "etcd, members");
+                add_port(out, &n, PORT_ETCD_MEMBERS, "tcp", "etcd, peers");
         }
-        add_port(out, &n, c->enroll_port, "tcp", "enrolment");
+        add_port(out, &n, c->enroll_port, "tcp", "enrollment");
         if (c->time_servers.n > 0)
-                add_port(out, &n, 123, "udp", "time, from the other masters");
+                add_port(out, &n, 123, "udp", "NTP between the masters");
         add_vips(c, out, &n);
         return n;
 }
@@ -70,7 +70,7 @@ size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST
 struct fw {
         sd_bus *bus;
         char zone[128];
-        char store[256]; /* object of the zone as it is kept */
+        char store[256]; /* D-Bus object of the permanent zone */
 };
 
 static int failed(struct error *e, int r, const sd_bus_error *be, const char *what) {
@@ -78,8 +78,8 @@ static int failed(struct error *e, int r, const sd_bus_error *be, const char *wh
         return r;
 }
 
-/* 1: it runs. */
-static int runs(sd_bus *bus) {
+/* Returns 1 if firewalld is running. */
+static int is_running(sd_bus *bus) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         int there = 0, r;
@@ -91,11 +91,11 @@ static int runs(sd_bus *bus) {
         return there;
 }
 
-struct question {
-        const char *path, *interface, *method, *arg; /* arg NULL: none */
+struct query_call {
+        const char *path, *interface, *method, *arg; /* arg may be NULL */
 };
 
-static int ask_text(struct fw *f, const struct question *q, char *out, size_t size, struct error *e) {
+static int query_text(struct fw *f, const struct query_call *q, char *out, size_t size, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         const char *s = "";
@@ -116,37 +116,39 @@ static int ask_text(struct fw *f, const struct question *q, char *out, size_t si
 }
 
 static int find_store(struct fw *f, const char *zone, struct error *e) {
-        const struct question q = { FW_PATH "/config", FW_CONFIG, "getZoneByName", zone };
+        const struct query_call q = { FW_PATH "/config", FW_CONFIG, "getZoneByName", zone };
 
         if (strcmp(f->zone, zone) != 0 || !*f->store) {
                 snprintf(f->zone, sizeof f->zone, "%s", zone);
-                return ask_text(f, &q, f->store, sizeof f->store, e);
+                return query_text(f, &q, f->store, sizeof f->store, e);
         }
         return 0;
 }
 
-/* The zone of the interface that the nodes reach one another by, or the default one. */
+/* Finds the zone of the interface that connects the nodes, or else the default zone. */
 static int find_zone(struct fw *f, const struct config *c, char out[128], struct error *e) {
         const struct vip_config *vip = config_vip(c);
         int r = 0;
 
         *out = '\0';
         if (vip && vip->interface)
-                r = ask_text(f, &(struct question){ FW_PATH, FW_ZONE, "getZoneOfInterface", vip->interface },
-                             out, 128, e);
+                r = query_text(f,
+                               &(struct query_call){ FW_PATH, FW_ZONE, "getZoneOfInterface", vip->interface },
+                               out, 128, e);
         if (r == 0 && !*out)
-                r = ask_text(f, &(struct question){ FW_PATH, FW_NAME, "getDefaultZone", NULL }, out, 128, e);
+                r = query_text(f, &(struct query_call){ FW_PATH, FW_NAME, "getDefaultZone", NULL }, out, 128,
+                               e);
         return r;
 }
 
-/* One thing in one zone. kept: as it is stored, otherwise as it runs. kind "Port", "Protocol", "Source"; verb
- * "query", "add", "remove". query: 1 there, 0 not. */
+/* One rule in a zone. call() applies a verb ("query", "add" or "remove") to it, in the permanent or the
+ * runtime configuration. A query returns 1 if the rule exists, else 0. */
 struct rule {
         const char *kind, *a, *b; /* "Port" 6443 tcp; "Protocol" vrrp; "Source" 10.244.0.0/16 */
-        const char *what;         /* it lets in */
+        const char *what;         /* the traffic that it allows */
 };
 
-static int call(struct fw *f, bool kept, const char *verb, const char *zone, const struct rule *x,
+static int call(struct fw *f, bool permanent, const char *verb, const char *zone, const struct rule *x,
                 struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *m = NULL, *reply = NULL;
@@ -154,19 +156,19 @@ static int call(struct fw *f, bool kept, const char *verb, const char *zone, con
         char method[64];
         int r, yes = 1;
 
-        if (kept && (r = find_store(f, zone, e)) < 0)
+        if (permanent && (r = find_store(f, zone, e)) < 0)
                 return r;
         snprintf(method, sizeof method, "%s%s", verb, x->kind);
-        r = sd_bus_message_new_method_call(f->bus, &m, FW_NAME, kept ? f->store : FW_PATH,
-                                           kept ? FW_STORE : FW_ZONE, method);
-        if (r >= 0 && !kept)
+        r = sd_bus_message_new_method_call(f->bus, &m, FW_NAME, permanent ? f->store : FW_PATH,
+                                           permanent ? FW_STORE : FW_ZONE, method);
+        if (r >= 0 && !permanent)
                 r = sd_bus_message_append(m, "s", zone);
         if (r >= 0)
                 r = sd_bus_message_append(m, "s", x->a);
         if (r >= 0 && x->b)
                 r = sd_bus_message_append(m, "s", x->b);
-        /* Until when it holds: for good. Sources have no time. */
-        if (r >= 0 && !kept && !strcmp(verb, "add") && strcmp(x->kind, "Source") != 0)
+        /* A timeout of 0 means that the rule never expires. Sources have no timeout. */
+        if (r >= 0 && !permanent && !strcmp(verb, "add") && strcmp(x->kind, "Source") != 0)
                 r = sd_bus_message_append(m, "i", 0);
         if (r >= 0)
                 r = sd_bus_call(f->bus, m, 0, &be, &reply);
@@ -175,21 +177,21 @@ static int call(struct fw *f, bool kept, const char *verb, const char *zone, con
         return r < 0 ? failed(e, r, &be, method) : yes;
 }
 
-static int ensure(struct phase_ctx *ctx, struct fw *f, bool kept, const char *zone, const struct rule *x,
+static int ensure(struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone, const struct rule *x,
                   struct error *e) {
         char key[256];
-        int r = call(f, kept, "query", zone, x, e);
+        int r = call(f, permanent, "query", zone, x, e);
 
         if (r != 0)
                 return r < 0 ? r : 0;
-        snprintf(key, sizeof key, "%s %s %s %s %s", kept ? "permanent" : "runtime", zone, x->kind, x->a,
+        snprintf(key, sizeof key, "%s %s %s %s %s", permanent ? "permanent" : "runtime", zone, x->kind, x->a,
                  x->b ? x->b : "-");
         if ((r = managed_note(ctx, "firewalld", key, "", e)) < 0 ||
-            (r = call(f, kept, "add", zone, x, e)) < 0)
+            (r = call(f, permanent, "add", zone, x, e)) < 0)
                 return r;
         ctx->made++;
-        printf("[host] firewalld, zone %s%s: %s%s%s let in for %s\n", zone, kept ? ", for good" : "", x->a,
-               x->b ? "/" : "", x->b ? x->b : "", x->what);
+        printf("[host] firewalld zone %s%s: allowed %s%s%s for %s\n", zone, permanent ? " (permanent)" : "",
+               x->a, x->b ? "/" : "", x->b ? x->b : "", x->what);
         return 0;
 }
 
@@ -200,7 +202,7 @@ static int ensure_both(struct phase_ctx *ctx, struct fw *f, const char *zone, co
         return r < 0 ? r : ensure(ctx, f, true, zone, x, e);
 }
 
-/* firewalld writes a zone whole, and keeps the file before as .old. */
+/* Tracks the zone files for reset. firewalld rewrites the whole file and keeps the previous one as .old. */
 static int guard_zones(const struct phase_ctx *ctx, const char *zone, bool seal, struct error *e) {
         const char *const zones[] = { zone, "trusted" }, *const ends[] = { "xml", "xml.old" };
         char path[PATH_MAX];
@@ -213,7 +215,7 @@ static int guard_zones(const struct phase_ctx *ctx, const char *zone, bool seal,
         return r;
 }
 
-/* What comes from pods and goes to services has no place in a zone of the outside. */
+/* Adds the pod or service subnets to the trusted zone, because an external zone must not filter them. */
 static int trust_subnets(struct phase_ctx *ctx, struct fw *f, const char *list, struct error *e) {
         char one[64];
         int r = 0;
@@ -226,7 +228,7 @@ static int trust_subnets(struct phase_ctx *ctx, struct fw *f, const char *list, 
         return r;
 }
 
-static int let_in(struct phase_ctx *ctx, struct fw *f, const char *zone, struct error *e) {
+static int allow_traffic(struct phase_ctx *ctx, struct fw *f, const char *zone, struct error *e) {
         struct host_port ports[HOST_MAX_PORTS];
         size_t n = host_ports(ctx->config, ctx->worker, ports);
         int r = 0;
@@ -249,12 +251,12 @@ static int configure(struct phase_ctx *ctx, struct fw *f, struct error *e) {
         int r;
 
         if ((r = find_zone(f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
-            (r = let_in(ctx, f, zone, e)) < 0 || ctx->made == before)
+            (r = allow_traffic(ctx, f, zone, e)) < 0 || ctx->made == before)
                 return r;
         return guard_zones(ctx, zone, true, e);
 }
 
-/* Whoever filters packets otherwise is told what has to pass. */
+/* Prints the ports that must be open if a packet filter other than firewalld drops input by default. */
 static void advise(const struct phase_ctx *ctx) {
         char chains[MAX_CHAINS][HOST_CHAIN_SIZE];
         struct host_port ports[HOST_MAX_PORTS];
@@ -262,9 +264,8 @@ static void advise(const struct phase_ctx *ctx) {
         size_t n_ports = n > 0 ? host_ports(ctx->config, ctx->worker, ports) : 0;
 
         for (int i = 0; i < n; i++)
-                host_warn("the packet filter drops what no rule lets in (%s), and it is not firewalld's: let "
-                          "in "
-                          "what follows",
+                host_warn("the packet filter chain \"%s\" drops incoming traffic by default and is not "
+                          "managed by firewalld. Allow the following ports",
                           chains[i]);
         for (size_t i = 0; i < n_ports; i++)
                 printf("[host]   %s %s: %s\n", *ports[i].port ? ports[i].protocol : "protocol",
@@ -277,7 +278,7 @@ int host_firewall(struct phase_ctx *ctx, struct error *e) {
 
         if (*ctx->root || ctx->config->dry_run)
                 return 0;
-        if (sd_bus_open_system(&bus) < 0 || runs(bus) == 0) {
+        if (sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
                 advise(ctx);
                 return 0;
         }
@@ -285,29 +286,28 @@ int host_firewall(struct phase_ctx *ctx, struct error *e) {
         return configure(ctx, &f, e);
 }
 
-/* A firewalld that has ended, or an entry that somebody took out, needs nothing for what runs. */
+/* A runtime rule needs no undo if firewalld has stopped. Neither does a rule that was already removed. */
 int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why) {
         CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
-        char kept[16], zone[128], kind[16], a[64], b[16];
+        char permanent[16], zone[128], kind[16], a[64], b[16];
         struct fw f = { 0 };
         struct rule x;
         int r;
 
         (void)userdata, (void)before;
-        if (sscanf(key, "%15s %127s %15s %63s %15s", kept, zone, kind, a, b) != 5)
-                return error_set(why, EXIT_FAILED, "firewalld: the journal says \"%s\"", key);
+        if (sscanf(key, "%15s %127s %15s %63s %15s", permanent, zone, kind, a, b) != 5)
+                return error_set(why, EXIT_FAILED, "firewalld: invalid journal entry \"%s\"", key);
         x = (struct rule){ kind, a, strcmp(b, "-") ? b : NULL, NULL };
-        if (sd_bus_open_system(&bus) < 0 || runs(bus) == 0) {
-                if (strcmp(kept, "permanent") != 0)
+        if (sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
+                if (strcmp(permanent, "permanent") != 0)
                         return 0;
-                return error_set(
-                        why, EXIT_FAILED,
-                        "firewalld does not run, so its zone %s still lets in %s%s%s; take it out with "
-                        "firewall-offline-cmd",
-                        zone, a, x.b ? "/" : "", x.b ? x.b : "");
+                return error_set(why, EXIT_FAILED,
+                                 "firewalld is not running, so its zone %s still allows %s%s%s. Remove the "
+                                 "rule with firewall-offline-cmd",
+                                 zone, a, x.b ? "/" : "", x.b ? x.b : "");
         }
         f.bus = bus;
-        if ((r = call(&f, !strcmp(kept, "permanent"), "query", zone, &x, why)) <= 0)
+        if ((r = call(&f, !strcmp(permanent, "permanent"), "query", zone, &x, why)) <= 0)
                 return r;
-        return call(&f, !strcmp(kept, "permanent"), "remove", zone, &x, why);
+        return call(&f, !strcmp(permanent, "permanent"), "remove", zone, &x, why);
 }

@@ -6,7 +6,7 @@
 
 enum { SEQ = 1 };
 
-static void put_question(char *buffer, const char *kind) {
+static void put_request(char *buffer, const char *kind) {
         struct nlmsghdr *nlh = mnl_nlmsg_put_header(buffer);
         struct ifinfomsg *link;
         struct nlattr *info;
@@ -21,12 +21,13 @@ static void put_question(char *buffer, const char *kind) {
         mnl_attr_nest_end(nlh, info);
 }
 
-/* The kernel looks for the kind first, and asks for its module; then for what the kind needs. */
-static int ask(struct mnl_socket *s, const char *kind) {
+/* Sends an incomplete request to create a link. The kernel first looks up the kind, loading its module if
+ * needed, and only then validates the kind's attributes. */
+static int query_kind(struct mnl_socket *s, const char *kind) {
         char buffer[8192];
         ssize_t n;
 
-        put_question(buffer, kind);
+        put_request(buffer, kind);
         if (mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ||
             mnl_socket_sendto(s, buffer, ((const struct nlmsghdr *)(const void *)buffer)->nlmsg_len) < 0 ||
             (n = mnl_socket_recvfrom(s, buffer, sizeof buffer)) < 0)
@@ -40,7 +41,7 @@ int host_link_kind(const char *kind) {
 
         if (!s)
                 return -errno;
-        r = ask(s, kind);
+        r = query_kind(s, kind);
         mnl_socket_close(s);
         switch (r) {
         case -EINVAL:

@@ -7,20 +7,20 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-/* What is at a path, seen once. */
-struct seen {
-        char *text; /* "" when nothing is there */
+/* A snapshot of the file at a path. */
+struct file_state {
+        char *text; /* "" if the file does not exist */
         size_t size;
         bool there;
         struct stat st;
-        char digest[MANAGED_DIGEST]; /* "" when nothing is there */
+        char digest[MANAGED_DIGEST]; /* "" if the file does not exist */
 };
 
-static void seen_done(struct seen *s) {
+static void file_state_done(struct file_state *s) {
         free(s->text);
 }
 
-/* One change on its way. */
+/* A pending change. */
 struct change {
         struct phase_ctx *ctx;
         const char *phase, *path;
@@ -30,27 +30,27 @@ struct change {
         bool own;
 };
 
-static int look(const struct phase_ctx *ctx, const char *path, struct seen *ret, struct error *e) {
+static int read_state(const struct phase_ctx *ctx, const char *path, struct file_state *ret,
+                      struct error *e) {
         char real[PATH_MAX];
         int r;
 
         if (!phase_path(ctx, path, real))
-                return error_errno(e, -ENAMETOOLONG, path, "cannot be read");
+                return error_errno(e, -ENAMETOOLONG, path, "failed to read");
         if (lstat(real, &ret->st) < 0) {
                 if (errno != ENOENT && errno != ENOTDIR)
-                        return error_errno(e, -errno, path, "cannot be read");
+                        return error_errno(e, -errno, path, "failed to read");
                 ret->text = calloc(1, 1);
                 return ret->text ? 0 : -ENOMEM;
         }
         if (!S_ISREG(ret->st.st_mode)) {
-                return error_file(
-                        e, -EINVAL, path,
-                        "is no regular file but a %s, through which nothing is written; put a file in its "
-                        "place, or leave the phase out (--skip-phases) and set by hand what it would",
-                        S_ISLNK(ret->st.st_mode) ? "link" : "directory or device");
+                return error_file(e, -EINVAL, path,
+                                  "expected a regular file, but found a %s. Replace it with a regular file, "
+                                  "or skip the phase (--skip-phases) and apply its settings manually",
+                                  S_ISLNK(ret->st.st_mode) ? "symbolic link" : "directory or device");
         }
         if ((r = file_read(real, MANAGED_FILE_MAX, &ret->text, &ret->size)) < 0)
-                return error_errno(e, r, path, "cannot be read");
+                return error_errno(e, r, path, "failed to read");
         ret->there = true;
         managed_digest(ret->text, ret->size, ret->digest);
         return 0;
@@ -58,8 +58,8 @@ static int look(const struct phase_ctx *ctx, const char *path, struct seen *ret,
 
 int managed_read(const struct phase_ctx *ctx, const char *path, char **ret, size_t *ret_size, bool *ret_there,
                  struct error *e) {
-        CLEANUP(seen_done) struct seen s = { 0 };
-        int r = look(ctx, path, &s, e);
+        CLEANUP(file_state_done) struct file_state s = { 0 };
+        int r = read_state(ctx, path, &s, e);
 
         if (r < 0)
                 return r;
@@ -69,15 +69,15 @@ int managed_read(const struct phase_ctx *ctx, const char *path, char **ret, size
         return 0;
 }
 
-/* The directories that are to be made, the outermost first, so that undoing goes the other way round. */
-static int note_dirs(const struct phase_ctx *ctx, struct managed_journal *j, const char *path,
-                     struct error *e) {
+/* Records the directories that will be created, outermost first, so that undo removes the innermost first. */
+static int record_dirs(const struct phase_ctx *ctx, struct managed_journal *j, const char *path,
+                       struct error *e) {
         char dir[PATH_MAX], real[PATH_MAX];
 
         for (const char *s = strchr(path + 1, '/'); s; s = strchr(s + 1, '/')) {
                 snprintf(dir, sizeof dir, "%.*s", (int)(s - path), path);
                 if (!phase_path(ctx, dir, real))
-                        return error_errno(e, -ENAMETOOLONG, path, "cannot be made");
+                        return error_errno(e, -ENAMETOOLONG, path, "failed to create");
                 if (access(real, F_OK) < 0 && !managed_journal_find(j, MANAGED_SUBDIR, dir) &&
                     !managed_journal_add(j, MANAGED_SUBDIR, dir, e))
                         return -EIO;
@@ -85,20 +85,21 @@ static int note_dirs(const struct phase_ctx *ctx, struct managed_journal *j, con
         return 0;
 }
 
-/* The copy is on disk before the journal says that there is one. */
-static int keep_copy(const struct phase_ctx *ctx, struct managed_entry *x, const struct seen *s,
-                     struct error *e) {
+/* Saves a backup of the file. The backup is on disk before the journal refers to it. */
+static int save_backup(const struct phase_ctx *ctx, struct managed_entry *x, const struct file_state *s,
+                       struct error *e) {
         char dir[PATH_MAX], path[PATH_MAX];
         int r;
 
         if ((r = root_path(dir, ctx->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
             (r = root_path(dir, ctx->root, MANAGED_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
-                return error_errno(e, r, MANAGED_DIR, "cannot be made; nothing was changed");
+                return error_errno(e, r, MANAGED_DIR,
+                                   "failed to create the directory, so nothing was changed");
         snprintf(x->before, sizeof x->before, "%.16s.before", s->digest);
         if ((r = root_path_below(path, ctx->root, MANAGED_DIR, x->before)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, s->text, s->size, 0);
         if (r < 0)
-                return error_errno(e, r, x->key, "a copy of it cannot be kept, so it was not changed");
+                return error_errno(e, r, x->key, "failed to back up the file, so it was not changed");
         x->mode = s->st.st_mode & 07777;
         x->uid = s->st.st_uid;
         x->gid = s->st.st_gid;
@@ -106,28 +107,28 @@ static int keep_copy(const struct phase_ctx *ctx, struct managed_entry *x, const
         return 0;
 }
 
-/* Neither what it was before nor what was written here. */
-static bool is_theirs(const struct managed_entry *x, const struct seen *s) {
+/* Returns true if the file was edited externally: it is neither the original nor what triarch wrote. */
+static bool is_external_edit(const struct managed_entry *x, const struct file_state *s) {
         const char *wrote = x->wrote + (*x->wrote == *MANAGED_MIXED);
 
         return s->there && *wrote && strcmp(s->digest, wrote) != 0 && strcmp(s->digest, x->replaced) != 0 &&
                strcmp(s->digest, x->was) != 0;
 }
 
-/* A copy of what somebody else made of the file; of several, the last. */
-static int keep_theirs(const struct phase_ctx *ctx, struct managed_journal *j, const char *path,
-                       const struct seen *s, struct error *e) {
+/* Saves a backup of an external edit. Only the latest edit is kept. */
+static int save_external_edit(const struct phase_ctx *ctx, struct managed_journal *j, const char *path,
+                              const struct file_state *s, struct error *e) {
         struct managed_entry *x = managed_journal_find(j, MANAGED_THEIRS, path);
 
         if (x && !strcmp(x->was, s->digest))
                 return 0;
         if (!x && !(x = managed_journal_add(j, MANAGED_THEIRS, path, e)))
                 return -EIO;
-        return keep_copy(ctx, x, s, e);
+        return save_backup(ctx, x, s, e);
 }
 
-/* Once there is something of somebody else's in it, it stays his. */
-static int note(const struct change *c, const struct seen *s, struct error *e) {
+/* Records the change in the journal. Once a file contains an external edit, it stays marked as mixed. */
+static int record_change(const struct change *c, const struct file_state *s, struct error *e) {
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
         struct managed_entry *x;
         char digest[MANAGED_DIGEST], wrote[MANAGED_DIGEST + 1];
@@ -138,30 +139,30 @@ static int note(const struct change *c, const struct seen *s, struct error *e) {
         if ((r = managed_journal_load(c->ctx->root, &j, e)) < 0)
                 return r;
         before = j.n;
-        if ((r = note_dirs(c->ctx, &j, c->path, e)) < 0)
+        if ((r = record_dirs(c->ctx, &j, c->path, e)) < 0)
                 return r;
         if (!(x = managed_journal_find(&j, MANAGED_FILE, c->path))) {
                 if (!(x = managed_journal_add(&j, MANAGED_FILE, c->path, e)))
                         return -EIO;
-                if (s->there && (r = keep_copy(c->ctx, x, s, e)) < 0)
+                if (s->there && (r = save_backup(c->ctx, x, s, e)) < 0)
                         return r;
         }
-        mixed = is_theirs(x, s);
-        if (mixed && (r = keep_theirs(c->ctx, &j, c->path, s, e)) < 0)
+        mixed = is_external_edit(x, s);
+        if (mixed && (r = save_external_edit(c->ctx, &j, c->path, s, e)) < 0)
                 return r;
-        x = managed_journal_find(&j, MANAGED_FILE, c->path); /* the journal may have moved */
+        x = managed_journal_find(&j, MANAGED_FILE, c->path); /* the entries may have been reallocated */
         mixed |= *x->wrote == *MANAGED_MIXED;
         managed_digest(c->data, c->size, digest);
         snprintf(wrote, sizeof wrote, "%s%s", mixed ? MANAGED_MIXED : "", digest);
         if (j.n == before && !strcmp(x->wrote, wrote) && !strcmp(x->replaced, s->digest))
-                return 0; /* made again after somebody deleted it */
+                return 0; /* recreated after an external deletion */
         snprintf(x->replaced, sizeof x->replaced, "%s", mixed ? "" : s->digest);
         snprintf(x->wrote, sizeof x->wrote, "%s", wrote);
         return managed_journal_save(c->ctx->root, &j, e);
 }
 
-/* A file that was there keeps its owner; rename(2) would give it ours. */
-static int write_file(const struct change *c, const struct seen *s, mode_t mode) {
+/* Writes the file. An existing file keeps its owner, which rename(2) alone would replace with ours. */
+static int write_file(const struct change *c, const struct file_state *s, mode_t mode) {
         char real[PATH_MAX], dir[PATH_MAX];
         int r;
 
@@ -176,15 +177,15 @@ static int write_file(const struct change *c, const struct seen *s, mode_t mode)
         return r;
 }
 
-static void tell(const struct change *c, const struct seen *s, bool dry) {
+static void report_change(const struct change *c, const struct file_state *s, bool dry) {
         printf("[%s] %s%s %s\n", c->phase, dry ? "would have " : "", s->there ? "changed" : "made", c->path);
         if (s->there || dry)
                 diff_print(stdout, "    ", s->text, c->data);
         fflush(stdout);
 }
 
-/* Is what is there what we wrote, or was about to be overwritten by us? */
-static int check_ours(const struct change *c, const struct seen *s, struct error *e) {
+/* Checks that the existing content is what triarch wrote, or what triarch was about to overwrite. */
+static int check_ours(const struct change *c, const struct file_state *s, struct error *e) {
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
         const struct managed_entry *x;
         int r = managed_journal_load(c->ctx->root, &j, e);
@@ -194,18 +195,18 @@ static int check_ours(const struct change *c, const struct seen *s, struct error
         x = managed_journal_find(&j, MANAGED_FILE, c->path);
         if (x && (!strcmp(x->wrote, s->digest) || !strcmp(x->replaced, s->digest)))
                 return 0;
-        return error_file(
-                e, -EEXIST, c->path,
-                x ? "was changed since triarch wrote it; nothing was overwritten: put your settings into a "
-                    "file of another name, and move this one away to have it made again"
-                  : "is there, and triarch did not write it; nothing was overwritten: move it away, or put "
-                    "your settings into a file of another name");
+        return error_file(e, -EEXIST, c->path,
+                          x ? "the file was modified after triarch wrote it, so it was not overwritten. Put "
+                              "your settings in a file with a different name, and move this file away so "
+                              "that triarch can recreate it"
+                            : "the file exists but was not written by triarch, so it was not overwritten. "
+                              "Move it away, or put your settings in a file with a different name");
 }
 
 static int put(const struct change *c, struct error *e) {
-        CLEANUP(seen_done) struct seen s = { 0 };
+        CLEANUP(file_state_done) struct file_state s = { 0 };
         mode_t mode = c->mode;
-        int r = look(c->ctx, c->path, &s, e);
+        int r = read_state(c->ctx, c->path, &s, e);
 
         if (r < 0)
                 return r;
@@ -220,15 +221,15 @@ static int put(const struct change *c, struct error *e) {
                 return r;
         if (c->ctx->config->dry_run) {
                 c->ctx->made++;
-                tell(c, &s, true);
+                report_change(c, &s, true);
                 return s.there ? MANAGED_CHANGED : MANAGED_MADE;
         }
-        if ((r = note(c, &s, e)) < 0)
+        if ((r = record_change(c, &s, e)) < 0)
                 return r;
         if ((r = write_file(c, &s, mode)) < 0)
-                return error_errno(e, r, c->path, "cannot be written");
+                return error_errno(e, r, c->path, "failed to write");
         c->ctx->made++;
-        tell(c, &s, false);
+        report_change(c, &s, false);
         return s.there ? MANAGED_CHANGED : MANAGED_MADE;
 }
 
@@ -248,7 +249,7 @@ static int make_link(const struct phase_ctx *ctx, const char *path, const char *
         char dir[PATH_MAX];
         int r;
 
-        if ((r = managed_journal_load(ctx->root, &j, e)) < 0 || (r = note_dirs(ctx, &j, path, e)) < 0)
+        if ((r = managed_journal_load(ctx->root, &j, e)) < 0 || (r = record_dirs(ctx, &j, path, e)) < 0)
                 return r;
         x = managed_journal_find(&j, MANAGED_LINK, path);
         if (!x && !(x = managed_journal_add(&j, MANAGED_LINK, path, e)))
@@ -258,7 +259,7 @@ static int make_link(const struct phase_ctx *ctx, const char *path, const char *
                 return r;
         snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(real, '/') - real), real);
         if ((r = file_mkdir_p(dir, 0755)) < 0 || (r = file_symlink(target, real)) < 0)
-                return error_errno(e, r, path, "cannot be made");
+                return error_errno(e, r, path, "failed to create the symbolic link");
         return 0;
 }
 
@@ -269,7 +270,7 @@ int managed_link(struct phase_ctx *ctx, const char *phase, const char *path, con
         int r;
 
         if (!phase_path(ctx, path, real))
-                return error_errno(e, -ENAMETOOLONG, path, "cannot be made");
+                return error_errno(e, -ENAMETOOLONG, path, "failed to create the symbolic link");
         n = readlink(real, have, sizeof have - 1);
         have[n > 0 ? n : 0] = '\0';
         if (n > 0 && !strcmp(have, target)) {
@@ -277,7 +278,8 @@ int managed_link(struct phase_ctx *ctx, const char *phase, const char *path, con
                 return MANAGED_KEPT;
         }
         if (n > 0 || errno != ENOENT)
-                return error_errno(e, -EEXIST, path, "is there and no link of triarch's; move it away");
+                return error_file(e, -EEXIST, path,
+                                  "the file exists and is not the link that triarch creates. Move it away");
         if (ctx->config->dry_run) {
                 ctx->made++;
                 printf("[%s] would have made %s, a link to %s\n", phase, path, target);
@@ -300,20 +302,20 @@ int managed_drop(struct phase_ctx *ctx, const char *phase, const char *path, str
             !(x = managed_journal_find(&j, MANAGED_LINK, path)))
                 return 0;
         if (ctx->config->dry_run) {
-                printf("[%s] would have put back %s\n", phase, path);
+                printf("[%s] would have restored %s\n", phase, path);
                 return 1;
         }
         if ((r = managed_undo_path(ctx->root, x, e)) == -ESTALE)
-                return error_errno(e, r, path,
-                                   "is no longer wanted, but was changed since triarch wrote it; put back "
-                                   "by hand what it was");
+                return error_file(e, r, path,
+                                  "triarch no longer needs its change to this file, but the file has been "
+                                  "modified since. Restore the original manually");
         if (r < 0)
                 return r;
         managed_journal_remove(&j, x);
         if ((r = managed_journal_save(ctx->root, &j, e)) < 0)
                 return r;
         ctx->made++;
-        printf("[%s] put back %s\n", phase, path);
+        printf("[%s] restored %s\n", phase, path);
         return 1;
 }
 
@@ -326,26 +328,26 @@ int managed_revert(struct phase_ctx *ctx, const char *phase, const char *path, s
         if (!managed_journal_find(&j, MANAGED_THEIRS, path))
                 return managed_drop(ctx, phase, path, e);
         if ((r = managed_undo_ours(ctx->root, &j, path, e)) == 1)
-                printf("[%s] put back %s\n", phase, path);
+                printf("[%s] restored %s\n", phase, path);
         return r;
 }
 
-/* seal: what is there now was written at our request. */
+/* Tracks a file for reset. `seal` means that the current content was written at our request. */
 static int guard(const struct phase_ctx *ctx, const char *path, bool seal, struct error *e) {
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
-        CLEANUP(seen_done) struct seen s = { 0 };
+        CLEANUP(file_state_done) struct file_state s = { 0 };
         struct managed_entry *x;
         int r;
 
-        if ((r = look(ctx, path, &s, e)) < 0 || (r = managed_journal_load(ctx->root, &j, e)) < 0)
+        if ((r = read_state(ctx, path, &s, e)) < 0 || (r = managed_journal_load(ctx->root, &j, e)) < 0)
                 return r;
         x = managed_journal_find(&j, MANAGED_GUARD, path);
-        if (x ? !seal : seal) /* nothing was to be guarded, or it is already */
+        if (x ? !seal : seal) /* already tracked, or nothing to seal */
                 return 0;
         if (!x) {
                 if (!(x = managed_journal_add(&j, MANAGED_GUARD, path, e)))
                         return -EIO;
-                if (s.there && (r = keep_copy(ctx, x, &s, e)) < 0)
+                if (s.there && (r = save_backup(ctx, x, &s, e)) < 0)
                         return r;
         }
         snprintf(x->wrote, sizeof x->wrote, "%s", s.digest);

@@ -43,11 +43,11 @@ struct managed_entry *managed_journal_add(struct managed_journal *j, const char 
 
         if (j->n >= MANAGED_MAX || strlen(key) >= sizeof x->key) {
                 error_errno(e, j->n >= MANAGED_MAX ? -E2BIG : -ENAMETOOLONG, key,
-                            "cannot be noted in the journal of changes");
+                            "failed to record in the journal of host changes");
                 return NULL;
         }
         if (!(x = grow(j))) {
-                error_errno(e, -ENOMEM, key, "cannot be noted in the journal of changes");
+                error_errno(e, -ENOMEM, key, "failed to record in the journal of host changes");
                 return NULL;
         }
         snprintf(x->kind, sizeof x->kind, "%s", kind);
@@ -113,19 +113,19 @@ int managed_journal_load(const char *root, struct managed_journal *ret, struct e
         if (r == -ENOENT)
                 return 0;
         if (r < 0)
-                return error_errno(e, r, MANAGED_JOURNAL, "cannot be read");
+                return error_errno(e, r, MANAGED_JOURNAL, "failed to read");
         r = (o = jread_parse(text, size)) ? jread_object(o, fields, NULL) : -EBADMSG;
         if (r == 0)
                 r = entries_read(list, &j);
         if (r == -EPROTO)
                 return error_file(
                         e, r, MANAGED_JOURNAL,
-                        "the journal of what was changed on this machine is of a newer triarch; use that");
+                        "the journal of host changes was written by a newer triarch. Use that version");
         if (r < 0)
-                return error_file(
-                        e, -EBADMSG, MANAGED_JOURNAL,
-                        "the journal of what was changed on this machine is damaged; put it back from a "
-                        "backup, or undo the changes by hand from the copies beside it and remove it");
+                return error_file(e, -EBADMSG, MANAGED_JOURNAL,
+                                  "the journal of host changes is corrupt. Restore it from a backup, or undo "
+                                  "the changes manually using the copies in the same directory and then "
+                                  "remove the journal");
         *ret = j;
         j = (struct managed_journal){ 0 };
         return 0;
@@ -158,5 +158,7 @@ int managed_journal_save(const char *root, const struct managed_journal *j, stru
             (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_DIR)) == 0 &&
             (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_JOURNAL)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, MANAGED_JOURNAL, "cannot be written; nothing was changed") : 0;
+        return r < 0 ? error_errno(e, r, MANAGED_JOURNAL,
+                                   "failed to write the journal, so nothing was changed")
+                     : 0;
 }

@@ -1,4 +1,4 @@
-/* The journal of managed.h, and what its files share. Within managed*.c. */
+/* The journal behind managed.h. Private to managed*.c. */
 #ifndef AGENT_HOST_MANAGED_PRIV_H
 #define AGENT_HOST_MANAGED_PRIV_H
 
@@ -19,21 +19,22 @@ enum {
 #define MANAGED_LINK   "link"
 #define MANAGED_SUBDIR "dir"
 #define MANAGED_GUARD  "guard"
-/* What somebody else had put there when it was changed here again: of its entry only key, before, mode, owner
- * and was have a meaning. */
+/* An external edit that triarch found when it changed the file again. Only key, before, mode, owner and
+ * was are used in such an entry. */
 #define MANAGED_THEIRS "theirs"
 
 struct managed_entry {
         char kind[24];
-        char key[MANAGED_KEY];    /* path without root, or the name of a running value */
-        char before[MANAGED_KEY]; /* a file's copy in MANAGED_DIR, "" when there was no file; a value */
-        mode_t mode;              /* of the file before, and its owner */
+        char key[MANAGED_KEY];    /* path without root, or the name of a runtime value */
+        char before[MANAGED_KEY]; /* backup in MANAGED_DIR ("" if no file existed), or a value */
+        mode_t mode;              /* mode and owner of the original file */
         uid_t uid;
         gid_t gid;
-        char was[MANAGED_DIGEST]; /* SHA-256 of the file before, "" without one */
-        /* Of what was written last, and of what it replaced: a power loss lies between the two. A link's
-         * target. MANAGED_MIXED before it: in what was written are changes that somebody else had made
-         * between two of ours, so it is not ours to take back. */
+        char was[MANAGED_DIGEST]; /* SHA-256 of the original file; "" if none existed */
+        /* Digests of the content last written and of the content it replaced; after a power loss the file
+         * may have either. For a link, `wrote` is the target. The prefix MANAGED_MIXED means that the
+         * written content includes external edits made between two of our changes, so we must not simply
+         * restore the original. */
         char wrote[MANAGED_KEY], replaced[MANAGED_DIGEST];
 };
 struct managed_journal {
@@ -42,23 +43,23 @@ struct managed_journal {
 };
 
 void managed_digest(const void *data, size_t size, char ret[MANAGED_DIGEST]);
-/* A missing journal is an empty one. */
+/* Loads the journal. A missing file gives an empty journal. */
 int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e);
 int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e);
 void managed_journal_done(struct managed_journal *j);
 struct managed_entry *managed_journal_find(const struct managed_journal *j, const char *kind,
                                            const char *key);
-/* A new entry at the end; NULL with *e when there are too many, or the key is too long. */
+/* Appends an entry. Returns NULL with *e if the journal is full or the key is too long. */
 struct managed_entry *managed_journal_add(struct managed_journal *j, const char *kind, const char *key,
                                           struct error *e);
-/* Remove the entry; the file is saved by the caller. */
+/* Removes the entry. The caller saves the journal. */
 void managed_journal_remove(struct managed_journal *j, struct managed_entry *x);
 
-/* One entry of a file, a link or a directory back. 1: done, 0: there was nothing to do, -ESTALE: somebody
- * else changed it since, other negative errno with *e. */
+/* Undoes one file, link or directory entry. Returns 1 if it was undone, 0 if there was nothing to do,
+ * -ESTALE if it was modified externally since, or another negative errno with *e. */
 int managed_undo_path(const char *root, const struct managed_entry *x, struct error *e);
-/* If `path` is as triarch wrote it last, but somebody else had changed it before that: his bytes back. As
- * above; 0 also when nobody had. */
+/* Restores the external edit that preceded triarch's last write, if `path` still has the content of that
+ * write. Returns as managed_undo_path() does, and 0 if there was no such edit. */
 int managed_undo_ours(const char *root, const struct managed_journal *j, const char *path, struct error *e);
 
 #endif

@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-/* What is at the path now: its digest ("": nothing), its mode and owner. */
+/* Reads the current digest ("" if the file does not exist), mode and owner of a path. */
 static int digest_of(const char *real, char ret[MANAGED_DIGEST], struct stat *st) {
         CLEANUP(freep) char *text = NULL;
         size_t size = 0;
@@ -35,12 +35,14 @@ static int read_copy(const char *root, const struct managed_entry *x, char **ret
         if (r == 0)
                 r = file_read(path, MANAGED_FILE_MAX, ret, ret_size);
         if (r < 0)
-                return error_errno(e, r, x->before, "the copy of what was changed cannot be read");
+                return error_errno(e, r, x->before, "failed to read the backup of the original file");
         managed_digest(*ret, *ret_size, digest);
-        return strcmp(digest, x->was) ? error_errno(e, -EBADMSG, x->before, "this copy is damaged") : 0;
+        return strcmp(digest, x->was)
+                       ? error_errno(e, -EBADMSG, x->before, "the backup of the original file is corrupt")
+                       : 0;
 }
 
-static int put_back(const char *root, const char *real, const struct managed_entry *x, struct error *e) {
+static int restore_file(const char *root, const char *real, const struct managed_entry *x, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size = 0;
         int r;
@@ -50,10 +52,10 @@ static int put_back(const char *root, const char *real, const struct managed_ent
         r = file_write(real, x->mode, x->gid, text, size, 0);
         if (r == 0 && x->uid != geteuid() && chown(real, x->uid, (gid_t)-1) < 0)
                 r = -errno;
-        return r < 0 ? error_errno(e, r, x->key, "cannot be put back") : 1;
+        return r < 0 ? error_errno(e, r, x->key, "failed to restore") : 1;
 }
 
-/* Of a run that was killed while it wrote the file (agent/util/file.h). */
+/* Removes the temporary file of a run that was killed while writing (agent/util/file.h). */
 static int remove_temp(const char *real) {
         char temp[PATH_MAX];
         const char *name = strrchr(real, '/') + 1;
@@ -77,15 +79,15 @@ static int undo_file(const char *root, const char *real, const struct managed_en
         if (r == -ESTALE)
                 return r;
         if (r < 0)
-                return error_errno(e, r, x->key, "cannot be read");
+                return error_errno(e, r, x->key, "failed to read");
         if (as_before(x, now, &st))
                 return 0;
         if (*now && strcmp(now, x->was) != 0 && strcmp(now, x->wrote) != 0 && strcmp(now, x->replaced) != 0)
                 return -ESTALE;
-        if (*x->was) /* also when it was deleted since: the machine had it */
-                return put_back(root, real, x, e);
+        if (*x->was) /* restore it even if it was deleted since */
+                return restore_file(root, real, x, e);
         r = file_remove(real);
-        return r < 0 ? error_errno(e, r, x->key, "cannot be removed") : 1;
+        return r < 0 ? error_errno(e, r, x->key, "failed to remove") : 1;
 }
 
 static int undo_link(const char *real, const struct managed_entry *x, struct error *e) {
@@ -99,18 +101,18 @@ static int undo_link(const char *real, const struct managed_entry *x, struct err
         if (strcmp(have, x->wrote) != 0)
                 return -ESTALE;
         r = file_remove(real);
-        return r < 0 ? error_errno(e, r, x->key, "cannot be removed") : 1;
+        return r < 0 ? error_errno(e, r, x->key, "failed to remove") : 1;
 }
 
 int managed_undo_path(const char *root, const struct managed_entry *x, struct error *e) {
         char real[PATH_MAX];
 
         if (root_path(real, root, x->key) < 0)
-                return error_errno(e, -ENAMETOOLONG, x->key, "cannot be put back");
+                return error_errno(e, -ENAMETOOLONG, x->key, "failed to restore");
         if (!strcmp(x->kind, MANAGED_LINK))
                 return undo_link(real, x, e);
         if (!strcmp(x->kind, MANAGED_SUBDIR)) {
-                rmdir(real); /* somebody else's files may be in it by now */
+                rmdir(real); /* may fail if it now contains other files */
                 return 0;
         }
         return undo_file(root, real, x, e);
@@ -128,10 +130,10 @@ int managed_undo_ours(const char *root, const struct managed_journal *j, const c
         if (r == 0)
                 r = digest_of(real, now, &st);
         if (r < 0)
-                return r == -ESTALE ? r : error_errno(e, r, path, "cannot be read");
+                return r == -ESTALE ? r : error_errno(e, r, path, "failed to read");
         if (as_before(theirs, now, &st))
                 return 0;
-        return strcmp(now, ours->wrote + 1) != 0 ? -ESTALE : put_back(root, real, theirs, e);
+        return strcmp(now, ours->wrote + 1) != 0 ? -ESTALE : restore_file(root, real, theirs, e);
 }
 
 struct undoing {
@@ -142,14 +144,14 @@ struct undoing {
         unsigned done;
 };
 
-/* The change of somebody else stays; what was there before lies beside it from now on. */
-static int leave(struct undoing *u, const struct managed_journal *j, const struct managed_entry *x,
-                 struct error *e) {
+/* Preserves an external edit, and saves the original next to the file. */
+static int keep_external_edit(struct undoing *u, const struct managed_journal *j,
+                              const struct managed_entry *x, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char real[PATH_MAX], beside[MANAGED_KEY + 32], message[3 * MANAGED_KEY];
         size_t size = 0;
         int r = managed_undo_ours(u->root, j, x->key, e);
-        bool back = r == 1;
+        bool restored = r == 1;
 
         if (r < 0 && r != -ESTALE)
                 return r;
@@ -160,12 +162,11 @@ static int leave(struct undoing *u, const struct managed_journal *j, const struc
                 if ((r = root_path(real, u->root, beside)) == 0)
                         r = file_write(real, x->mode & 0600, (gid_t)-1, text, size, 0);
                 if (r < 0)
-                        return error_errno(e, r, beside, "cannot be written");
+                        return error_errno(e, r, beside, "failed to write");
         }
-        snprintf(message, sizeof message,
-                 "%s was changed by somebody else since triarch changed it, and is left as %s%s%s", x->key,
-                 back ? "he had it" : "it is", *x->was ? "; what it was before is in " : "",
-                 *x->was ? beside : "");
+        snprintf(message, sizeof message, "%s was edited after triarch changed it, and was %s%s%s", x->key,
+                 restored ? "restored to that edit" : "left as it is",
+                 *x->was ? ". The original is saved as " : "", *x->was ? beside : "");
         u->warn(u->userdata, message);
         return 0;
 }
@@ -184,7 +185,7 @@ static int undo_paths(struct undoing *u, const struct managed_journal *j, struct
                         continue;
                 r = managed_undo_path(u->root, x, e);
                 if (r == -ESTALE)
-                        r = leave(u, j, x, e);
+                        r = keep_external_edit(u, j, x, e);
                 if (r < 0)
                         return r;
                 u->done += (unsigned)r;
@@ -192,7 +193,8 @@ static int undo_paths(struct undoing *u, const struct managed_journal *j, struct
         return 0;
 }
 
-/* In the undoers' order: a unit is started again when the running values are as they were. */
+/* Restores runtime values in the order of the undoers, so that units restart after the values are
+ * restored. */
 static void undo_values(struct undoing *u, const struct managed_journal *j) {
         for (const struct managed_undoer *by = u->undoers; by && by->kind && !*u->root; by++)
                 for (size_t i = j->n; i-- > 0;) {
@@ -208,7 +210,8 @@ static void undo_values(struct undoing *u, const struct managed_journal *j) {
                 }
 }
 
-/* Those whose file is as we left it; asked before the other program undoes anything. */
+/* Drops the guard entries whose file was modified externally. Must run before the other program undoes
+ * anything, because that rewrites the file. */
 static void find_intact(const char *root, struct managed_journal *j) {
         char real[PATH_MAX], now[MANAGED_DIGEST];
         struct stat st;
@@ -219,7 +222,7 @@ static void find_intact(const char *root, struct managed_journal *j) {
                 if (!strcmp(x->kind, MANAGED_GUARD) &&
                     (root_path(real, root, x->key) < 0 || digest_of(real, now, &st) < 0 ||
                      strcmp(now, x->wrote) != 0))
-                        *x->kind = '\0'; /* in memory alone */
+                        *x->kind = '\0'; /* only in memory */
         }
 }
 
@@ -232,7 +235,7 @@ static int undo_guards(const char *root, const struct managed_journal *j, struct
 
                 if (strcmp(x->kind, MANAGED_GUARD) != 0 || root_path(real, root, x->key) < 0)
                         continue;
-                r = *x->was ? put_back(root, real, x, e) : file_remove(real);
+                r = *x->was ? restore_file(root, real, x, e) : file_remove(real);
         }
         return r < 0 ? r : 0;
 }
@@ -252,8 +255,9 @@ static int remove_copies(const char *root) {
         return r;
 }
 
-/* The journal goes before the copies: without it they are rubbish, without them it is useless. */
-static int forget(const char *root, struct error *e) {
+/* Removes the journal, then the backups. Leftover backups are harmless, but a journal without its backups
+ * cannot be undone. */
+static int remove_journal(const char *root, struct error *e) {
         char path[PATH_MAX];
         int r = root_path(path, root, MANAGED_JOURNAL);
 
@@ -263,7 +267,7 @@ static int forget(const char *root, struct error *e) {
                 r = remove_copies(root);
         if (r == 0 && root_path(path, root, MANAGED_DIR) == 0)
                 rmdir(path);
-        return r < 0 ? error_errno(e, r, MANAGED_DIR, "cannot be removed") : 0;
+        return r < 0 ? error_errno(e, r, MANAGED_DIR, "failed to remove") : 0;
 }
 
 int managed_undo(const char *root, const struct managed_undoer *undoers, void *userdata,
@@ -280,7 +284,7 @@ int managed_undo(const char *root, const struct managed_undoer *undoers, void *u
                 return r;
         undo_values(&u, &j);
         if ((r = undo_guards(root, &j, e)) < 0)
-                return error_errno(e, r, MANAGED_DIR, "what was kept cannot be put back");
+                return error_errno(e, r, MANAGED_DIR, "failed to restore the saved files");
         *ret = u.done;
-        return forget(root, e);
+        return remove_journal(root, e);
 }

@@ -5,20 +5,19 @@
 #include <libkmod.h>
 #include <stdarg.h>
 
-/* sign: what shows that the kernel has it, under whatever name it was built. */
+/* `sign` is a path that exists if the kernel has the feature, however it was built. */
 static const struct module {
         const char *name, *sign, *what;
-        bool ipvs, vxlan; /* only with that */
+        bool ipvs, vxlan; /* needed only with this feature */
 } modules[] = {
-        { "overlay", "/sys/module/overlay", "containers' file systems", false, false },
-        { "br_netfilter", "/proc/sys/net/bridge", "the packet filter sees what pods send one another", false,
-          false },
+        { "overlay", "/sys/module/overlay", "container file systems", false, false },
+        { "br_netfilter", "/proc/sys/net/bridge", "filtering of traffic between pods", false, false },
         { "nf_conntrack", "/proc/sys/net/netfilter", "kube-proxy", false, false },
-        { "ip_vs", "/proc/sys/net/ipv4/vs", "kube-proxy in mode ipvs", true, false },
-        { "ip_vs_rr", "/sys/module/ip_vs_rr", "kube-proxy in mode ipvs", true, false },
-        { "ip_vs_wrr", "/sys/module/ip_vs_wrr", "kube-proxy in mode ipvs", true, false },
-        { "ip_vs_sh", "/sys/module/ip_vs_sh", "kube-proxy in mode ipvs", true, false },
-        { "vxlan", "/sys/module/vxlan", "the pods' network between nodes", false, true },
+        { "ip_vs", "/proc/sys/net/ipv4/vs", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_rr", "/sys/module/ip_vs_rr", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_wrr", "/sys/module/ip_vs_wrr", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_sh", "/sys/module/ip_vs_sh", "kube-proxy in ipvs mode", true, false },
+        { "vxlan", "/sys/module/vxlan", "the pod network between nodes", false, true },
 };
 
 DEFINE_CLEANUP(struct kmod_ctx *, kmod_unref)
@@ -32,12 +31,14 @@ static bool wanted(const struct config *c, const struct module *m) {
         return !m->vxlan || (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_VXLAN);
 }
 
-/* /sys/module has no module that was built in without parameters, and in a container maybe none at all. */
+/* Detects a module by its link kind. /sys/module omits built-in modules without parameters, and may be
+ * empty in a container. */
 static bool is_link_kind(const struct module *m) {
         return m->vxlan && host_link_kind(m->name) > 0;
 }
 
-/* A file system is listed whatever it was built as, and where a container sees nothing of /sys/module. */
+/* Detects a module in /proc/filesystems, which works for built-in modules and in containers without
+ * /sys/module. */
 static bool is_file_system(const char *name) {
         CLEANUP(freep) char *text = NULL;
         char line[64];
@@ -47,14 +48,14 @@ static bool is_file_system(const char *name) {
         return file_read("/proc/filesystems", 65536, &text, &size) == 0 && strstr(text, line);
 }
 
-/* What fails is said by us. */
+/* Discards libkmod's log, because we report failures ourselves. */
 static void no_log(void *data, int priority, const char *file, int line, const char *fn, const char *format,
                    va_list args) {
         (void)data, (void)priority, (void)file, (void)line, (void)fn, (void)format, (void)args;
 }
 
-/* Loaded or built in is fine; 1: loaded now. No modprobe is run: aliases, dependencies and blacklists are
- * libkmod's business. */
+/* Loads a module. Returns 1 if it was loaded now, or 0 if it was already loaded or is built in. modprobe
+ * is not run: libkmod handles aliases, dependencies and blacklists. */
 static int load(struct kmod_ctx *kmod, const struct module *m) {
         CLEANUP(kmod_module_unrefp) struct kmod_module *mod = NULL;
         int r, state;
@@ -84,11 +85,11 @@ static void load_all(struct phase_ctx *ctx) {
                         continue;
                 r = kmod ? load(kmod, &modules[i]) : -ENOMEM;
                 if (r < 0)
-                        host_warn("the kernel's module %s (%s) is not there and cannot be loaded: %s; "
-                                  "install the kernel's modules, or load it where this container runs",
+                        host_warn("failed to load kernel module %s (needed for %s): %s. Install the kernel "
+                                  "modules, or, in a container, load the module on the host",
                                   modules[i].name, modules[i].what, strerror(-r));
                 else if (r > 0)
-                        printf("[host] loaded the kernel's module %s\n", modules[i].name);
+                        printf("[host] loaded kernel module %s\n", modules[i].name);
         }
 }
 

@@ -73,8 +73,7 @@ static bool resolves(const char *name) {
 
 struct names {
         struct host_name v[MAX_NAMES];
-        struct vrrp_ip_text
-                text[MAX_NAMES]; /* where the addresses of v[] are, if they are not the config's */
+        struct vrrp_ip_text text[MAX_NAMES]; /* storage for formatted addresses in v[] */
         size_t n;
 };
 
@@ -105,7 +104,7 @@ static void collect(const struct config *c, const char *hosts, struct names *x) 
                 add_ip(x, hosts, vip->members[i].name, &vip->members[i].address);
 }
 
-/* Under a root nobody can be asked whether a name resolves. */
+/* Does nothing with --root, because name resolution cannot be tested for a tree. */
 int host_names(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(freep) char *hosts = NULL;
         CLEANUP(freep) char *text = NULL;

@@ -6,8 +6,8 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <time.h>
 
-/* Through nf_tables come the rules of nft, of ufw and of today's iptables; those of the old iptables have no
- * place that tells their policies without loading them. */
+/* nf_tables holds the rules of nft, ufw and iptables-nft. The policies of iptables-legacy cannot be read
+ * without loading its tables, so they are not checked. */
 
 struct chains {
         char (*out)[HOST_CHAIN_SIZE];
@@ -111,7 +111,7 @@ int host_dropping_chains(char (*out)[HOST_CHAIN_SIZE], size_t n) {
         struct chains c;
         int r = -EINTR;
 
-        for (unsigned i = 0; i < TRIES && r == -EINTR; i++) { /* the rules changed while they were read */
+        for (unsigned i = 0; i < TRIES && r == -EINTR; i++) { /* the rules changed during the dump */
                 c = (struct chains){ out, n, 0 };
                 r = find(&c);
         }

@@ -36,7 +36,7 @@ void host_warn(const char *fmt, ...) {
         fflush(stdout);
 }
 
-/* This parser gives each boolean as "true" or "false", however it is spelled. */
+/* Reads a top-level scalar. The parser normalizes every spelling of a boolean to "true" or "false". */
 static bool top_value(const char *text, const char *key, char *out, size_t size) {
         CLEANUP(ynode_freep) struct ynode *tree = NULL;
         const struct ynode *n;

@@ -8,7 +8,7 @@
 
 #define UNITS "/etc/systemd/system/"
 
-/* As systemd.unit(5) escapes a path. */
+/* Escapes the path as described in systemd.unit(5). */
 int host_swap_unit(const char *path, char out[256]) {
         size_t n = 0;
 
@@ -55,7 +55,8 @@ static void source_path(const char *what, size_t n, char path[256]) {
         snprintf(path, 256, "%.*s", (int)n, what);
 }
 
-/* what, where, type, options; "noauto" is none that is switched on at boot, and is told apart by systemd. */
+/* The fields are device, mount point, type and options. "noauto" entries are not enabled at boot; systemd
+ * handles that distinction, so the options are not read here. */
 bool host_fstab_swap(const char *fstab, size_t i, unsigned *ret_line, char path[256]) {
         unsigned line = 0;
 
@@ -80,17 +81,19 @@ bool host_fstab_swap(const char *fstab, size_t i, unsigned *ret_line, char path[
         return false;
 }
 
-/* A mask is a file of our own, and taking it away puts everything back: /etc/fstab is not edited. */
+/* Masks the swap unit. The mask is triarch's own file and removing it undoes the change, so /etc/fstab is
+ * never edited. */
 static int mask(struct phase_ctx *ctx, const char *path, const char *where, struct error *e) {
         char unit[256], link[PATH_MAX];
         int r = host_swap_unit(path, unit);
 
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "the swap area %s has too long a name", path), r;
+                return error_set(e, EXIT_FAILED, "the path of the swap area %s is too long", path), r;
         snprintf(link, sizeof link, UNITS "%s", unit);
         r = managed_link(ctx, "host", link, "/dev/null", e);
         if (r == MANAGED_MADE && !ctx->config->dry_run)
-                printf("[host] swap on %s (%s) stays off at boots: %s is masked\n", path, where, unit);
+                printf("[host] swap on %s (%s) will stay disabled after a reboot: masked %s\n", path, where,
+                       unit);
         return r;
 }
 
@@ -119,20 +122,20 @@ static int off(struct phase_ctx *ctx, const char *path, const char *priority, st
         if (swapoff(path) < 0 && errno != EINVAL) {
                 r = -errno;
                 error_set(e, EXIT_FAILED,
-                          "swap on %s cannot be switched off: %s; %s, or let the kubelet run with swap "
-                          "(failSwapOn: "
-                          "false in a KubeletConfiguration)",
+                          "failed to disable swap on %s: %s. Either %s, or let the kubelet run with swap "
+                          "(failSwapOn: false in a KubeletConfiguration)",
                           path, strerror(-r),
-                          r == -ENOMEM ? "what is swapped out does not fit into memory: end programs"
-                                       : "switch it off where this machine is run");
+                          r == -ENOMEM ? "stop some programs so that the swapped-out pages fit into memory"
+                                       : "disable it on the host that runs this machine");
                 return r;
         }
-        printf("[host] swap on %s is off now\n", path);
+        printf("[host] disabled swap on %s\n", path);
         ctx->made++;
         return 0;
 }
 
-/* A line each after the heading: path (a space in it is \040), type, size, used, priority. */
+/* Disables all swap areas. After its header, /proc/swaps has one line per area: path (with a space written
+ * as \040), type, size, used, priority. */
 static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
@@ -166,7 +169,7 @@ int host_swap(struct phase_ctx *ctx, struct error *e) {
         return (r = unit_bus_open(&b, e)) < 0 ? r : unit_daemon_reload(b, e);
 }
 
-/* What the kernel chose itself is negative, and is no flag. */
+/* A negative priority was assigned by the kernel, and is not passed as a flag. */
 int host_swap_undo(void *userdata, const char *key, const char *before, struct error *why) {
         long priority = strtol(before, NULL, 10);
         int flags = priority >= 0 ? SWAP_FLAG_PREFER | ((int)priority & SWAP_FLAG_PRIO_MASK) : 0, r = 0;
@@ -174,7 +177,7 @@ int host_swap_undo(void *userdata, const char *key, const char *before, struct e
         (void)userdata;
         if (swapon(key, flags) < 0 && errno != EBUSY) {
                 r = -errno;
-                error_set(why, EXIT_FAILED, "swap on %s cannot be switched on again: %s", key, strerror(-r));
+                error_set(why, EXIT_FAILED, "failed to re-enable swap on %s: %s", key, strerror(-r));
         }
         return r;
 }

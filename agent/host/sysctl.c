@@ -14,8 +14,8 @@ struct setting {
         const char *value;
 };
 
-/* A host that forwards IPv6 no longer listens to routers, and loses its own default route: accept_ra 2 keeps
- * both (kernel: ip-sysctl). */
+/* Lists the required sysctls. A host that forwards IPv6 ignores router advertisements and loses its
+ * default route, unless accept_ra is 2 (kernel documentation: ip-sysctl). */
 static size_t settings(const struct config *c, struct setting out[MAX_SETTINGS]) {
         static const struct setting four[] = {
                 { "net.ipv4.ip_forward", "1" },
@@ -31,7 +31,7 @@ static size_t settings(const struct config *c, struct setting out[MAX_SETTINGS])
         for (size_t i = 0; i < c->vips.n && n < MAX_SETTINGS; i++) {
                 const char *interface = c->vips.items[i].interface;
 
-                /* A dot in an interface's name is written as a slash. */
+                /* A dot in an interface name is written as a slash. */
                 if (!interface || strlen(interface) > 64)
                         continue;
                 snprintf(out[n].key, sizeof out[n].key, "net.ipv6.conf.%s", interface);
@@ -51,7 +51,7 @@ bool host_sysctl_line(const char *line, char key[128], char value[128]) {
         line += strspn(line, " \t-");
         if (*line == '#' || *line == ';')
                 return false;
-        /* Where the first separator is a slash, dots and slashes have changed places (sysctl.d(5)). */
+        /* If the first separator is a slash, dots and slashes are swapped (sysctl.d(5)). */
         first = line[strcspn(line, "./= \t\n")];
         for (; *line && !strchr(" \t=\n", *line) && n < 127; line++, n++)
                 key[n] = first != '/' ? *line : *line == '/' ? '.' : *line == '.' ? '/' : *line;
@@ -79,11 +79,11 @@ static void check_file(const char *root, const char *path, const struct setting 
                 number++;
                 for (size_t i = 0; i < n && host_sysctl_line(s, key, value); i++)
                         if (!strcmp(key, v[i].key) && strcmp(value, v[i].value) != 0)
-                                host_warn("%s:%u sets %s to %s, but a node needs %s; %s", path, number, key,
-                                          value, v[i].value,
-                                          later ? "it comes after " HOST_SYSCTL_FILE
-                                                  " and wins at the next boot: take that line out"
-                                                : HOST_SYSCTL_FILE " comes after it and wins");
+                                host_warn("%s:%u sets %s to %s, but a node requires %s. %s", path, number,
+                                          key, value, v[i].value,
+                                          later ? "That file overrides " HOST_SYSCTL_FILE
+                                                  " at the next boot, so remove the line"
+                                                : HOST_SYSCTL_FILE " is applied later and overrides it");
         }
 }
 
@@ -93,7 +93,8 @@ static int is_conf(const struct dirent *d) {
         return n > 5 && !strcmp(d->d_name + n - 5, ".conf");
 }
 
-/* systemd-sysctl takes the files of all directories in the order of their names; the last value counts. */
+/* Warns about conflicting settings in other files. systemd-sysctl applies the files of all directories in
+ * the order of their names, and the last value wins. */
 static void check_others(const struct phase_ctx *ctx, const struct setting *v, size_t n) {
         static const char *const dirs[] = { "/etc/sysctl.d", "/run/sysctl.d", "/usr/local/lib/sysctl.d",
                                             "/usr/lib/sysctl.d" };
@@ -116,7 +117,7 @@ static void check_others(const struct phase_ctx *ctx, const struct setting *v, s
         }
 }
 
-/* "net.ipv6.conf.eth0/1.accept_ra" is /proc/sys/net/ipv6/conf/eth0.1/accept_ra. */
+/* Maps a key to its path: "net.ipv6.conf.eth0/1.accept_ra" is /proc/sys/net/ipv6/conf/eth0.1/accept_ra. */
 static void proc_path(const char *key, char out[PATH_MAX]) {
         size_t n = (size_t)snprintf(out, PATH_MAX, "/proc/sys/");
 
@@ -154,7 +155,7 @@ static int apply(struct phase_ctx *ctx, const struct setting *s, struct error *e
         int r = read_value(s->key, before);
 
         if (r < 0) {
-                host_warn("%s cannot be set now (%s): the kernel's module that has it is missing", s->key,
+                host_warn("cannot set %s now (%s): the kernel module that provides it is not loaded", s->key,
                           strerror(-r));
                 return 0;
         }
@@ -164,12 +165,11 @@ static int apply(struct phase_ctx *ctx, const struct setting *s, struct error *e
                 return r;
         if ((r = write_value(s->key, s->value)) < 0)
                 return error_set(e, EXIT_FAILED,
-                                 "%s is %s and cannot be set to %s: %s; set it where this machine is run, or "
-                                 "leave "
-                                 "this out with --skip-phases host/sysctls",
+                                 "failed to change %s from %s to %s: %s. Set it on the host that runs this "
+                                 "machine, or skip this step with --skip-phases host/sysctls",
                                  s->key, before, s->value, strerror(-r)),
                        r;
-        printf("[host] %s is %s now, was %s\n", s->key, s->value, before);
+        printf("[host] set %s to %s (was %s)\n", s->key, s->value, before);
         ctx->made++;
         return 0;
 }
@@ -194,6 +194,6 @@ int host_sysctl_undo(void *userdata, const char *key, const char *before, struct
 
         (void)userdata;
         if (r < 0)
-                return error_errno(why, r, NULL, "%s cannot be set back to %s", key, before);
+                return error_errno(why, r, NULL, "failed to restore %s to %s", key, before);
         return r;
 }

@@ -14,13 +14,14 @@
 
 enum { MAX_PEERS = 16, WAIT_S = 60 };
 
-/* Debian's, and Fedora's. */
+/* The names on Debian and on Fedora. */
 static const char *const mains[] = { "/etc/chrony/chrony.conf", "/etc/chrony.conf" };
 static const char *const units[] = { "chrony.service", "chronyd.service" };
 
-/* Orphan mode (chrony.conf(5)): cut off from all servers, the masters follow the one of them with the lowest
- * reference ID, and so stay in step. For that each asks and answers every other. maxslewrate: the agent's
- * timers run on the clock that chrony slews, and should keep to the lease's (lease rule 1). */
+/* Orphan mode (chrony.conf(5)): when no server is reachable, the masters follow the master with the lowest
+ * reference ID and so stay in sync. This requires every master to query and serve every other. maxslewrate
+ * limits the slewing, because the agent's timers run on the slewed clock and must stay within the lease's
+ * tolerance (lease rule 1). */
 char *host_time_text(const struct str_list *servers, const char *const *peers, size_t n_peers,
                      const char *network, bool worker) {
         char *text = NULL;
@@ -46,7 +47,7 @@ char *host_time_text(const struct str_list *servers, const char *const *peers, s
         return NULL;
 }
 
-/* The network of the virtual address, in which the masters are. */
+/* Formats the network of the VIP, which contains the masters. */
 static void network_text(const struct config *c, char out[64]) {
         const struct vip_config *vip = config_vip(c);
         struct vrrp_ip ip;
@@ -82,7 +83,7 @@ static void add_peer(struct peers *p, const struct config *c, const struct vrrp_
         p->n++;
 }
 
-/* As the file of the root services has them, or as the configuration does. */
+/* Collects the other masters from the configuration and from the member list file. */
 static void find_peers(const char *root, const struct config *c, struct peers *p) {
         const struct vip_config *vip = config_vip(c);
         struct vrrp_list list;
@@ -95,7 +96,8 @@ static void find_peers(const char *root, const struct config *c, struct peers *p
                         add_peer(p, c, &list.v[i].address);
 }
 
-/* Does a line that counts begin with `word`, and have `arg` if that is given? Its number; 0: none. */
+/* Returns the number of the first directive after line `after` that begins with `word`, followed by `arg`
+ * if that is given. Returns 0 if there is none. */
 static unsigned find_line(const char *text, const char *word, const char *arg, unsigned after) {
         unsigned line = 0;
 
@@ -113,21 +115,22 @@ static unsigned find_line(const char *text, const char *word, const char *arg, u
         return 0;
 }
 
-/* What chrony already has, and keeps. */
-static void name_others(const char *main, const char *text) {
+/* Reports the host's own chrony directives, which remain in effect. */
+static void report_existing(const char *main, const char *text) {
         static const char *const words[] = { "server", "pool", "peer", "local", "maxslewrate" };
         unsigned line = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(words); i++, line = 0)
                 while ((line = find_line(text, words[i], NULL, line)))
-                        printf("[host] %s:%u, a \"%s\" of this machine's own, stays in force "
-                               "beside " HOST_CHRONY_FILE "\n",
+                        printf("[host] %s:%u: the existing \"%s\" directive remains in effect "
+                               "alongside " HOST_CHRONY_FILE "\n",
                                main, line, words[i]);
 }
 
-/* The main file must read ours: Debian's does by confdir, Fedora's gets such a line at its end. Where that
- * line has to stay (somebody else changed the file, too), a directory that is gone is no error to chronyd; a
- * file that is included and gone would keep it from starting. */
+/* Makes chrony's main file read ours. Debian's already has a confdir line; on Fedora one is appended.
+ * confdir is used instead of include because reset may have to leave the line in place, if the file was
+ * also edited externally: chronyd tolerates a missing directory, but does not start if an included file is
+ * missing. */
 static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(mains); i++) {
                 CLEANUP(freep) char *text = NULL;
@@ -141,7 +144,7 @@ static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *
                 if (!there)
                         continue;
                 if (*ret_changed)
-                        name_others(mains[i], text);
+                        report_existing(mains[i], text);
                 if (find_line(text, "confdir", "/etc/chrony/conf.d", 0) ||
                     find_line(text, "include", HOST_CHRONY_FILE, 0) ||
                     find_line(text, "include", "/etc/chrony/conf.d/*.conf", 0))
@@ -157,9 +160,8 @@ static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *
                 return r < 0 ? r : 0;
         }
         return error_set(e, EXIT_FAILED,
-                         "timeSync.servers is given, but chrony is not installed (no %s, no %s); install "
-                         "chrony, or "
-                         "leave this out with --skip-phases host/time",
+                         "timeSync.servers is set, but chrony is not installed (neither %s nor %s exists). "
+                         "Install chrony, or skip this step with --skip-phases host/time",
                          mains[0], mains[1]),
                -ENOENT;
 }
@@ -177,27 +179,28 @@ static int find_unit(const char **ret, struct error *e) {
                 }
         }
         if (r == 0)
-                r = error_set(e, EXIT_FAILED, "systemd knows no chrony.service nor chronyd.service");
+                r = error_set(e, EXIT_FAILED, "neither chrony.service nor chronyd.service is installed");
         return r;
 }
 
-/* Certificates come next, and a clock that is known to be wrong signs none. */
+/* Waits for chrony to synchronize. Certificates are generated next, and signing is refused while the clock
+ * is known to be wrong. */
 static void wait_for_time(const struct config *c) {
         struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), 500);
         struct clock_state s;
-        bool said = false;
+        bool announced = false;
 
         do {
                 clock_read(c->health.clock.port, 1000, c->time_max_offset_s, &s);
                 if (s.verdict == CLOCK_GOOD)
                         return;
-                if (!said)
-                        printf("[host] waiting for chrony to be synchronised (at most %d s)\n", WAIT_S);
-                said = true;
+                if (!announced)
+                        printf("[host] waiting up to %d s for chrony to synchronize\n", WAIT_S);
+                announced = true;
                 fflush(stdout);
         } while (wait_more(&w));
-        host_warn("chrony is not synchronised after %d s (%s); are timeSync.servers reached?", WAIT_S,
-                  s.reason);
+        host_warn("chrony is not synchronized after %d s (%s). Check that timeSync.servers are reachable",
+                  WAIT_S, s.reason);
 }
 
 static int put_file(struct phase_ctx *ctx, struct error *e) {

@@ -10,7 +10,8 @@ struct undoing {
         void *userdata;
 };
 
-/* Its files are back already; a unit that did not run before does not afterwards. */
+/* Restores a unit's state after its files have been restored: restarts it if it was running before, and
+ * stops it otherwise. */
 static int undo_unit(void *userdata, const char *key, const char *before, struct error *why) {
         const struct undoing *u = userdata;
         char state[32];

@@ -6,8 +6,8 @@
 
 enum { TIMEOUT_S = 90 };
 
-/* Told by the times, so that it is known also when the run that wrote a file was killed before it could
- * restart the unit. */
+/* Timestamps are compared, so that a change is also detected if the run that wrote the file was killed
+ * before it restarted the unit. */
 bool host_files_newer(const char *const *files, uint64_t since_us) {
         struct stat st;
 
@@ -48,7 +48,8 @@ int host_unit_state(struct unit_bus *b, const char *unit, char out[32], struct e
 
         if (r < 0 || strcmp(out, "not-found") != 0)
                 return r;
-        error_set(e, EXIT_FAILED, "systemd knows no unit %s; install it, then run this again", unit);
+        error_set(e, EXIT_FAILED, "systemd unit %s is not installed. Install it, then run the command again",
+                  unit);
         return -ENOENT;
 }
 

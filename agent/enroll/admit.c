@@ -19,28 +19,31 @@ static int refuse(struct session *x, enum enroll_code code, unsigned retry_s, co
         return -EACCES;
 }
 
-/* Our own trouble: the joiner learns that there is one, the journal which. */
+/* Refuses because of an internal error. The details go to the journal, not to the joiner. */
 static int refuse_failed(struct session *x, const struct error *e) {
         char line[PATH_MAX + 1200];
 
-        snprintf(line, sizeof line, "enrolment failed here: %s%s%s", e->file, *e->file ? ": " : "",
+        snprintf(line, sizeof line, "enrollment failed on this master: %s%s%s", e->file, *e->file ? ": " : "",
                  e->message);
         x->s->ops.audit(x->s->ops.userdata, LOG_ERR, line);
-        x->refusal = (struct enroll_refusal){ .code = ENROLL_FAILED,
-                                              .message = "the master failed; `journalctl -u triarch-enroll` "
-                                                         "there says why" };
+        x->refusal = (struct enroll_refusal){
+                .code = ENROLL_FAILED,
+                .message =
+                        "internal error on the master. Run `journalctl -u triarch-enroll` there for details"
+        };
         return -EACCES;
 }
 
-/* Without etcd's own words: the joiner may have proven nothing yet. */
+/* Refuses without including etcd's error, because the joiner may not be authenticated yet. */
 static int refuse_without_etcd(struct session *x) {
         struct error e;
 
-        error_set(&e, EXIT_FAILED, "cannot ask etcd just now; `triarch status` on that master says why");
+        error_set(&e, EXIT_FAILED,
+                  "etcd is currently unavailable. Run `triarch status` on that master for details");
         return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
 }
 
-/* Unknown ids take the same path with the decoy, whose Kp nobody has. */
+/* Verifies the proof. An unknown ID takes the same path with the decoy, whose Kp is not known to anyone. */
 static int check_proof(struct session *x) {
         struct error e = { 0 };
         int known = token_get(&x->store, x->q.token_id, &x->token, &e), r;
@@ -52,7 +55,7 @@ static int check_proof(struct session *x) {
                 return refuse_failed(x, &e);
         r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
         if (r < 0) {
-                error_set(&e, EXIT_FAILED, "cannot unwrap the token with the CA's key: %s", strerror(-r));
+                error_set(&e, EXIT_FAILED, "failed to unwrap the token with the CA key: %s", strerror(-r));
                 return refuse_failed(x, &e);
         }
         r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
@@ -60,8 +63,8 @@ static int check_proof(struct session *x) {
                 return 0;
         x->wrong = true;
         error_set(&e, EXIT_FAILED,
-                  "the token is not valid here: mistyped, deleted, long expired, or known only to the master "
-                  "that made it; `triarch token create --print-join-command` on a master makes a new one");
+                  "invalid token: it is mistyped, deleted, expired, or known only to the master that created "
+                  "it. Run `triarch token create --print-join-command` on a master to create a new one");
         return refuse(x, ENROLL_DENIED, 0, &e);
 }
 
@@ -70,11 +73,10 @@ static int check_address(struct session *x) {
 
         if (!strcmp(x->q.node_address, x->peer))
                 return 0;
-        error_set(
-                &e, EXIT_FAILED,
-                "the joiner names the address %s, but its connection comes from %s; join from the advertised "
-                "address (--apiserver-advertise-address), without address translation between",
-                x->q.node_address, x->peer);
+        error_set(&e, EXIT_FAILED,
+                  "the joining node advertises the address %s, but its connection comes from %s. Connect "
+                  "from the advertised address (--apiserver-advertise-address), without NAT in between",
+                  x->q.node_address, x->peer);
         return refuse(x, ENROLL_ADDRESS, 0, &e);
 }
 
@@ -85,10 +87,10 @@ static int check_role(struct session *x) {
         if (x->q.role == x->token.role)
                 return 0;
         error_set(&e, EXIT_FAILED,
-                  worker ? "the token %s is for workers: join with --worker, or make one for a master with "
-                           "`triarch token create --print-join-command`"
-                         : "the token %s is for masters: a worker's is made with `triarch token create "
-                           "--worker --print-join-command`",
+                  worker ? "the token %s is for workers. Join with --worker, or create a token for a master "
+                           "with `triarch token create --print-join-command`"
+                         : "the token %s is for masters. Create a token for a worker with `triarch token "
+                           "create --worker --print-join-command`",
                   x->token.id);
         return refuse(x, ENROLL_ROLE, 0, &e);
 }
@@ -108,7 +110,8 @@ static int check_token(struct session *x) {
         }
 }
 
-/* A learner that has never started has no name, data or vote: the joiner at its address may take it over. */
+/* Returns true if a started member has the joiner's name or address. A learner that never started has no
+ * name, data or vote, so a joiner at its address may take it over. */
 static bool is_taken_by(const struct etcd_member *m, const struct enroll_request *q) {
         char url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
 
@@ -116,8 +119,9 @@ static bool is_taken_by(const struct etcd_member *m, const struct enroll_request
         return *m->name && (!strcmp(m->name, q->node_name) || !strcmp(m->peer_url, url));
 }
 
-/* A node that is Ready is somebody; so is a master that is not. One that is gone for good may come back
- * under its name. Who joins as a master need not wait for an API server: etcd's members are asked anyhow. */
+/* Refuses the name of a Ready node, or of a master in any state. The name of any other node may be reused.
+ * A joining master does not need the API server to be available, because etcd's members are checked
+ * anyway. */
 static int check_node(struct session *x) {
         struct error e = { 0 }, why = { 0 };
         int r = x->s->ops.node ? x->s->ops.node(x->s->ops.userdata, x->q.node_name, &why) : 0;
@@ -125,18 +129,20 @@ static int check_node(struct session *x) {
         if (r == 0 || (r < 0 && x->q.role == ENROLL_MASTER))
                 return 0;
         if (r < 0) {
-                error_set(&e, EXIT_FAILED, "cannot ask the API server whether the name is taken: %.900s",
+                error_set(&e, EXIT_FAILED,
+                          "failed to check with the API server whether the node name is in use: %.900s",
                           why.message);
                 return refuse(x, ENROLL_BUSY, 5, &e);
         }
         error_set(&e, EXIT_FAILED,
-                  "the name is taken: the cluster has a node %s; choose another --node-name, or `triarch "
-                  "reset` the machine that has it and `kubectl delete node %s`",
+                  "the node name is in use: the cluster already has a node %s. Choose a different "
+                  "--node-name, or run `triarch reset` on that machine and then `kubectl delete node %s`",
                   x->q.node_name, x->q.node_name);
         return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
 }
 
-/* The old machine's certificates are good for its name and its address until they end. */
+/* Refuses the name or address of the replaced master, whose certificates remain valid for both until they
+ * expire. */
 static int check_successor(struct session *x) {
         const struct leaver *old = &x->token.replaces;
         bool named = !strcmp(old->name, x->q.node_name);
@@ -145,13 +151,15 @@ static int check_successor(struct session *x) {
         if (!old->id || old->destroyed || (!named && strcmp(old->address, x->q.node_address) != 0))
                 return 0;
         error_set(&e, EXIT_FAILED,
-                  "this machine has the %s of %s, which it replaces; choose another %s. If the old machine "
-                  "never runs again, use the line of `triarch master replace %s --old-machine-destroyed`",
+                  "this machine has the same %s as %s, which it replaces. Choose a different %s. If the old "
+                  "machine will never run again, use the join command from `triarch master replace %s "
+                  "--old-machine-destroyed`",
                   named ? "name" : "address", old->name, named ? "--node-name" : "address", old->name);
         return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
 }
 
-/* The joiner shall not ask the master that it replaces, and may have its name and its place. */
+/* Removes the replaced master from the list. The joiner must not contact it, and may reuse its name and
+ * position. */
 static void omit_replaced(struct session *x) {
         size_t kept = 0;
 
@@ -169,7 +177,7 @@ static int check_name(struct session *x) {
         if (x->s->ops.members(x->s->ops.userdata, &x->members, &e) < 0) {
                 char line[1200];
 
-                snprintf(line, sizeof line, "cannot ask etcd for its members: %.1000s", e.message);
+                snprintf(line, sizeof line, "failed to list the etcd members: %.1000s", e.message);
                 error_set(&e, EXIT_FAILED, "%s", line);
                 return refuse(x, ENROLL_BUSY, 5, &e);
         }
@@ -182,9 +190,9 @@ static int check_name(struct session *x) {
                 if (!is_taken_by(m, &x->q))
                         continue;
                 error_set(&e, EXIT_FAILED,
-                          "the %s is taken: the cluster has the member %s at %s; choose another --node-name, "
-                          "or `triarch reset` the machine that has it. If that one is lost: `triarch master "
-                          "replace %s`",
+                          "the %s is in use: the cluster already has the member %s at %s. Choose a different "
+                          "--node-name, or run `triarch reset` on that machine. If that machine is lost, run "
+                          "`triarch master replace %s`",
                           strcmp(m->name, x->q.node_name) ? "address" : "name", m->name, m->peer_url,
                           m->name);
                 return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
@@ -192,7 +200,8 @@ static int check_name(struct session *x) {
         return strcmp(x->token.replaces.name, x->q.node_name) ? check_node(x) : 0;
 }
 
-/* It would get a configuration that is about to go, and the change would not know of it. */
+/* Refuses during a rollout. The joiner would receive an outdated configuration, and the rollout would not
+ * include it. */
 static int check_change(struct session *x) {
         struct error e;
 
@@ -207,16 +216,16 @@ static int check_clock(struct session *x) {
         struct error e;
 
         if (x->received_ns - x->sent_ns > MAX_ROUND_TRIP_MS * INT64_C(1000000)) {
-                error_set(&e, EXIT_FAILED, "the joiner took %.1f s to answer: too long to compare the clocks",
+                error_set(&e, EXIT_FAILED,
+                          "the joining node took %.1f s to respond, which is too long to compare the clocks",
                           (double)(x->received_ns - x->sent_ns) / 1e9);
                 return refuse(x, ENROLL_BUSY, 2, &e);
         }
         if (off <= x->s->max_offset_s && off >= -x->s->max_offset_s)
                 return 0;
         error_set(&e, EXIT_FAILED,
-                  "the clocks differ by %.3f s, the limit is %.3f s: the joiner says %s, the master %s; set "
-                  "the wrong "
-                  "one right (chrony) and join again",
+                  "the clocks differ by %.3f s, but the limit is %.3f s: the joining node has %s, and the "
+                  "master has %s. Correct the wrong clock (chrony), then join again",
                   off < 0 ? -off : off, x->s->max_offset_s, enroll_time_text(x->q.clock_ns, theirs),
                   enroll_time_text(x->received_ns, ours));
         return refuse(x, ENROLL_CLOCK, 0, &e);
@@ -227,7 +236,7 @@ static int (*const checks[])(struct session *x) = {
         check_successor, check_name,    check_change, check_clock
 };
 
-/* The bundle. */
+/* Building the bundle. */
 
 static bool uses_vip_key(const struct config *c) {
         for (size_t i = 0; i < c->vips.n; i++)
@@ -257,9 +266,10 @@ static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, 
                         if ((r = vip_key_new_text(&b->entries[i], e)) < 0)
                                 return r;
                 } else if (r < 0) {
-                        error_set(e, EXIT_FAILED, "cannot read %s for the joiner: %s%s", path, strerror(-r),
+                        error_set(e, EXIT_FAILED, "failed to read %s for the joining node: %s%s", path,
+                                  strerror(-r),
                                   r == -ENOENT && i == ENROLL_VIP_KEY
-                                          ? "; `triarch init phase certs vip-key` makes one"
+                                          ? ". Run `triarch init phase certs vip-key` to create it"
                                           : "");
                         return r;
                 }
@@ -267,7 +277,7 @@ static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, 
         return 0;
 }
 
-/* The certificate of a worker's kubelet: its name is the one that was proven with the token. */
+/* Signs the certificate of a worker's kubelet, for the name that the token proof covers. */
 static int sign_worker(struct session *x, struct enroll_bundle *b, struct error *e) {
         const struct pki_params p = { .root = x->s->root,
                                       .cert_dir = x->s->cert_dir,
@@ -286,7 +296,8 @@ static int find_config(const struct enroll_server *s, enum enroll_role role, cha
                 char why[sizeof e->message];
 
                 snprintf(why, sizeof why, "%.200s%s%.700s", e->file, *e->file ? ": " : "", e->message);
-                error_set(e, EXIT_FAILED, "this master has no configuration for the joiner: %s", why);
+                error_set(e, EXIT_FAILED,
+                          "this master cannot provide a configuration for the joining node: %s", why);
                 return -ENOTSUP;
         }
         if (*ret)
@@ -327,12 +338,13 @@ static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct e
         if (r == 0)
                 r = find_config(x->s, b.role, &b.config, e);
         if (r == 0 && (r = enroll_bundle_encode(&b, ret, ret_size)) < 0)
-                error_set(e, EXIT_FAILED, "cannot write the bundle: %s", strerror(-r));
+                error_set(e, EXIT_FAILED, "failed to encode the enrollment bundle: %s", strerror(-r));
         enroll_bundle_done(&b);
         return r;
 }
 
-/* Everything that can fail comes before the use is consumed, and that before the bundle leaves. */
+/* Everything that can fail happens before the token's use is consumed, and the use is consumed before the
+ * bundle is sent. */
 static int grant(struct session *x, struct enroll_grant *ret) {
         struct error e = { 0 };
         char *plain = NULL;
@@ -348,7 +360,7 @@ static int grant(struct session *x, struct enroll_grant *ret) {
         r = pki_bundle_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
         secret_free(plain);
         if (r < 0) {
-                error_set(&e, EXIT_FAILED, "cannot seal the bundle: %s", strerror(-r));
+                error_set(&e, EXIT_FAILED, "failed to encrypt the enrollment bundle: %s", strerror(-r));
                 return refuse_failed(x, &e);
         }
         r = token_consume(&x->store, time(NULL), &x->q, &e);
@@ -356,7 +368,7 @@ static int grant(struct session *x, struct enroll_grant *ret) {
                 return 0;
         free(ret->sealed);
         ret->sealed = NULL;
-        if (r == -EAGAIN) /* perhaps consumed: the same joiner comes again for nothing */
+        if (r == -EAGAIN) /* possibly consumed; the same joiner retries for free */
                 return refuse_without_etcd(x);
         return refuse(x,
                       r == -EDQUOT        ? ENROLL_USED_UP

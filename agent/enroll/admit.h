@@ -1,4 +1,5 @@
-/* Whether a joiner is let in, and with what: the checks of server.h, then the bundle. For server.c alone. */
+/* Admission of a joining node: the checks listed in server.h, followed by building the bundle. Private to
+ * server.c. */
 #ifndef AGENT_ENROLL_ADMIT_H
 #define AGENT_ENROLL_ADMIT_H
 
@@ -6,14 +7,14 @@
 
 enum { BUSY_RETRY_S = 2 };
 
-/* One connection, from its request on. */
+/* The state of one connection, starting with its request. */
 struct session {
         const struct enroll_server *s;
         const char *peer;
         struct enroll_request q;
         struct pki_transcript transcript;
         uint8_t kp[PKI_KP_SIZE];
-        int64_t sent_ns, received_ns; /* our clock around the joiner's answer */
+        int64_t sent_ns, received_ns; /* our clock before and after the joiner's request */
         struct etcd_client etcd;
         struct token_store store;
         struct token token;
@@ -22,7 +23,8 @@ struct session {
         bool wrong;
 };
 
-/* 0: a use of the token is consumed, and *ret is the caller's. -EACCES: x->refusal says why not. */
+/* Returns 0 after consuming one use of the token; the caller owns *ret. Returns -EACCES with the reason in
+ * x->refusal. */
 int enroll_admit(struct session *x, struct enroll_grant *ret);
 
 #endif

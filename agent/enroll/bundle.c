@@ -7,8 +7,8 @@
 #include "agent/util/file.h"
 #include <errno.h>
 
-/* Names are those of kubeadm's upload-certs; modes those of its files. One field is named in each row, or
- * clang asks for all. */
+/* The names are those of kubeadm's upload-certs, and the modes are those of kubeadm's files. Each row has
+ * one designated initializer, because clang otherwise warns about the missing fields. */
 static const struct enroll_entry_place places[ENROLL_ENTRIES] = {
         [ENROLL_CA_CRT] = { "ca.crt", "ca.crt", 0644, .worker = true },
         [ENROLL_CA_KEY] = { "ca.key", "ca.key", 0600, .agent = false },
@@ -156,7 +156,7 @@ static int members_from_json(const json_t *list, struct etcd_members *members) {
         return 0;
 }
 
-/* What each role's bundle has beside version, role, entries and config. */
+/* Decodes the fields of a master's bundle other than version, role, entries and config. */
 static int master_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_bundle *b) {
         json_t *members = NULL;
         int64_t position;
@@ -191,7 +191,7 @@ static int worker_from_json(const json_t *o, struct jread_field *fields, size_t 
         return (b->certificate = strdup(certificate)) ? 0 : -ENOMEM;
 }
 
-/* The role says which fields there are, so it is looked at before the rest. */
+/* The role is read first, because it determines which other fields exist. */
 static int bundle_from_json(const json_t *o, struct enroll_bundle *b) {
         const json_t *role = json_object_get(o, "role");
         char role_text[ENROLL_ROLE_SIZE];

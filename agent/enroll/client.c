@@ -80,8 +80,7 @@ int enroll_connect(const char *host, uint16_t port, const char *local, unsigned 
 
         snprintf(service, sizeof service, "%u", port);
         if ((r = getaddrinfo(host, service, &hints, &list)) != 0) {
-                error_set(e, EXIT_FAILED, "\"%s\" is no address, nor the name of one: %s", host,
-                          gai_strerror(r));
+                error_set(e, EXIT_FAILED, "failed to resolve \"%s\": %s", host, gai_strerror(r));
                 return -EHOSTUNREACH;
         }
         r = -EHOSTUNREACH;
@@ -91,9 +90,9 @@ int enroll_connect(const char *host, uint16_t port, const char *local, unsigned 
                 r = local_address(fd, ret_local);
         if (r < 0) {
                 error_set(e, EXIT_FAILED,
-                          "cannot connect to %s%s%s: %s; does `systemctl status triarch-enroll.socket` "
-                          "there "
-                          "say that it listens, and does no firewall stand between?",
+                          "failed to connect to %s%s%s: %s. Check that `systemctl status "
+                          "triarch-enroll.socket` on that master shows it listening, and that no firewall "
+                          "blocks the port",
                           config_host_port(host, port, server), local ? " from " : "", local ? local : "",
                           strerror(-r));
                 if (fd >= 0)
@@ -103,10 +102,11 @@ int enroll_connect(const char *host, uint16_t port, const char *local, unsigned 
         return fd;
 }
 
-/* The server's words, so that they can be told from ours. */
+/* Reports the server's refusal, with a prefix that distinguishes it from local errors. */
 static int refused(const struct enroll_refusal *f, struct enroll_result *ret, struct error *e) {
         ret->refusal = *f;
-        error_set(e, EXIT_FAILED, "the master refused: %.900s (%s)", f->message, enroll_code_name(f->code));
+        error_set(e, EXIT_FAILED, "the master refused the join: %.900s (%s)", f->message,
+                  enroll_code_name(f->code));
         return -EACCES;
 }
 
@@ -121,7 +121,7 @@ static int expect(struct enroll_conn *c, enum enroll_type type, struct enroll_me
         if (m->type == type)
                 return 0;
         enroll_message_done(m);
-        error_set(e, EXIT_FAILED, "the master sent a message out of turn");
+        error_set(e, EXIT_FAILED, "the master sent an unexpected message");
         return -EBADMSG;
 }
 
@@ -160,8 +160,8 @@ int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]) {
         return r;
 }
 
-/* The bundle is authentic, for it was sealed under Kp; that it is of our role, and its CA the
- * pinned one, is checked nevertheless, before anything is written. */
+/* The bundle is authentic, because it was encrypted under Kp. Its role and its CA are still checked
+ * against the request and the pins before anything is written. */
 static int check_bundle(const struct enroll_bundle *b, const struct enroll_joiner *j) {
         const struct enroll_pins *pins = j->pins;
         char pin[PKI_PIN_SIZE];
@@ -190,9 +190,8 @@ static int open_bundle(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SI
                 enroll_bundle_done(&ret->bundle);
         if (r < 0)
                 error_set(e, EXIT_FAILED,
-                          "the master's bundle was damaged on its way or is none of this cluster; nothing of "
-                          "it was "
-                          "used");
+                          "the enrollment bundle from the master is corrupt or belongs to another cluster, "
+                          "and was discarded");
         return r;
 }
 
@@ -206,7 +205,7 @@ static int exchange(struct enroll_conn *c, const struct enroll_joiner *j, const 
         if ((r = expect(c, ENROLL_HELLO, &m, ret, e)) < 0)
                 return r;
         if ((r = fill_request(c, j, ret->cluster_id, kp, &request.request, &t)) < 0) {
-                return error_errno(e, r, NULL, "cannot prove the token");
+                return error_errno(e, r, NULL, "failed to compute the token proof");
         }
         ret->sent = true;
         if ((r = enroll_conn_send(c, &request, e)) < 0 || (r = expect(c, ENROLL_GRANT, &m, ret, e)) < 0)
@@ -233,7 +232,7 @@ int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_r
         }
         if (r == 0 && (r = pki_token_kp(j->token, kp)) < 0)
                 error_set(e, EXIT_INPUT,
-                          "--token: want six and sixteen letters and digits with a dot between");
+                          "--token: expected 6 lowercase letters or digits, a dot, and 16 more");
         if (r == 0) {
                 memcpy(ret->cluster_id, trust.cluster_id, sizeof ret->cluster_id);
                 r = exchange(&c, j, kp, ret, e);

@@ -32,7 +32,7 @@ static struct etcd_client host_etcd(void *userdata, bool pick) {
         client.tenant = etcd_tenant_of(h->config);
         if (pick)
                 etcd_own_pick(h->config, &client);
-        h->etcd_endpoint = client.endpoint; /* a silent one costs a connection its time once */
+        h->etcd_endpoint = client.endpoint; /* so a dead endpoint times out once per connection */
         return client;
 }
 
@@ -51,8 +51,8 @@ static bool host_changes(void *userdata, struct error *e) {
         if (r < 0 || !declared_wanted(&d))
                 return r == -EPROTO;
         error_set(e, EXIT_FAILED,
-                  "the cluster is on its way to generation %lld of its configuration, and no machine joins "
-                  "meanwhile; `triarch status` on a master tells how far it is",
+                  "generation %lld of the cluster's configuration is being rolled out, and no machine can "
+                  "join until the rollout has finished. Run `triarch status` on a master to see its progress",
                   (long long)generation_number(declared_wanted(&d)));
         return true;
 }
@@ -75,7 +75,7 @@ static bool is_master(const json_t *node) {
                kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
 }
 
-/* This machine's own API server: with the virtual address away, the answer is none about this cluster. */
+/* Queries the local API server, because the VIP may be down or may not lead to this cluster. */
 static int host_node(void *userdata, const char *name, struct error *e) {
         const struct enroll_host *h = userdata;
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
@@ -85,7 +85,7 @@ static int host_node(void *userdata, const char *name, struct error *e) {
         int r;
 
         if (!h->config->advertise_address)
-                return error_set(e, EXIT_FAILED, "%s names no advertiseAddress", TRIARCH_CONFIG_FILE);
+                return error_set(e, EXIT_FAILED, "%s does not set advertiseAddress", TRIARCH_CONFIG_FILE);
         if ((r = kube_open(h->admin_conf, config_api_url(h->config, own), &k, e)) < 0)
                 return r;
         kube_limits(k, API_TIMEOUT_MS, 0);
@@ -106,11 +106,11 @@ static int host_config(void *userdata, enum enroll_role role, char **ret, struct
         r = role == ENROLL_WORKER ? config_render_worker(now, ret, &size)
                                   : config_render(now, true, ret, &size);
         if (r < 0)
-                return error_errno(e, r, NULL, "cannot write the shared configuration");
+                return error_errno(e, r, NULL, "failed to render the shared configuration");
         return r;
 }
 
-/* Under systemd to the journal, else to stderr. */
+/* Logs to the journal under systemd, and to stderr otherwise. */
 static void host_audit(void *userdata, int priority, const char *line) {
         (void)userdata;
         if (getenv("JOURNAL_STREAM"))
@@ -125,7 +125,7 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
                                    .root = root,
                                    .chrony_port = c->health.clock.port ? c->health.clock.port : PORT_CHRONY };
         if (etcd_own(c, root, &h->etcd, &h->etcd_endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
         if (root_path(h->admin_conf, root, KUBE_ADMIN_CONF) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
         *ret = (struct enroll_ops){ .clock_ns = host_clock_ns,
@@ -139,7 +139,7 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
         return 0;
 }
 
-/* A Kp that nobody knows, for tokens that do not exist. */
+/* Creates a random Kp that is used for tokens that do not exist. */
 static int make_decoy(struct enroll_server *s, struct error *e) {
         uint8_t kp[PKI_KP_SIZE];
         int r = RAND_bytes(kp, sizeof kp) == 1 ? 0 : -EIO;
@@ -148,7 +148,7 @@ static int make_decoy(struct enroll_server *s, struct error *e) {
                 r = pki_kp_wrap(s->ca_key, ENROLL_DECOY_ID, kp, s->decoy);
         OPENSSL_cleanse(kp, sizeof kp);
         if (r < 0) {
-                error_set(e, EXIT_FAILED, "cannot use the CA's key: %s", strerror(-r));
+                error_set(e, EXIT_FAILED, "failed to use the CA key: %s", strerror(-r));
                 if (e)
                         memcpy(e->file, s->ca_key, sizeof e->file);
         }
@@ -164,7 +164,7 @@ static int open_identity(struct enroll_server *s, struct error *e) {
             root_path_below(s->ca_key, s->root, s->cert_dir, "ca.key") < 0 ||
             root_path(crt, s->root, TRIARCH_ENROLL_CRT) < 0 ||
             root_path(key, s->root, TRIARCH_ENROLL_KEY) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
         if ((r = pki_cluster_id(ca, s->cluster_id, &pe)) < 0) {
                 error_from_pki(e, EXIT_FAILED, &pe);
                 return r;
@@ -188,7 +188,7 @@ int enroll_server_init(struct enroll_server *s, const char *root, const struct c
                                      .ops = *ops };
         if ((r = config_render(c, true, &s->shared_config, &size)) < 0 ||
             (r = config_render_worker(c, &s->worker_config, &size)) < 0) {
-                return error_errno(e, r, NULL, "cannot write the shared configuration");
+                return error_errno(e, r, NULL, "failed to render the shared configuration");
         }
         if ((r = open_identity(s, e)) < 0)
                 enroll_server_done(s);

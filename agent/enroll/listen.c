@@ -11,7 +11,7 @@
 #include <syslog.h>
 #include <systemd/sd-event.h>
 
-/* BUSY_CHILDREN more only say that there is no place. */
+/* Beyond MAX_CHILDREN, up to BUSY_CHILDREN more children only answer that the server is busy. */
 enum {
         MAX_CHILDREN = 24,
         BUSY_CHILDREN = 8,
@@ -20,7 +20,7 @@ enum {
         ACCURACY_US = 100000
 };
 
-/* Written by the children, read here. */
+/* Shared memory that the children write and the listener reads. */
 struct shared {
         struct enroll_told told;
         _Atomic bool heard[ALL_CHILDREN];
@@ -38,21 +38,21 @@ struct listener {
         struct child {
                 struct listener *l;
                 struct vrrp_ip address;
-                pid_t pid; /* 0: a free place */
+                pid_t pid; /* 0 if the slot is free */
                 uint64_t number;
                 bool ending;
         } children[ALL_CHILDREN];
-        uint64_t number; /* of the newest */
+        uint64_t number; /* sequence number of the newest child */
 };
 
 static void log_line(struct listener *l, int priority, const char *what, int r) {
         char line[256];
 
-        snprintf(line, sizeof line, "enrolment: %s: %s", what, strerror(-r));
+        snprintf(line, sizeof line, "enrollment: %s: %s", what, strerror(-r));
         l->s->ops.audit(l->s->ops.userdata, priority, line);
 }
 
-/* With all places taken, further connections wait in the backlog. */
+/* While all slots are in use, further connections wait in the backlog. */
 static void accept_when_possible(struct listener *l) {
         int mode = l->n_children < ALL_CHILDREN ? SD_EVENT_ON : SD_EVENT_OFF;
 
@@ -68,8 +68,8 @@ static size_t being_served(const struct listener *l) {
         return n;
 }
 
-/* The oldest connection that has not made a request gives way: of that address, or (NULL) of any. */
-static bool give_way(struct listener *l, const struct vrrp_ip *address) {
+/* Closes the oldest connection that has not sent a request, from that address or (NULL) from any address. */
+static bool evict_idle(struct listener *l, const struct vrrp_ip *address) {
         struct child *oldest = NULL;
 
         for (size_t i = 0; i < ALL_CHILDREN; i++) {
@@ -137,7 +137,7 @@ static _Noreturn void child_run(const struct child *c, int fd, unsigned hold_s, 
         _exit((int)enroll_serve(&own, fd, peer.v, hold_s));
 }
 
-static struct child *free_place(struct listener *l) {
+static struct child *free_slot(struct listener *l) {
         struct child *c = l->children;
 
         while (c->pid != 0)
@@ -146,7 +146,7 @@ static struct child *free_place(struct listener *l) {
 }
 
 static int child_start(struct listener *l, int fd, struct vrrp_ip address, unsigned hold_s, bool busy) {
-        struct child *c = free_place(l); /* there is one, or nothing is accepted */
+        struct child *c = free_slot(l); /* exists, or accept would be disabled */
         sd_event_source *source;
         int r;
 
@@ -167,8 +167,8 @@ static int child_start(struct listener *l, int fd, struct vrrp_ip address, unsig
         return 0;
 }
 
-/* Of an IPv4 peer, also behind an IPv6 socket, or an IPv6 one. The address that a joiner names must be the
- * one it comes from, so that others have nothing to ask here. */
+/* Extracts the peer's address, converting an IPv4-mapped IPv6 address to IPv4. Other families are
+ * rejected, because the address that a joiner states must be the one that it connects from. */
 static int peer_address(const struct sockaddr_storage *sa, struct vrrp_ip *ret) {
         static const uint8_t mapped[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff };
         struct in_addr four;
@@ -195,16 +195,17 @@ static int on_connection(sd_event_source *source, int listen_fd, uint32_t events
         (void)events;
         if (fd < 0) {
                 if (errno != EAGAIN && errno != ECONNABORTED && errno != EINTR)
-                        log_line(l, LOG_ERR, "cannot accept", -errno);
+                        log_line(l, LOG_ERR, "failed to accept a connection", -errno);
                 return 0;
         }
         if (peer_address(&sa, &address) < 0 ||
             (!enroll_source_enter(&l->sources, address, monotonic_us(), &hold_s) &&
-             !(give_way(l, &address) && enroll_source_enter(&l->sources, address, monotonic_us(), &hold_s))))
+             !(evict_idle(l, &address) &&
+               enroll_source_enter(&l->sources, address, monotonic_us(), &hold_s))))
                 return 0;
-        busy = being_served(l) >= MAX_CHILDREN && !give_way(l, NULL);
+        busy = being_served(l) >= MAX_CHILDREN && !evict_idle(l, NULL);
         if ((r = child_start(l, fd, address, hold_s, busy)) < 0) {
-                log_line(l, LOG_ERR, "cannot serve a connection", r);
+                log_line(l, LOG_ERR, "failed to serve a connection", r);
                 enroll_source_leave(&l->sources, address, false, monotonic_us());
         }
         accept_when_possible(l);
@@ -239,10 +240,12 @@ int enroll_listen(const struct enroll_server *s, const int *fds, size_t n_fds, u
         int r;
 
         if (n_fds < 1 || n_fds > ARRAY_SIZE(l.accept))
-                return error_set(e, EXIT_FAILED, "%zu sockets: want 1 to %zu", n_fds, ARRAY_SIZE(l.accept));
+                return error_set(e, EXIT_FAILED, "received %zu sockets, expected 1 to %zu", n_fds,
+                                 ARRAY_SIZE(l.accept));
         l.shared = mmap(NULL, sizeof *l.shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
         if (l.shared == MAP_FAILED)
-                return error_set(e, EXIT_FAILED, "the enrolment service cannot begin: %s", strerror(errno));
+                return error_set(e, EXIT_FAILED, "failed to start the enrollment service: %s",
+                                 strerror(errno));
         r = set_up(&l);
         if (r >= 0)
                 r = sd_event_loop(l.event);
@@ -252,6 +255,6 @@ int enroll_listen(const struct enroll_server *s, const int *fds, size_t n_fds, u
         sd_event_unref(l.event);
         munmap(l.shared, sizeof *l.shared);
         if (r < 0)
-                error_set(e, EXIT_FAILED, "the enrolment service cannot go on: %s", strerror(-r));
+                error_set(e, EXIT_FAILED, "the enrollment service failed: %s", strerror(-r));
         return r < 0 ? r : 0;
 }

@@ -144,7 +144,7 @@ static char *positions_to_text(const struct enroll_positions *p) {
         return json_dumps(list, JSON_INDENT(1));
 }
 
-/* The note as it was (NULL: none) with the newcomer in it. */
+/* Adds the newcomer to the stored record `text`, which is NULL if there is none yet. */
 static int update(const char *text, const struct enroll_newcomer *who, unsigned *ret, char **ret_text,
                   struct error *e) {
         const struct enroll_position *rival;
@@ -153,15 +153,15 @@ static int update(const char *text, const struct enroll_newcomer *who, unsigned 
 
         if (text && positions_from_text(text, strlen(text), &p) < 0)
                 return error_file(e, -EBADMSG, NULL,
-                                  "the masters' positions cannot be read; delete " POSITIONS_FILE
-                                  " and etcd's " POSITIONS_KEY);
+                                  "failed to parse the masters' positions. Delete " POSITIONS_FILE
+                                  " and the etcd key " POSITIONS_KEY);
         if ((old = find(&p, who->replaces)))
                 *old = p.v[--p.n];
         if ((rival = enroll_position_rival(&p, who->members, who->name, who->address, time(NULL))))
                 return error_file(
                         e, -EBUSY, NULL,
-                        "a machine at %s joins as %s just now; choose another --node-name (if it was this "
-                        "machine, before it was reset: this passes in %d s)",
+                        "a machine at %s is currently joining as %s. Choose a different --node-name. If that "
+                        "was this machine before a reset, the name is released within %d s",
                         rival->address, who->name, RIVAL_S);
         *ret = enroll_position_pick(&p, who->members, who->name, who->address, time(NULL));
         return (*ret_text = positions_to_text(&p)) ? 0 : error_memory(e);
@@ -192,16 +192,16 @@ int enroll_position_take(const struct token_store *s, const struct enroll_newcom
 
         if ((r = root_path(file, s->root, POSITIONS_FILE)) < 0 ||
             (r = root_path(lock, s->root, POSITIONS_LOCK)) < 0)
-                return error_errno(e, r, s->root, "cannot name the file of the masters' positions");
+                return error_errno(e, r, s->root, "failed to build the path of the masters' positions file");
         if (!s->etcd && ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
                          flock(fd, LOCK_EX) < 0))
-                return error_errno(e, -errno, lock, "cannot lock the masters' positions");
+                return error_errno(e, -errno, lock, "failed to lock the masters' positions");
         if ((r = file_read(file, 65536, &before, &size)) < 0 && r != -ENOENT)
-                return error_errno(e, r, file, "cannot read the masters' positions");
+                return error_errno(e, r, file, "failed to read the masters' positions");
         if (s->etcd)
                 return take_in_etcd(s->etcd, before, who, ret, e);
         if ((r = update(before, who, ret, &text, e)) < 0 || !text)
                 return r;
         r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, file, "cannot note the joiner's position") : 0;
+        return r < 0 ? error_errno(e, r, file, "failed to record the position of the joining master") : 0;
 }

@@ -1,6 +1,6 @@
-/* Positions of the members: the first master has 0, and each position gives its VIP priority. Those handed
- * out are noted beside the tokens, so that two joins at once do not get the same, whichever masters they ask.
- */
+/* Allocation of member positions. The first master has position 0, and a position determines the VIP
+ * priority. Allocated positions are stored next to the tokens, so that two concurrent joins get different
+ * positions even if they use different masters. */
 #ifndef AGENT_ENROLL_POSITION_H
 #define AGENT_ENROLL_POSITION_H
 
@@ -17,24 +17,24 @@ struct enroll_positions {
         size_t n;
 };
 
-/* Pure. Does a machine at another address join under this name just now? Until its etcd has started, no list
- * of members shows the name. NULL: none. */
+/* Returns the entry of a machine at another address that is currently joining under this name, or NULL. No
+ * member list shows that name until the machine's etcd has started. Pure. */
 const struct enroll_position *enroll_position_rival(const struct enroll_positions *p,
                                                     const struct etcd_members *members, const char *name,
                                                     const char *address, int64_t now_s);
-/* Pure. The smallest position free of: those in `p` whose holder is a member or got it within the last hour,
- * and one, from below, for each member that `p` does not know. Drops what is stale from `p` and adds `name`,
- * which keeps a position it already has. */
+/* Returns the lowest free position. A position in `p` is in use if its holder is a member or received it
+ * within the last hour. In addition, each member that is not in `p` occupies the lowest remaining
+ * position. Removes stale entries from `p` and adds `name`, which keeps its position if it has one. Pure. */
 unsigned enroll_position_pick(struct enroll_positions *p, const struct etcd_members *members,
                               const char *name, const char *address, int64_t now_s);
 
 struct enroll_newcomer {
         const char *name, *address;
-        const char *replaces; /* the name of a master whose position is free for it; "": none */
+        const char *replaces; /* the master whose position is released; "" if none */
         const struct etcd_members *members;
 };
-/* Both, by compare-and-set. etcd's note begins as a copy of this master's file. -EBUSY: there is a rival;
- * errors of agent/clients/etcd.h. */
+/* Checks for a rival and picks a position, by compare-and-set. The record in etcd starts as a copy of this
+ * master's file. Returns -EBUSY if there is a rival, or an error of agent/clients/etcd.h. */
 int enroll_position_take(const struct token_store *s, const struct enroll_newcomer *who, unsigned *ret,
                          struct error *e);
 

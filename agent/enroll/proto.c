@@ -41,7 +41,7 @@ const char *enroll_code_name(enum enroll_code code) {
         return code < ENROLL_CODES ? code_names[code] : "unknown";
 }
 
-/* One of a later release has a message, too, which is what counts for people. */
+/* Maps an unknown code from a newer release to ENROLL_FAILED. The refusal's message still explains it. */
 static enum enroll_code code_from_name(const char *name) {
         for (size_t i = 0; i < ENROLL_CODES; i++)
                 if (!strcmp(code_names[i], name))
@@ -133,7 +133,7 @@ static int hello_from_json(const json_t *o, struct enroll_hello *h) {
         return jread_object(o, fields, NULL);
 }
 
-/* A Kubernetes node name: RFC 1123 subdomain. */
+/* Validates a Kubernetes node name, which is an RFC 1123 subdomain. */
 static int check_name(const char *s) {
         static const char inner[] = "abcdefghijklmnopqrstuvwxyz0123456789";
         size_t run;
@@ -150,14 +150,14 @@ static int check_name(const char *s) {
         }
 }
 
-/* The canonical form only: addresses are compared as text. */
+/* Accepts only the canonical form, because addresses are compared as text. */
 static int check_address(const char *s) {
         struct vrrp_ip a;
 
         return vrrp_ip_parse(s, &a) < 0 || strcmp(s, vrrp_ip_text(&a).v) != 0 ? -EBADMSG : 0;
 }
 
-/* PEM's letters and line breaks. Who wants a certificate must ask for it, and nobody else may. */
+/* Accepts only PEM characters and line breaks. A worker must send a CSR, and a master must not. */
 static int take_csr(const char *csr, struct enroll_request *q) {
         static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+/=- \n";
 

@@ -1,5 +1,5 @@
-/* What a machine joins as: asked for by the joiner, granted by the token, part of the proof. A token is for
- * one role: a master's brings the keys of the CA, a worker's must never do so. */
+/* The role of a joining machine. The joiner requests it, the token grants it, and the proof covers it. A
+ * token is valid for one role only, because a master's token yields the CA keys and a worker's must not. */
 #ifndef AGENT_ENROLL_ROLE_H
 #define AGENT_ENROLL_ROLE_H
 
@@ -13,7 +13,7 @@ static inline const char *enroll_role_name(enum enroll_role role) {
         return role == ENROLL_WORKER ? "worker" : "master";
 }
 
-/* -EBADMSG. */
+/* Parses a role name. Returns -EBADMSG if it is unknown. */
 static inline int enroll_role_parse(const char *text, enum enroll_role *ret) {
         if (!strcmp(text, "master"))
                 *ret = ENROLL_MASTER;

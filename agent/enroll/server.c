@@ -6,10 +6,10 @@
 #include <syslog.h>
 #include <time.h>
 
-enum { HELLO_TIMEOUT_MS = 10000, ANSWER_TIMEOUT_MS = 20000, GLANCE_MS = 1000 };
+enum { HELLO_TIMEOUT_MS = 10000, ANSWER_TIMEOUT_MS = 20000, TOKEN_CHECK_MS = 1000 };
 
-/* Anybody can be refused as often as he likes: what he fills is not the journal. */
-static bool may_tell(const struct enroll_server *s) {
+/* Rate-limits the logging of refusals, so that a client cannot flood the journal. */
+static bool may_log(const struct enroll_server *s) {
         struct enroll_told *t = s->told;
         int64_t minute = monotonic_us() / 60000000;
         unsigned n;
@@ -21,7 +21,7 @@ static bool may_tell(const struct enroll_server *s) {
         n = atomic_fetch_add(&t->n, 1);
         if (n == ENROLL_TOLD_MAX)
                 s->ops.audit(s->ops.userdata, LOG_WARNING,
-                             "enrolment refused: again and again; no more of it in this minute");
+                             "enrollment refused too often; suppressing further messages for this minute");
         return n < ENROLL_TOLD_MAX;
 }
 
@@ -29,16 +29,16 @@ static void audit_refusal(const struct enroll_server *s, const char *peer, const
                           const struct enroll_refusal *f) {
         char line[1600];
 
-        if (!may_tell(s))
+        if (!may_log(s))
                 return;
 
         if (q)
                 snprintf(line, sizeof line,
-                         "enrolment refused: from %s, token %s, role %s, name %s, address %s: %s: %s", peer,
+                         "enrollment refused: from %s, token %s, role %s, name %s, address %s: %s: %s", peer,
                          q->token_id, enroll_role_name(q->role), q->node_name, q->node_address,
                          enroll_code_name(f->code), f->message);
         else
-                snprintf(line, sizeof line, "enrolment refused: from %s: %s: %s", peer,
+                snprintf(line, sizeof line, "enrollment refused: from %s: %s: %s", peer,
                          enroll_code_name(f->code), f->message);
         clean_blank(line);
         s->ops.audit(s->ops.userdata, LOG_WARNING, line);
@@ -47,7 +47,7 @@ static void audit_refusal(const struct enroll_server *s, const char *peer, const
 static void answer_refusal(struct enroll_conn *c, const struct enroll_refusal *f) {
         struct enroll_message m = { .type = ENROLL_REFUSAL, .refusal = *f };
 
-        clean_blank(m.refusal.message); /* it is for a terminal */
+        clean_blank(m.refusal.message); /* it will be printed on a terminal */
         enroll_conn_send(c, &m, NULL);
         enroll_conn_close(c);
 }
@@ -85,13 +85,13 @@ static enum enroll_outcome answer(struct session *x, struct enroll_conn *c, int6
 
         x->store = open_store(x->s, true, &x->etcd);
         if (enroll_admit(x, &m.grant) < 0) {
-                if (x->wrong) /* all wrong tries are answered at the same moment, whatever was wrong */
+                if (x->wrong) /* answer all failed attempts after the same delay, whatever the cause */
                         sleep_until(came_us + (int64_t)x->s->wrong_delay_ms * 1000);
                 audit_refusal(x->s, x->peer, &x->q, &x->refusal);
                 answer_refusal(c, &x->refusal);
                 return x->wrong ? ENROLL_OUT_WRONG : ENROLL_OUT_REFUSED;
         }
-        snprintf(line, sizeof line, "enrolment granted: %s at %s as %s, token %s", x->q.node_name,
+        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s", x->q.node_name,
                  x->q.node_address, enroll_role_name(x->q.role), x->q.token_id);
         x->s->ops.audit(x->s->ops.userdata, LOG_NOTICE, line);
         r = enroll_conn_send(c, &m, NULL);
@@ -120,7 +120,8 @@ static int exchange_hello(struct session *x, struct enroll_conn *c, struct error
         return 0;
 }
 
-static enum enroll_outcome converse(const struct enroll_server *s, struct enroll_conn *c, const char *peer) {
+static enum enroll_outcome handle_request(const struct enroll_server *s, struct enroll_conn *c,
+                                          const char *peer) {
         struct session x = { .s = s, .peer = peer };
         struct error e = { 0 };
         enum enroll_outcome out;
@@ -129,7 +130,7 @@ static enum enroll_outcome converse(const struct enroll_server *s, struct enroll
         if (r == -EBADMSG || r == -EMSGSIZE || r == -EPROTO) {
                 x.refusal = (struct enroll_refusal){ .code = ENROLL_MALFORMED };
                 snprintf(x.refusal.message, sizeof x.refusal.message,
-                         "this is no request of enrolment protocol %d", ENROLL_VERSION);
+                         "not a valid request for enrollment protocol version %d", ENROLL_VERSION);
                 audit_refusal(s, peer, NULL, &x.refusal);
                 answer_refusal(c, &x.refusal);
                 return ENROLL_OUT_REFUSED;
@@ -148,30 +149,30 @@ static bool has_tokens(const struct enroll_server *s) {
         struct etcd_client etcd;
         struct token_store store = open_store(s, false, &etcd);
 
-        etcd.timeout_ms = GLANCE_MS;
+        etcd.timeout_ms = TOKEN_CHECK_MS;
         return token_any(&store);
 }
 
-/* Reasons to say no before anything is looked at. */
-static bool refused_unheard(const struct enroll_server *s, unsigned hold_s, struct enroll_refusal *f) {
+/* Returns true, and fills *f, if the connection is refused before its request is read. */
+static bool refuse_early(const struct enroll_server *s, unsigned hold_s, struct enroll_refusal *f) {
         if (s->busy) {
                 *f = (struct enroll_refusal){ .code = ENROLL_BUSY,
                                               .retry_s = BUSY_RETRY_S,
-                                              .message = "this master lets in as many as it can just now" };
+                                              .message =
+                                                      "this master is handling the maximum number of joins" };
                 return true;
         }
         if (hold_s > 0) {
                 *f = (struct enroll_refusal){ .code = ENROLL_SLOW_DOWN, .retry_s = hold_s };
                 snprintf(f->message, sizeof f->message,
-                         "too many wrong tries from this address; try again in %u s", hold_s);
+                         "too many failed attempts from this address. Try again in %u s", hold_s);
                 return true;
         }
         if (has_tokens(s))
                 return false;
         *f = (struct enroll_refusal){ .code = ENROLL_NO_TOKEN,
-                                      .message =
-                                              "this master knows no enrolment token; `triarch token create "
-                                              "--print-join-command` there makes one" };
+                                      .message = "this master has no enrollment token. Run `triarch token "
+                                                 "create --print-join-command` there to create one" };
         return true;
 }
 
@@ -181,12 +182,12 @@ enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const ch
         struct enroll_conn c;
 
         if (enroll_conn_open(&c, s->ctx, fd, true, HELLO_TIMEOUT_MS, NULL) == 0) {
-                if (refused_unheard(s, hold_s, &f)) {
+                if (refuse_early(s, hold_s, &f)) {
                         audit_refusal(s, peer, NULL, &f);
                         answer_refusal(&c, &f);
                         out = ENROLL_OUT_REFUSED;
                 } else
-                        out = converse(s, &c, peer);
+                        out = handle_request(s, &c, peer);
         }
         enroll_conn_close(&c);
         return out;

@@ -1,8 +1,10 @@
-/* The serving side of enrolment (agent/enroll/proto.h): one connection from handshake to the sealed bundle.
+/* The enrollment server (agent/enroll/proto.h), which handles a connection from the handshake to the
+ * encrypted bundle.
  *
- * Checks are made in this order, so that nothing is told to who has not proven the token: proof (an
- * unknown token costs the same work and gets the same answer at the same moment as a wrong proof),
- * address, role, expiry, binding and uses, name, clocks. The use is consumed before the bundle leaves. */
+ * The checks run in this order, so that a client learns nothing until it has proved that it has the token:
+ * proof, address, role, expiry, binding and uses, name, clocks. An unknown token takes the same work as a
+ * wrong proof, and gets the same response at the same time. The token's use is consumed before the bundle
+ * is sent. */
 #ifndef AGENT_ENROLL_SERVER_H
 #define AGENT_ENROLL_SERVER_H
 
@@ -11,36 +13,37 @@
 #include "agent/enroll/token_store.h"
 #include <stdatomic.h>
 
-/* Under this id the decoy is wrapped; a token that happens to have it is in no way affected. */
+/* The ID under which the decoy is wrapped. A real token that happens to have this ID is not affected. */
 #define ENROLL_DECOY_ID "decoy0"
 
-/* What the server asks of the outside. */
+/* The callbacks through which the server accesses its environment. */
 struct enroll_ops {
         int64_t (*clock_ns)(void *userdata); /* this node's clock: enroll_clock_now() */
         int (*members)(void *userdata, struct etcd_members *ret, struct error *e);
-        /* 1: the cluster has a master, or a node that is Ready, of that name; 0: it has not; negative errno
-         * with *e: the API server cannot be asked. */
+        /* Returns 1 if the cluster has a master or a Ready node with that name, 0 if not, or a negative
+         * errno with *e if the API server is unavailable. */
         int (*node)(void *userdata, const char *name, struct error *e);
-        /* One line per refusal and grant; no secrets. priority as in syslog(3). */
+        /* Logs one line per refusal and grant, without secrets. The priority is as in syslog(3). */
         void (*audit)(void *userdata, int priority, const char *line);
         void *userdata;
-        /* The configuration for a joiner, as it is in force by now: malloc'ed, NULL for that of
-         * enroll_server_init(). Not wanted: NULL. */
+        /* Renders the current configuration for a joiner. *ret is malloc'ed, or NULL to use the
+         * configuration given to enroll_server_init(). May be NULL. */
         int (*config)(void *userdata, enum enroll_role role, char **ret, struct error *e);
-        /* The etcd that has tokens and positions; pick: one of its endpoints that answers, which may take
-         * seconds. NULL: there are only this master's files. */
+        /* Returns a client for the etcd that stores tokens and positions. With `pick`, selects an endpoint
+         * that responds, which may take seconds. If this callback is NULL, only this master's files are
+         * used. */
         struct etcd_client (*etcd)(void *userdata, bool pick);
-        /* Is the cluster on its way to another configuration? Then *e says so. May be NULL. */
+        /* Returns true, with a message in *e, if a configuration rollout is in progress. May be NULL. */
         bool (*changes)(void *userdata, struct error *e);
 };
 
-enum { ENROLL_TOLD_MAX = 20 }; /* refusals in the journal, each minute */
-struct enroll_told {           /* shared by the processes that serve */
+enum { ENROLL_TOLD_MAX = 20 }; /* refusals logged per minute */
+struct enroll_told {           /* shared by the child processes */
         _Atomic int64_t minute;
         _Atomic unsigned n;
 };
 
-struct enroll_server { /* constant while it serves */
+struct enroll_server { /* constant while serving */
         const char *root, *cert_dir;
         char ca_key[PATH_MAX];
         char cluster_id[PKI_CLUSTER_ID_SIZE];
@@ -48,21 +51,21 @@ struct enroll_server { /* constant while it serves */
         const struct config *config;               /* borrowed */
         const struct external_etcd *external_etcd; /* borrowed */
         double max_offset_s;
-        unsigned wrong_delay_ms;         /* answers to wrong tries leave this long after the request came */
-        uint8_t decoy[PKI_WRAPPED_SIZE]; /* stands in for the token that an unknown id names */
+        unsigned wrong_delay_ms;         /* failed attempts are answered this long after the request */
+        uint8_t decoy[PKI_WRAPPED_SIZE]; /* used in place of a token whose ID is unknown */
         SSL_CTX *ctx;
         struct enroll_ops ops;
-        /* Of the process that serves one connection; NULL: not wanted. */
-        struct enroll_told *told; /* counts what goes into the journal */
-        _Atomic bool *heard;      /* set when the peer has made its request */
-        bool busy;                /* it is told to come again */
+        /* These fields belong to the process that serves one connection. The pointers may be NULL. */
+        struct enroll_told *told; /* counts logged refusals */
+        _Atomic bool *heard;      /* set when the peer has sent its request */
+        bool busy;                /* tell the peer to retry */
 };
-/* `c` is this master's own configuration; borrowed like root and ops. */
+/* Initializes the server. `c` is this master's own configuration; it is borrowed, like root and ops. */
 int enroll_server_init(struct enroll_server *s, const char *root, const struct config *c,
                        const struct enroll_ops *ops, struct error *e);
 void enroll_server_done(struct enroll_server *s);
 
-/* Ops that ask chronyd, etcd and the API server of this machine, and write to the journal. */
+/* The callbacks that query this machine's chronyd, etcd and API server, and log to the journal. */
 struct enroll_host {
         const struct config *config;
         const char *root;
@@ -77,16 +80,17 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
 enum enroll_outcome {
         ENROLL_OUT_GRANTED,
         ENROLL_OUT_REFUSED,
-        ENROLL_OUT_WRONG, /* token or proof: its source is to be slowed */
-        ENROLL_OUT_BROKEN /* no exchange came about */
+        ENROLL_OUT_WRONG, /* wrong token or proof; the source is throttled */
+        ENROLL_OUT_BROKEN /* the exchange did not complete */
 };
-/* Serve the connection and leave fd open. peer: its address in canonical form. hold_s > 0: the source has
- * to wait that long; it is told so, and nothing it says is looked at. At most some 30 s. */
+/* Serves one connection, in at most about 30 s, and leaves fd open. `peer` is the peer's address in
+ * canonical form. If hold_s > 0, the peer is told to wait that long, and its request is not read. */
 enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const char *peer, unsigned hold_s);
 
-/* The loop behind `triarch enroll`: accepts on `fds`, one child per connection, at most two at a time
- * from one address; leaves after idle_s without any. With a process for each, a joiner that sends nothing or
- * an etcd that does not answer keeps nobody else waiting, and what a hostile peer breaks is one process. */
+/* Runs the accept loop of `triarch enroll` on `fds`. Forks one child per connection, at most two at a time
+ * per address, and returns after idle_s without a connection. With one process per connection, a silent
+ * joiner or an unresponsive etcd delays no other client, and a hostile peer can break only its own
+ * process. */
 int enroll_listen(const struct enroll_server *s, const int *fds, size_t n_fds, unsigned idle_s,
                   struct error *e);
 

@@ -2,7 +2,7 @@
 #include <stddef.h>
 #include <string.h>
 
-enum { SECOND_US = 1000000, FORGIVE_S = 600 };
+enum { SECOND_US = 1000000, RESET_AFTER_S = 600 };
 
 static struct enroll_source *find(struct enroll_sources *s, struct vrrp_ip address) {
         for (size_t i = 0; i < s->n; i++)
@@ -11,19 +11,20 @@ static struct enroll_source *find(struct enroll_sources *s, struct vrrp_ip addre
         return NULL;
 }
 
-static bool owes_less(const struct enroll_source *a, const struct enroll_source *b) {
+static bool unblocks_earlier(const struct enroll_source *a, const struct enroll_source *b) {
         return a->until_us != b->until_us ? a->until_us < b->until_us : a->seen_us < b->seen_us;
 }
 
-/* A place for a new address: a fresh one, or that of whose wait is over first. Who has many addresses could
- * fill the table with waits: then one of them is forgiven rather than a stranger turned away. */
+/* Finds a slot for a new address: an unused one, or else the one whose block ends first. An attacker with
+ * many addresses could fill the table with blocked entries, so one of them is dropped instead of rejecting
+ * a new address. */
 static struct enroll_source *make_room(struct enroll_sources *s) {
         struct enroll_source *least = NULL;
 
         if (s->n < ENROLL_SOURCES)
                 return &s->v[s->n++];
         for (size_t i = 0; i < s->n; i++)
-                if (s->v[i].active == 0 && (!least || owes_less(&s->v[i], least)))
+                if (s->v[i].active == 0 && (!least || unblocks_earlier(&s->v[i], least)))
                         least = &s->v[i];
         return least;
 }
@@ -39,7 +40,7 @@ struct enroll_source *enroll_source_enter(struct enroll_sources *s, struct vrrp_
         }
         if (v->active >= ENROLL_PER_SOURCE)
                 return NULL;
-        if (now_us - v->seen_us > (int64_t)FORGIVE_S * SECOND_US)
+        if (now_us - v->seen_us > (int64_t)RESET_AFTER_S * SECOND_US)
                 v->wrong = 0;
         v->active++;
         v->seen_us = now_us;

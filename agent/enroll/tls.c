@@ -9,7 +9,7 @@
 
 enum { LINGER_US = 2000000 };
 
-/* The first entry of OpenSSL's queue tells the cause; the queue is left empty. */
+/* Returns the first error in OpenSSL's queue, which is the cause, and clears the queue. */
 static const char *drain(char *out, size_t size) {
         unsigned long code = ERR_get_error();
         const char *reason = code ? ERR_reason_error_string(code) : NULL;
@@ -40,7 +40,7 @@ static SSL_CTX *new_ctx(const SSL_METHOD *method) {
         return NULL;
 }
 
-/* Replaces OpenSSL's own verification: the pin decides. */
+/* Replaces OpenSSL's own verification with verification against the pin. */
 static int verify_cb(X509_STORE_CTX *store, void *userdata) {
         struct enroll_trust *trust = userdata;
         X509 *leaf = X509_STORE_CTX_get0_cert(store);
@@ -56,7 +56,7 @@ int enroll_tls_client(struct enroll_trust *trust, SSL_CTX **ret, struct error *e
         SSL_CTX *ctx = new_ctx(TLS_client_method());
 
         if (!ctx)
-                return fail(e, -ENOMEM, NULL, "cannot set TLS up");
+                return fail(e, -ENOMEM, NULL, "failed to initialize TLS");
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
         SSL_CTX_set_cert_verify_callback(ctx, verify_cb, trust);
         *ret = ctx;
@@ -71,7 +71,7 @@ static int add_ca(SSL_CTX *ctx, const char *ca_file, struct error *e) {
         X509 *ca;
 
         if (r < 0) {
-                return error_file(e, r, ca_file, "cannot read the cluster's CA certificate: %s",
+                return error_file(e, r, ca_file, "failed to read the cluster's CA certificate: %s",
                                   strerror(-r));
         }
         bio = BIO_new_mem_buf(pem, (int)size);
@@ -79,7 +79,7 @@ static int add_ca(SSL_CTX *ctx, const char *ca_file, struct error *e) {
         BIO_free(bio);
         if (!ca || SSL_CTX_add0_chain_cert(ctx, ca) != 1) {
                 X509_free(ca);
-                return fail(e, -EBADMSG, ca_file, "not a CA certificate");
+                return fail(e, -EBADMSG, ca_file, "not a valid CA certificate");
         }
         return 0;
 }
@@ -90,18 +90,18 @@ int enroll_tls_server(const char *crt_file, const char *key_file, const char *ca
         int r;
 
         if (!ctx)
-                return fail(e, -ENOMEM, NULL, "cannot set TLS up");
+                return fail(e, -ENOMEM, NULL, "failed to initialize TLS");
         if (SSL_CTX_use_certificate_file(ctx, crt_file, SSL_FILETYPE_PEM) != 1)
-                return fail(e, -EBADMSG, crt_file, "cannot use the enrolment certificate");
+                return fail(e, -EBADMSG, crt_file, "failed to load the enrollment certificate");
         if (SSL_CTX_use_PrivateKey_file(ctx, key_file, SSL_FILETYPE_PEM) != 1)
-                return fail(e, -EBADMSG, key_file, "cannot use the enrolment key");
+                return fail(e, -EBADMSG, key_file, "failed to load the enrollment key");
         if ((r = add_ca(ctx, ca_file, e)) < 0)
                 return r;
         *ret = TAKE_PTR(ctx);
         return 0;
 }
 
-/* Wait for what OpenSSL wants. 0, or why the connection is over. */
+/* Waits for the I/O that OpenSSL needs. Returns 0, or a negative errno if the connection has ended. */
 static int wait_for(struct enroll_conn *c, int result, struct error *e) {
         int64_t left_us = c->deadline_us - monotonic_us();
         struct pollfd p = { .fd = c->fd };
@@ -118,13 +118,13 @@ static int wait_for(struct enroll_conn *c, int result, struct error *e) {
                 error_set(e, EXIT_FAILED, "the peer closed the connection");
                 return -ECONNRESET;
         default:
-                error_set(e, EXIT_FAILED, "the connection broke: %s",
+                error_set(e, EXIT_FAILED, "the connection failed: %s",
                           ERR_peek_error() ? drain(why, sizeof why) : "closed by the peer");
                 return -ECONNRESET;
         }
         if (left_us > 0 && poll(&p, 1, (int)(left_us / 1000) + 1) != 0)
                 return 0;
-        error_set(e, EXIT_FAILED, "the peer did not answer in time");
+        error_set(e, EXIT_FAILED, "timed out waiting for the peer");
         return -ETIMEDOUT;
 }
 
@@ -137,7 +137,7 @@ int enroll_conn_open(struct enroll_conn *c, SSL_CTX *ctx, int fd, bool server, u
                                    .max = server ? ENROLL_REQUEST_MAX : ENROLL_FRAME_MAX,
                                    .deadline_us = monotonic_us() + (int64_t)timeout_ms * 1000 };
         if (!c->ssl || SSL_set_fd(c->ssl, fd) != 1)
-                return fail(e, -ENOMEM, NULL, "cannot set TLS up");
+                return fail(e, -ENOMEM, NULL, "failed to initialize TLS");
         if (flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0)
                 return -errno;
         while ((n = server ? SSL_accept(c->ssl) : SSL_connect(c->ssl)) != 1)
@@ -181,7 +181,7 @@ int enroll_conn_send(struct enroll_conn *c, const struct enroll_message *m, stru
         int r = enroll_encode(m, &text, &size);
 
         if (r < 0) {
-                return error_errno(e, r, NULL, "cannot write the message");
+                return error_errno(e, r, NULL, "failed to encode the enrollment message");
         }
         enroll_header_put(header, size);
         if ((r = write_all(c, header, sizeof header, e)) < 0)
@@ -209,8 +209,8 @@ int enroll_conn_recv(struct enroll_conn *c, struct enroll_message *ret, struct e
         }
         if (r < 0)
                 error_set(e, EXIT_FAILED, "%s",
-                          r == -EPROTO ? "the peer speaks another version of the enrolment protocol"
-                                       : "the peer sent what is no enrolment message");
+                          r == -EPROTO ? "the peer uses a different version of the enrollment protocol"
+                                       : "the peer sent an invalid enrollment message");
         return r;
 }
 
@@ -224,8 +224,9 @@ int enroll_conn_exporter(struct enroll_conn *c, uint8_t out[PKI_EXPORTER_SIZE]) 
         return -EIO;
 }
 
-/* Unread input would turn our close into a reset, which can discard what the peer has not read yet. It may
- * read at its leisure, but not talk on. */
+/* Drains the input before closing. Unread input would turn the close into a TCP reset, which can discard
+ * data that the peer has not read yet. The time is limited, so a peer cannot keep the connection open by
+ * sending. */
 static void linger(struct enroll_conn *c) {
         int64_t end_us = monotonic_us() + LINGER_US;
         uint8_t rest[1024];

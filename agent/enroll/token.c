@@ -11,7 +11,7 @@ bool token_id_ok(const char *id) {
 
 int token_unknown(const char *id, struct error *e) {
         return error_file(e, -ENOENT, NULL,
-                          "there is no token \"%.32s\"; `triarch token list` tells those there are", id);
+                          "token \"%.32s\" not found. Run `triarch token list` to list the tokens", id);
 }
 
 static json_t *bindings_to_json(const struct token *t) {
@@ -101,7 +101,7 @@ bool token_was_used_by(const struct token *t, const struct enroll_request *q) {
 }
 
 static int spent(const struct token *t, int r, const char *how, struct error *e) {
-        return error_file(e, r, NULL, "the token %s %s; make a new one with `triarch %s%s` on a master",
+        return error_file(e, r, NULL, "the token %s %s. Create a new one with `triarch %s%s` on a master",
                           t->id, how,
                           t->replaces.id             ? "master replace "
                           : t->role == ENROLL_WORKER ? "token create --worker "
@@ -125,7 +125,7 @@ int token_usable(const struct token *t, int64_t now_s, const struct enroll_reque
         if (token_was_used_by(t, q))
                 return 0;
         if (t->uses_left == 0 || t->n_bound == TOKEN_MAX_USES)
-                return spent(t, -EDQUOT, "is used up", e);
+                return spent(t, -EDQUOT, "has no uses left", e);
         return 0;
 }
 

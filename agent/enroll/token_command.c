@@ -19,10 +19,11 @@ static int find_pin(const char *root, const struct config *c, char out[PKI_PIN_S
         char crt[PATH_MAX];
 
         if (!c->advertise_address)
-                return error_set(e, EXIT_FAILED, "%s names no advertiseAddress to join at",
+                return error_set(e, EXIT_FAILED,
+                                 "%s does not set advertiseAddress, which the join command needs",
                                  TRIARCH_CONFIG_FILE);
         if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
         return pki_ca_pin(crt, out, &pe) < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
@@ -47,7 +48,7 @@ int token_print_new(const char *root, const struct config *c, const struct token
         int r;
 
         if (root_path_below(key, root, c->cert_dir, "ca.key") < 0)
-                return error_set(e, EXIT_INPUT, "the certificates' directory has too long a name");
+                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
         if ((whole && (r = find_pin(root, c, pin, e)) < 0) || (r = token_access_open(&a, root, c, e)) < 0 ||
             (r = token_create(&a.store, key, terms, token, e)) < 0)
                 return r;
@@ -58,9 +59,9 @@ int token_print_new(const char *root, const struct config *c, const struct token
                 print_command(c, terms, token, pin);
         else
                 puts(token);
-        OPENSSL_cleanse(token + PKI_TOKEN_ID, sizeof token - PKI_TOKEN_ID); /* leaves the id */
+        OPENSSL_cleanse(token + PKI_TOKEN_ID, sizeof token - PKI_TOKEN_ID); /* keeps the ID */
         if (fflush(stdout) == 0 && !ferror(stdout))
                 return 0;
         token_delete(&a.store, token, e);
-        return error_set(e, EXIT_FAILED, "the token could not be written to the output");
+        return error_set(e, EXIT_FAILED, "failed to write the token to standard output");
 }

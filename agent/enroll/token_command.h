@@ -1,4 +1,4 @@
-/* A new token for a person. */
+/* Token access for commands: opening the store, and creating and printing a token. */
 #ifndef AGENT_ENROLL_TOKEN_COMMAND_H
 #define AGENT_ENROLL_TOKEN_COMMAND_H
 
@@ -9,15 +9,17 @@ struct token_access {
         struct etcd_files files;
         struct etcd_client client;
 };
-/* The store as commands use it: the files alone under a root, and where c is NULL. Borrows both. */
+/* Opens the token store for a command. With --root, or if c is NULL, only the files are used. Borrows root
+ * and c. */
 int token_access_open(struct token_access *a, const char *root, const struct config *c, struct error *e);
 
-/* Make a token and print it on a line that begins with `lead`. One that nobody has seen is deleted.
+/* Creates a token and prints it after `lead`. If printing fails, the token is deleted.
  *
- * whole: as "triarch join [--worker] 172.18.0.154:7644 --token ... --discovery-token-ca-cert-hash
- * sha256:...". It names this master: the owner of the virtual address may run a release that knows no tokens
- * in etcd. Where standard output is a terminal, it is for a person's shell: with the token on standard input
- * (<<<), where no list of processes shows it. */
+ * With `whole`, prints the join command: "triarch join [--worker] 172.18.0.154:7644 --token ...
+ * --discovery-token-ca-cert-hash sha256:...". The command names this master instead of the VIP, because
+ * the VIP owner may run an older release that does not read tokens from etcd. If standard output is a
+ * terminal, the command is meant for an interactive shell and passes the token on standard input (<<<), so
+ * that it does not appear in the process list. */
 int token_print_new(const char *root, const struct config *c, const struct token_terms *terms,
                     const char *lead, bool whole, struct error *e);
 

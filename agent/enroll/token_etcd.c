@@ -2,7 +2,7 @@
 #include "agent/clients/etcd_kv.h"
 #include <errno.h>
 
-enum { KEPT_S = 60 }; /* beyond its end: who comes just too late is told so */
+enum { KEPT_S = 60 }; /* after expiry, so that a late joiner is told that it expired */
 
 struct key {
         char v[sizeof TOKEN_ETCD_PREFIX + PKI_TOKEN_ID];
@@ -15,7 +15,7 @@ static struct key key_of(const char *id) {
         return k;
 }
 
-/* 1 written, 0 somebody was faster. */
+/* Returns 1 if the token was written, or 0 if the key was changed concurrently. */
 static int put(const struct etcd_client *c, const struct token *t, const struct etcd_value *before,
                struct error *e) {
         CLEANUP(freep) char *text = token_render(t);
@@ -33,10 +33,10 @@ static int fetch(const struct etcd_client *c, const char *id, struct etcd_value 
                 return token_unknown(id, e);
         if (token_parse(v->data, v->size, ret) == 0 && !strcmp(ret->id, id))
                 return 0;
-        return error_file(
-                e, -EBADMSG, NULL,
-                "etcd's %s is no token that this version knows; `triarch token delete %s` removes it",
-                key_of(id).v, id);
+        return error_file(e, -EBADMSG, NULL,
+                          "the etcd key %s is not a valid token for this version of triarch. Run `triarch "
+                          "token delete %s` to remove it",
+                          key_of(id).v, id);
 }
 
 int token_etcd_add(const struct etcd_client *c, const struct token *t, struct error *e) {
@@ -83,7 +83,7 @@ int token_etcd_delete(const struct etcd_client *c, const char *id, struct error 
         return r < 0 && r != -EBADMSG ? r : etcd_delete(c, key_of(id).v, e);
 }
 
-/* Who is faster takes one of a few uses, so the loop ends. */
+/* The loop terminates, because each concurrent writer that wins consumes one of a few uses. */
 int token_etcd_consume(const struct etcd_client *c, int64_t now_s, const struct enroll_request *q,
                        struct error *e) {
         for (;;) {

@@ -1,5 +1,6 @@
-/* Tokens of all masters: one key each in etcd, with the text of token.h. A lease deletes it a minute after it
- * has expired, so nobody sweeps. The calls are those of token_store.h. */
+/* The token store in etcd, which all masters share. Each token is one key, in the format of token.h. A
+ * lease deletes the key one minute after the token expires, so no cleanup is needed. The functions
+ * correspond to those of token_store.h. */
 #ifndef AGENT_ENROLL_TOKEN_ETCD_H
 #define AGENT_ENROLL_TOKEN_ETCD_H
 

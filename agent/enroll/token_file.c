@@ -27,15 +27,15 @@ static int lock_store(const char *root, int *ret_fd, struct error *e) {
             (r = root_path(dir, root, TRIARCH_TOKEN_DIR)) < 0 || (r = root_path(lock, root, TOKEN_LOCK)) < 0)
                 return error_errno(e, r, root, "the path is too long");
         if ((r = file_mkdir_p(base, 0700)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
-                return error_errno(e, r, dir, "cannot make the directory");
+                return error_errno(e, r, dir, "failed to create the directory");
         fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
         if (fd < 0)
-                return error_errno(e, -errno, lock, "cannot open the lock file");
+                return error_errno(e, -errno, lock, "failed to open the lock file");
         while (flock(fd, LOCK_EX) < 0)
                 if (errno != EINTR) {
                         r = -errno;
                         close(fd);
-                        return error_errno(e, r, lock, "cannot lock the token store");
+                        return error_errno(e, r, lock, "failed to lock the token store");
                 }
         *ret_fd = fd;
         return 0;
@@ -47,11 +47,11 @@ static int store(const char *root, const struct token *t, unsigned flags, struct
         int r;
 
         if (!text)
-                return error_errno(e, -ENOMEM, "", "cannot write the token");
+                return error_errno(e, -ENOMEM, "", "failed to encode the token");
         if ((r = token_path(path, root, t->id)) < 0)
-                return error_errno(e, r, root, "cannot name the token's file");
+                return error_errno(e, r, root, "failed to build the path of the token file");
         r = file_write(path, 0600, (gid_t)-1, text, strlen(text), flags);
-        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "cannot write the token") : r;
+        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write the token") : r;
 }
 
 int token_file_get(const char *root, const char *id, struct token *ret, struct error *e) {
@@ -65,9 +65,9 @@ int token_file_get(const char *root, const char *id, struct token *ret, struct e
         if (r == -ENOENT)
                 return token_unknown(id, e);
         if (r < 0)
-                return error_errno(e, r, path, "cannot read the token");
+                return error_errno(e, r, path, "failed to read the token");
         if ((r = token_parse(text, size, ret)) < 0 || strcmp(ret->id, id) != 0)
-                return error_errno(e, -EBADMSG, path, "this is no token's file; remove it");
+                return error_file(e, -EBADMSG, path, "not a valid token file. Remove it");
         return 0;
 }
 
@@ -90,14 +90,14 @@ int token_file_list(const char *root, token_fn fn, void *userdata, struct error 
                 return error_errno(e, -ENAMETOOLONG, root, "the path is too long");
         n = scandir(dir, &names, is_token_file, alphasort);
         if (n < 0)
-                return errno == ENOENT ? 0 : error_errno(e, -errno, dir, "cannot read the directory");
+                return errno == ENOENT ? 0 : error_errno(e, -errno, dir, "failed to read the directory");
         for (int i = 0; i < n; i++) {
                 struct token t = { 0 };
 
                 names[i]->d_name[PKI_TOKEN_ID] = '\0';
                 if (r >= 0)
                         r = token_file_get(root, names[i]->d_name, &t, e);
-                if (r == -ENOENT) /* deleted while we looked */
+                if (r == -ENOENT) /* deleted concurrently */
                         r = 0;
                 else if (r >= 0)
                         r = fn(userdata, &t);
@@ -113,14 +113,14 @@ int token_file_delete(const char *root, const char *id, struct error *e) {
         struct token t;
         int r;
 
-        /* Before the lock, too, which would make the directory. */
+        /* Check before locking as well, because locking would create the directory. */
         if ((r = token_file_get(root, id, &t, e)) == -ENOENT || (r = lock_store(root, &lock, e)) < 0)
                 return r;
         r = token_file_get(root, id, &t, e);
-        if (r < 0 && r != -EBADMSG) /* a broken file can be deleted too */
+        if (r < 0 && r != -EBADMSG) /* a corrupt file can be deleted too */
                 return r;
         if ((r = token_path(path, root, id)) < 0 || (r = file_remove(path)) < 0)
-                return error_errno(e, r, path, "cannot delete the token");
+                return error_errno(e, r, path, "failed to delete the token");
         return 0;
 }
 
@@ -135,7 +135,8 @@ static int purge_one(void *userdata, const struct token *t) {
 
         if (t->expires_s > p->now_s)
                 return 0;
-        /* Not synced, as there may be thousands: one that a power loss brings back has still expired. */
+        /* Not synced, because there may be thousands. A token that reappears after a power loss is still
+         * expired. */
         if (token_path(path, p->root, t->id) == 0)
                 unlink(path);
         return 0;

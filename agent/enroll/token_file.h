@@ -1,11 +1,11 @@
-/* Tokens of this master alone: one file each in /var/lib/triarch/tokens (0700, files 0600). Changes are made
- * under a lock file. The calls are those of token_store.h. */
+/* The local token store of one master. Each token is one file in /var/lib/triarch/tokens (0700, files
+ * 0600). Changes are made under a lock file. The functions correspond to those of token_store.h. */
 #ifndef AGENT_ENROLL_TOKEN_FILE_H
 #define AGENT_ENROLL_TOKEN_FILE_H
 
 #include "agent/enroll/token.h"
 
-/* Makes the directory, and deletes what has expired. */
+/* Creates the directory, and deletes expired tokens. */
 int token_file_purge(const char *root, int64_t now_s, struct error *e);
 int token_file_add(const char *root, const struct token *t, struct error *e); /* -EEXIST without *e */
 int token_file_list(const char *root, token_fn fn, void *userdata, struct error *e);

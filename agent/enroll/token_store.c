@@ -14,28 +14,29 @@ static int token_fill(struct token *t, const char *ca_key_path, const char *toke
         if (r == 0)
                 r = pki_kp_wrap(ca_key_path, t->id, kp, t->wrapped);
         OPENSSL_cleanse(kp, sizeof kp);
-        return r < 0 ? error_errno(e, r, ca_key_path, "cannot protect the token with the CA's key") : 0;
+        return r < 0 ? error_errno(e, r, ca_key_path, "failed to wrap the token with the CA key") : 0;
 }
 
-/* Masters get the CA's key when they join, and workers a certificate that it signs. */
+/* Checks that the CA key exists. A joining master receives the key, and a worker receives a certificate
+ * signed with it. */
 static int check_ca_key(const char *path, struct error *e) {
         if (access(path, F_OK) == 0 || errno != ENOENT)
                 return 0;
         error_at(e, path, 0, 0,
-                 "it is not here, so the CA is an external one, with which no machine can join by triarch: a "
-                 "master needs the key, a worker its signature. Put it here, or have the CA sign for each "
-                 "further machine and set that up with kubeadm");
+                 "the CA key is missing (external CA), so `triarch join` is not possible: a master needs the "
+                 "key, and a worker needs a certificate signed with it. Put the key here, or have the CA "
+                 "sign the certificates for each new machine and set the machine up with kubeadm");
         return -ENOENT;
 }
 
-/* Under a new id and secret; into a file where etcd is NULL. */
+/* Stores the token under a new ID and secret: in etcd or, if `etcd` is NULL, in a file. */
 static int add(const char *root, const struct etcd_client *etcd, const char *ca_key_path, struct token *t,
                char out[PKI_TOKEN_SIZE], struct error *e) {
         int r;
 
-        do { /* -EEXIST: the id is taken; 36^6 of them, so once more is enough */
+        do { /* -EEXIST: the ID is in use; with 36^6 IDs, one retry is enough */
                 if ((r = pki_token_generate(out)) < 0)
-                        return error_errno(e, r, "", "cannot get random bytes");
+                        return error_errno(e, r, "", "failed to generate a random token");
                 if ((r = token_fill(t, ca_key_path, out, e)) == 0)
                         r = etcd ? token_etcd_add(etcd, t, e) : token_file_add(root, t, e);
         } while (r == -EEXIST);
@@ -54,7 +55,8 @@ int token_create(const struct token_store *s, const char *ca_key_path, const str
         int r;
 
         if (terms->uses < 1 || terms->uses > TOKEN_MAX_USES)
-                return error_set(e, EXIT_INPUT, "uses %u: give 1 to %d", terms->uses, TOKEN_MAX_USES);
+                return error_set(e, EXIT_INPUT, "invalid number of uses %u: expected 1 to %d", terms->uses,
+                                 TOKEN_MAX_USES);
         if ((r = check_ca_key(ca_key_path, e)) < 0)
                 return r;
         t.expires_s = t.created_s + terms->ttl_s;
@@ -64,11 +66,13 @@ int token_create(const struct token_store *s, const char *ca_key_path, const str
                 return r;
         if (s->etcd && add(s->root, s->etcd, ca_key_path, &t, out, &why) == 0)
                 return 0;
-        /* Another token: etcd may have taken the first without saying so. Nobody has that one's secret. */
+        /* Generate a different token, because etcd may have stored the first one despite the error. The
+         * secret of the first one is never shown. */
         if ((r = add(s->root, NULL, ca_key_path, &t, out, e)) < 0 || !s->etcd)
                 return r;
         error_set(e, EXIT_FAILED,
-                  "warning: only this master knows the token, so join through its own address: %.800s",
+                  "warning: the token is stored only on this master, so join through this master's node IP. "
+                  "Failed to store it in etcd: %.800s",
                   why.message);
         return TOKEN_HERE_ONLY;
 }
@@ -79,7 +83,7 @@ int token_list(const struct token_store *s, token_fn fn, void *userdata, struct 
 
         if (r < 0 || !s->etcd || token_etcd_list(s->etcd, fn, userdata, &why) == 0)
                 return r;
-        error_set(e, EXIT_FAILED, "warning: the tokens in etcd are missing in this list: %.800s",
+        error_set(e, EXIT_FAILED, "warning: this list does not include the tokens in etcd: %.800s",
                   why.message);
         return TOKEN_HERE_ONLY;
 }
@@ -88,7 +92,7 @@ bool token_any(const struct token_store *s) {
         return token_file_any(s->root) || (s->etcd && token_etcd_any(s->etcd));
 }
 
-/* etcd first: while it is away, all ids get the same answer. */
+/* etcd is queried first, so that all IDs get the same response while it is unavailable. */
 int token_get(const struct token_store *s, const char *id, struct token *ret, struct error *e) {
         int r = s->etcd ? token_etcd_get(s->etcd, id, ret, e) : -ENOENT;
 

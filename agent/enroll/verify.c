@@ -24,13 +24,14 @@ int enroll_pins_parse(const char *text, struct enroll_pins *ret, struct error *e
                 size_t n = strcspn(s, ",");
 
                 if (ret->n == ENROLL_MAX_PINS)
-                        return error_set(e, EXIT_INPUT, "--discovery-token-ca-cert-hash: at most %d hashes",
+                        return error_set(e, EXIT_INPUT,
+                                         "--discovery-token-ca-cert-hash: at most %d hashes are allowed",
                                          ENROLL_MAX_PINS);
                 if (parse_one(s, n, ret->v[ret->n++]) < 0)
                         return error_set(e, EXIT_INPUT,
-                                         "--discovery-token-ca-cert-hash \"%.*s\": want \"sha256:\" and 64 "
-                                         "hexadecimal digits; `triarch token create --print-join-command` "
-                                         "prints it",
+                                         "invalid --discovery-token-ca-cert-hash \"%.*s\": expected "
+                                         "\"sha256:\" and 64 hexadecimal digits. `triarch token create "
+                                         "--print-join-command` prints the hash",
                                          (int)n, s);
                 s += n;
                 if (!*s)
@@ -46,7 +47,7 @@ static void pins_text(const struct enroll_pins *pins, char *out, size_t size) {
                 at += (size_t)snprintf(out + at, size - at, "%s%s", i ? " or " : "", pins->v[i]);
 }
 
-/* The certificate of the chain whose key is pinned. */
+/* Finds the CA certificate in the chain whose public key is pinned. */
 static int find_anchor(STACK_OF(X509) * chain, const struct enroll_pins *pins, X509 **ret, char id[],
                        struct error *e) {
         char pin[PKI_PIN_SIZE], seen[PKI_PIN_SIZE] = "", wanted[ENROLL_MAX_PINS * (PKI_PIN_SIZE + 4)];
@@ -66,12 +67,12 @@ static int find_anchor(STACK_OF(X509) * chain, const struct enroll_pins *pins, X
         }
         if (!*seen)
                 return error_set(e, EXIT_FAILED,
-                                 "the server presents no CA certificate: it is no master of triarch");
+                                 "the server presented no CA certificate, so it is not a triarch master");
         pins_text(pins, wanted, sizeof wanted);
         return error_set(
                 e, EXIT_FAILED,
-                "the server's cluster CA has the hash %s, but the command line says %s: this is another "
-                "cluster, or someone between you and it; nothing was sent to it",
+                "the server's cluster CA has the hash %s, but the command line expects %s. The server "
+                "belongs to another cluster, or the connection is being intercepted. Nothing was sent to it",
                 seen, wanted);
 }
 
@@ -82,12 +83,12 @@ static int verify_chain(X509 *leaf, X509 *anchor, struct error *e) {
         if (!store || !ctx || X509_STORE_add_cert(store, anchor) != 1 ||
             X509_STORE_CTX_init(ctx, store, leaf, NULL) != 1)
                 return error_memory(e);
-        /* The cluster's CA may have one above it, which proves nothing here. */
+        /* The cluster CA may be an intermediate CA. Its issuer is irrelevant here. */
         X509_STORE_CTX_set_flags(ctx, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
         X509_STORE_CTX_set_purpose(ctx, X509_PURPOSE_SSL_SERVER);
         if (X509_verify_cert(ctx) == 1)
                 return 0;
-        return error_set(e, EXIT_FAILED, "the server's certificate is not one of the cluster's CA: %s",
+        return error_set(e, EXIT_FAILED, "the server's certificate was not issued by the cluster CA: %s",
                          X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx)));
 }
 
@@ -109,20 +110,20 @@ static bool has_uri(X509 *leaf, const char *uri) {
 static int verify_role(X509 *leaf, const char *cluster_id, struct error *e) {
         char uri[64];
 
-        /* Purpose checks let a certificate without the extension pass: want it to be there. */
+        /* The purpose check accepts a certificate without this extension, so require it explicitly. */
         if (!(X509_get_extension_flags(leaf) & EXFLAG_XKUSAGE) ||
             !(X509_get_extended_key_usage(leaf) & XKU_SSL_SERVER))
                 return error_set(e, EXIT_FAILED,
                                  "the server's certificate is not a serving certificate (no serverAuth)");
         if (X509_get_extension_flags(leaf) & EXFLAG_CA)
-                return error_set(e, EXIT_FAILED, "the server presents a CA certificate as its own");
+                return error_set(e, EXIT_FAILED,
+                                 "the server presented a CA certificate as its serving certificate");
         snprintf(uri, sizeof uri, "triarch://%s/enroll", cluster_id);
         if (!has_uri(leaf, uri))
-                return error_set(
-                        e, EXIT_FAILED,
-                        "the server's certificate does not have the name %s: it belongs to the cluster, but "
-                        "not to its enrolment service; is this the right port?",
-                        uri);
+                return error_set(e, EXIT_FAILED,
+                                 "the server's certificate does not contain the name %s: it belongs to the "
+                                 "cluster, but not to the enrollment service. Check the port",
+                                 uri);
         return 0;
 }
 

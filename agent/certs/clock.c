@@ -8,8 +8,8 @@
 enum { CLOCK_TIMEOUT_MS = 1000 };
 static const double clock_limit_s = 300;
 
-/* Of the masters that are heard now, as the agent compares them. */
-static size_t heard_offsets(double out[VRRP_LIST_MEMBERS]) {
+/* Gets the clock offsets of the currently reachable masters, as measured by the agent. */
+static size_t peer_offsets(double out[VRRP_LIST_MEMBERS]) {
         json_t *status = NULL;
         const json_t *member;
         struct error unused;
@@ -28,18 +28,17 @@ static size_t heard_offsets(double out[VRRP_LIST_MEMBERS]) {
 }
 
 int clock_may_sign(const char *root, const struct config *c, double *ret_back_s, struct error *e) {
-        static const char advice[] = "put the time right, then run this again";
+        static const char advice[] = "Correct the system time, then run this command again";
         double offsets[VRRP_LIST_MEMBERS] = { 0 };
-        size_t n = *root ? 0 : heard_offsets(offsets);
+        size_t n = *root ? 0 : peer_offsets(offsets);
         struct clock_state s;
 
         *ret_back_s = due_clock_of_half(offsets, n);
         if (n > 0 && !due_clock_agrees(offsets, n))
-                return error_set(
-                        e, EXIT_FAILED,
-                        "no certificate is signed: this machine's clock is not that of most masters, by more "
-                        "than five minutes; %s",
-                        advice);
+                return error_set(e, EXIT_FAILED,
+                                 "refusing to sign certificates: this machine's clock differs from most "
+                                 "masters by more than five minutes. %s",
+                                 advice);
         if (n > 0)
                 return 0;
         clock_read(c->health.clock.port, CLOCK_TIMEOUT_MS, clock_limit_s, &s);
@@ -47,6 +46,6 @@ int clock_may_sign(const char *root, const struct config *c, double *ret_back_s,
                 return 0;
         *ret_back_s = s.correction < 0 ? s.correction : 0;
         return error_set(e, EXIT_FAILED,
-                         "no certificate is signed while this machine's clock is wrong: %s; %s", s.reason,
-                         advice);
+                         "refusing to sign certificates while this machine's clock is wrong: %s. %s",
+                         s.reason, advice);
 }

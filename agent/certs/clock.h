@@ -1,13 +1,15 @@
-/* May this machine's clock be signed by? It must be that of most masters that are heard, within five minutes.
- * Where none is heard, it must not be known to be wrong. Asks the agent and chronyd of this machine. */
+/* The clock check before certificates are signed. This machine's clock must agree, within five minutes,
+ * with a majority of the reachable masters. If no other master is reachable, the clock must not be known
+ * to be wrong. It queries the local agent and chronyd. */
 #ifndef AGENT_CERTS_CLOCK_H
 #define AGENT_CERTS_CLOCK_H
 
 #include "agent/base/error.h"
 #include "agent/config/settings.h"
 
-/* 0, or negative with *e: what is wrong. Under a root nobody is heard. *ret_back_s: how far this clock must
- * go back to be believed; 0 or less. */
+/* Returns 0 if signing is allowed, or a negative errno with the reason in *e. With an alternate root, no
+ * master counts as reachable. *ret_back_s (0 or negative) is the correction that makes this clock
+ * trustworthy. */
 int clock_may_sign(const char *root, const struct config *c, double *ret_back_s, struct error *e);
 
 #endif

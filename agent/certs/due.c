@@ -6,11 +6,11 @@
 enum {
         DAY_S = 86400,
         LAST_PART = 10,
-        LAST_S = 2 * DAY_S, /* a daily run falls well within */
+        LAST_S = 2 * DAY_S, /* long enough to include a daily run */
         WEEKS_DAYS = DUE_WEEKS_S / DAY_S,
         WEEKS_PART = 6,
-        STEP_PART = 36, /* between two masters: ten days of a year */
-        MAX_PLACE = 8,  /* later ones go with that one, with a ninth of the life left */
+        STEP_PART = 36, /* offset between two masters: ten days of a year */
+        MAX_PLACE = 8,  /* later masters share this slot, with a ninth of the lifetime left */
         CLOCK_S = 300,
 };
 

@@ -1,14 +1,15 @@
-/* When a leaf certificate is signed again, and whether this machine's clock is good enough for it. Pure.
+/* The renewal schedule of leaf certificates, and the check that this machine's clock is good enough for
+ * signing. Pure.
  *
- * - At two thirds of its life. NotBefore is the CA's, so the life is the one that the configuration gives,
- * unless the certificate's own is shorter.
- * - Each master a little later than the one before it: what is wrong with a new certificate shows on one of
- * them.
- * - The kubelet asks the cluster for its client certificate itself, from seven tenths of its life on. That
- * one is signed here only when the cluster has not answered until the last two days. (It cannot, where the
- * CA's key is elsewhere.)
- * - Before the kubelet starts, only what it and the static pods cannot do without: what ends within two days.
- */
+ * - A certificate is due at two thirds of its lifetime. Its NotBefore is that of the CA, so the lifetime
+ *   is the configured one, unless the certificate's own is shorter.
+ * - Each master is due a little later than the previous one, so that a problem with a new certificate
+ *   appears on only one of them.
+ * - The kubelet requests its own client certificate from the cluster, from seven tenths of its lifetime
+ *   on. triarch signs that certificate only if the cluster has not renewed it by the last two days. (The
+ *   cluster cannot renew it with an external CA.)
+ * - Before the kubelet starts, triarch renews only what the kubelet and the static pods cannot run
+ *   without: the certificates that expire within two days. */
 #ifndef AGENT_CERTS_DUE_H
 #define AGENT_CERTS_DUE_H
 
@@ -17,26 +18,29 @@
 enum { DUE_WEEKS_S = 14 * 86400 };
 
 struct due {
-        unsigned life_s; /* certificateValidityPeriod; 0: a year */
-        unsigned place;  /* of this machine among the masters, from 0 */
+        unsigned life_s; /* certificateValidityPeriod; 0: one year */
+        unsigned place;  /* this machine's index among the masters, from 0 */
         bool only_to_start;
 };
 
-/* When it is to be signed again: at once where that is over. */
+/* Returns when the certificate is due for renewal. A time in the past means immediately. */
 time_t due_at(const struct pki_leaf *leaf, const struct due *d);
 
-/* When its last two days begin; of a short life, its last tenth. */
+/* Returns the start of its last two days, or of the last tenth of a short lifetime. */
 time_t due_last_days(const struct pki_leaf *leaf, const struct due *d);
-/* When its last two weeks begin, on each master a day later; of a short life, its last sixth. From then on to
- * wait is worse than whatever may be wrong with a new one. */
+/* Returns the start of its last two weeks, one day later on each successive master, or of the last sixth
+ * of a short lifetime. From then on, waiting is riskier than any problem with a new certificate. */
 time_t due_last_weeks(const struct pki_leaf *leaf, const struct due *d);
 
-/* Other masters' clocks minus this one, in seconds: of all that were heard. Does this one agree with most of
- * the masters, itself included, within five minutes? Nobody heard: true. */
+/* Returns true if this clock agrees, within five minutes, with a majority of the masters, including this
+ * one. offsets_s has the clock of each reachable master minus this clock, in seconds. Returns true if no
+ * master is reachable. */
 bool due_clock_agrees(const double *offsets_s, size_t n);
-/* Of the same: how far this clock must go back until half of the masters say that it is at least so late. */
+/* Returns, from the same offsets, how far this clock must go back until half of the masters agree that it
+ * is at least that late. */
 double due_clock_of_half(const double *offsets_s, size_t n);
-/* May it be signed though the clocks disagree? It is at least `earliest`. */
+/* Returns true if the certificate may be signed although the clocks disagree. The real time is at least
+ * `earliest`. */
 bool due_by_any_clock(const struct pki_leaf *leaf, const struct due *d, time_t earliest);
 
 #endif

@@ -8,11 +8,12 @@ struct pki_params leaves_params(const char *root, const struct config *c) {
         const struct phase_ctx ctx = { .root = root, .config = c, .placeless = true };
         struct pki_params p = { 0 };
 
-        (void)phase_pki_params(&ctx, &p, NULL); /* only a missing place fails it */
+        (void)phase_pki_params(&ctx, &p, NULL); /* fails only for a missing placement */
         return p;
 }
 
-/* Without a list, as with plain VRRP: names that are numbered get places of their own. */
+/* Derives the position from the name if there is no member list, as with plain VRRP. Consecutively
+ * numbered names get different positions. */
 static unsigned place_by_name(const char *name) {
         enum { PLACES = 5 };
         unsigned sum = 0;

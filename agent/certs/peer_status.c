@@ -8,12 +8,12 @@
 #include "agent/clients/unit.h"
 #include "agent/members/masters.h"
 
-#define HEARD_FILE   "refused.json" /* {"apiserver": NODE} */
-#define RENEWED_FILE "renewed.json"
+#define REJECTED_FILE "refused.json" /* {"apiserver": NODE} */
+#define RENEWED_FILE  "renewed.json"
 
 enum { KEY_SIZE = sizeof PEER_STATUS_KEYS + NODE_NAME_SIZE, PAUSE_MS = 100, LEAVING_MS = 2000 };
 
-/* ---- a renewal's side ---- */
+/* ---- used by the renewal ---- */
 
 static void wait_for_end(struct unit_bus *b, unsigned limit_ms) {
         struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
@@ -23,7 +23,8 @@ static void wait_for_end(struct unit_bus *b, unsigned limit_ms) {
                 ;
 }
 
-/* One that is just leaving would miss the call. One that stays carries the news within a minute. */
+/* A service that is about to exit would miss the start request, so wait for that first. A service that
+ * keeps running exchanges the status within a minute. */
 void peer_status_ask(unsigned limit_ms) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
@@ -42,8 +43,8 @@ void peer_status_note_renewed(time_t at, size_t count) {
 
 struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
                                        const struct pki_leaf *leaf, const struct due *d) {
-        CLEANUP(jread_decref) json_t *heard = state_file_load("", HEARD_FILE);
-        const char *other = json_text(heard, leaf->name);
+        CLEANUP(jread_decref) json_t *rejected = state_file_load("", REJECTED_FILE);
+        const char *other = json_text(rejected, leaf->name);
         struct peer_status_due due = { .at = verify_due_at(t, leaf, d, *other) };
 
         if (due.at > due_at(leaf, d)) {
@@ -56,7 +57,7 @@ struct peer_status_due peer_status_due(const struct config *c, const struct veri
         return due;
 }
 
-/* ---- from the others ---- */
+/* ---- reading the other masters' status ---- */
 
 static const char *key_of(const char *node, char out[KEY_SIZE]) {
         snprintf(out, KEY_SIZE, PEER_STATUS_KEYS "%.*s", NODE_NAME_SIZE - 1, node);
@@ -77,38 +78,39 @@ int peer_status_load(const struct etcd_client *client, const char *node, json_t 
         return 0;
 }
 
-static int hear_one(const struct etcd_client *client, const char *node, json_t *heard, struct error *e) {
-        CLEANUP(jread_decref) json_t *news = NULL;
-        int r = peer_status_load(client, node, &news, e);
+static int read_peer(const struct etcd_client *client, const char *node, json_t *rejected, struct error *e) {
+        CLEANUP(jread_decref) json_t *status = NULL;
+        int r = peer_status_load(client, node, &status, e);
         const char *name;
         json_t *why;
 
-        json_object_foreach(json_object_get(news, "refused"), name, why) {
-                json_object_set_new(heard, name, json_string(node));
+        json_object_foreach(json_object_get(status, "refused"), name, why) {
+                json_object_set_new(rejected, name, json_string(node));
         }
         return r;
 }
 
-static int hear(const struct config *c, const struct etcd_client *client, struct error *e) {
-        CLEANUP(jread_decref) json_t *heard = json_object(), *before = state_file_load("", HEARD_FILE);
+static int read_peers(const struct config *c, const struct etcd_client *client, struct error *e) {
+        CLEANUP(jread_decref) json_t *rejected = json_object(), *before = state_file_load("", REJECTED_FILE);
         struct etcd_members members;
         int r = masters_list(c, client, &members, e);
 
         for (size_t i = 0; r == 0 && i < members.n; i++)
                 if (*members.v[i].name && strcmp(members.v[i].name, c->node_name) != 0)
-                        r = hear_one(client, members.v[i].name, heard, e);
+                        r = read_peer(client, members.v[i].name, rejected, e);
         if (r < 0)
                 return r;
-        if (json_object_size(heard) == 0)
-                state_file_remove("", HEARD_FILE);
-        else if (!json_equal(heard, before))
-                (void)state_file_store("", HEARD_FILE, heard); /* a full disk begins no trial either */
+        if (json_object_size(rejected) == 0)
+                state_file_remove("", REJECTED_FILE);
+        else if (!json_equal(rejected, before))
+                (void)state_file_store("", REJECTED_FILE,
+                                       rejected); /* a full disk also prevents a new verification */
         return 0;
 }
 
-/* ---- to the others ---- */
+/* ---- publishing this master's status ---- */
 
-static json_t *own_news(const struct config *c) {
+static json_t *own_status(const struct config *c) {
         json_t *refused = json_object(), *held = json_object();
         struct pki_params p = leaves_params("", c);
         struct due d = leaves_due("", c);
@@ -124,8 +126,9 @@ static json_t *own_news(const struct config *c) {
                 t = verify_load("", leaf.name);
                 due = peer_status_due(c, &t, &leaf, &d);
                 if (verify_holds_others(&t, &leaf))
-                        json_object_set_new(refused, leaf.name,
-                                            json_string(*t.why ? t.why : "its trial has not ended"));
+                        json_object_set_new(
+                                refused, leaf.name,
+                                json_string(*t.why ? t.why : "its verification is still in progress"));
                 if (*due.by)
                         json_object_set_new(
                                 held, leaf.name,
@@ -137,9 +140,10 @@ static json_t *own_news(const struct config *c) {
                          state_file_load("", RENEWED_FILE), "refused", refused, "held", held);
 }
 
-/* Compared with what etcd has, not with what was told before: etcd may have been set back. */
-static int tell(const struct config *c, const struct etcd_client *client, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = own_news(c);
+/* Publishes the status. It is compared with the value in etcd, not with the last one published, because
+ * etcd may have been reverted. */
+static int publish(const struct config *c, const struct etcd_client *client, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = own_status(c);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
         char key[KEY_SIZE];
 
@@ -147,7 +151,7 @@ static int tell(const struct config *c, const struct etcd_client *client, struct
 }
 
 int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e) {
-        int r = hear(c, client, e);
+        int r = read_peers(c, client, e);
 
-        return r < 0 ? r : tell(c, client, e);
+        return r < 0 ? r : publish(c, client, e);
 }

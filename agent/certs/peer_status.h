@@ -1,15 +1,15 @@
-/* What the masters tell one another about their certificates. Renewal has the keys of the CAs and no network,
- * so triarch-upkeep.service carries the news: from this disk into etcd, and what the others' servers have
- * refused from etcd to this disk. It does so each hour and whenever a renewal asks. Without etcd, what was
- * heard last counts. Blocking.
+/* The certificate status that the masters exchange. The renewal process has the CA keys and no network
+ * access, so triarch-upkeep.service carries the status: it publishes this master's status to etcd, and
+ * copies the rejections on other masters from etcd to this disk. It does so hourly and whenever a renewal
+ * asks. If etcd is unavailable, the last known status applies. Blocking.
  *
- * Each master writes PEER_STATUS_KEYS + its name; times in seconds since 1970, 0: none.
+ * Each master writes the key PEER_STATUS_KEYS + its name. Times are seconds since 1970, and 0 means none.
  *
  *      {"format": 1, "due": SECONDS, "renewed": {"at": SECONDS, "count": 13},
- *       "refused": {"apiserver": "port 6443 is closed since"},
+ *       "refused": {"apiserver": "port 6443 has been closed since the renewal"},
  *       "held": {"etcd-peer": {"by": NODE, "until": SECONDS}}}
  *
- * Only "refused" decides anything, and only while its master is listed. */
+ * Only "refused" affects decisions, and only while its master is in the member list. */
 #ifndef AGENT_CERTS_PEER_STATUS_H
 #define AGENT_CERTS_PEER_STATUS_H
 
@@ -20,21 +20,22 @@
 
 #define PEER_STATUS_KEYS "/triarch/upkeep/leaves/"
 
-/* Both ways. Errors as in agent/clients/etcd.h. */
+/* Reads the other masters' status and publishes this master's. Errors are as in agent/clients/etcd.h. */
 int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e);
-/* Of one master, for the caller to free; NULL: none, or not understood. Errors as in agent/clients/etcd.h. */
+/* Loads one master's status, which the caller frees. *ret is NULL if it is missing or not recognized.
+ * Errors are as in agent/clients/etcd.h. */
 int peer_status_load(const struct etcd_client *client, const char *node, json_t **ret, struct error *e);
 
-/* Starts the service, and waits for its end, at most so long. Whether it went is nobody's concern. */
+/* Starts the service and waits up to limit_ms for it to finish. Failures are ignored. */
 void peer_status_ask(unsigned limit_ms);
-/* For the next news. */
+/* Records a renewal for the next status update. */
 void peer_status_note_renewed(time_t at, size_t count);
 
-/* When a leaf of this master is signed by itself. */
+/* The time at which a leaf certificate of this master is renewed automatically. */
 struct peer_status_due {
         time_t at;
-        bool here;               /* it is later than due_at(), because its own server has refused it */
-        char by[NODE_NAME_SIZE]; /* the master whose server has; "": it is not later */
+        bool here;               /* later than due_at() because the local server rejected it */
+        char by[NODE_NAME_SIZE]; /* the master whose server rejected it; "" if it is not postponed */
 };
 struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
                                        const struct pki_leaf *leaf, const struct due *d);

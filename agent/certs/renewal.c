@@ -13,11 +13,18 @@
 #include <systemd/sd-daemon.h>
 
 enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
-/* An API server that has missed a new file looks again after a minute. */
-enum { AT_ONCE_MS = 1000, TAKEN_S = 75, START_S = 165, TAKEN_PART = 4, NEWS_S = 10, NEWS_PART = 30 };
+/* An API server that has missed a file change checks again after a minute. */
+enum {
+        AT_ONCE_MS = 1000,
+        RELOAD_S = 75,
+        START_S = 165,
+        RELOAD_PART = 4,
+        PEER_STATUS_S = 10,
+        PEER_STATUS_PART = 30
+};
 
-/* Is there from before the signing until the restart: no port shows which client certificate a kubelet has.
- */
+/* This file exists from before the signing until the kubelet's restart, because no port shows which client
+ * certificate a kubelet uses. */
 #define KUBELET_NOTE "kubelet-restart.json"
 
 struct run {
@@ -25,18 +32,18 @@ struct run {
         struct pki_params p;
         struct due due;
         struct serving serving;
-        bool asked;       /* for the other masters' news */
-        bool news;        /* they wait for this master, or did */
-        bool kubelet_old; /* it goes on with a certificate that was renewed */
+        bool asked;       /* the other masters' status was requested */
+        bool peers_wait;  /* other masters wait, or have waited, for this one */
+        bool kubelet_old; /* the kubelet still uses a certificate that was renewed */
         json_t *list;
 };
 
-/* A short-lived certificate has only a part of its life to wait in. */
+/* Limits a wait to a fraction of the lifetime, for short-lived certificates. */
 static unsigned limit_ms(const struct run *r, unsigned most_s, unsigned part) {
         return 1000 * (r->due.life_s && r->due.life_s / part < most_s ? r->due.life_s / part : most_s);
 }
 
-/* False also while it waits for this very program. */
+/* Also returns false while the kubelet's start is waiting for this program. */
 static bool kubelet_runs(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32] = "";
@@ -45,7 +52,8 @@ static bool kubelet_runs(void) {
                strcmp(state, "active") == 0;
 }
 
-/* It needs no turn: pods go on meanwhile. One that somebody has stopped stays so. False: it is still owed. */
+/* Restarts the kubelet. This needs no maintenance lock, because pods keep running. A kubelet that was
+ * stopped stays stopped. Returns false if the restart is still required. */
 static bool restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
@@ -55,10 +63,11 @@ static bool restart_kubelet(void) {
         if (unit_bus_open(&b, NULL) < 0)
                 return false;
         r = unit_restart(b, UNIT_KUBELET, 0, NULL);
-        return r == 0 || r == -ETIMEDOUT; /* the job is not waited for */
+        return r == 0 || r == -ETIMEDOUT; /* do not wait for the job */
 }
 
-/* A disk without room for the note is no reason not to renew. */
+/* Records that the kubelet needs a restart. A full disk must not prevent the renewal, so errors are
+ * ignored. */
 static void note_kubelet(void) {
         CLEANUP(jread_decref) json_t *o = json_object();
 
@@ -71,14 +80,14 @@ static bool kubelet_is_noted(void) {
         return o != NULL;
 }
 
-/* It never reads its client certificate again. From 1.31 on it reads that of its port, but shows the new one
- * only to clients that ask by name (SNI). */
+/* The kubelet never reloads its client certificate. From 1.31 on it reloads its serving certificate, but
+ * presents the new one only to clients that connect by name (SNI). */
 static bool is_kubelets(const struct pki_leaf *leaf) {
         return !strcmp(leaf->name, PKI_LEAF_SERVING) || !strcmp(leaf->name, PKI_LEAF_KUBELET);
 }
 
-/* The unit may speak with localhost alone. The servers listen at this machine's address, which no unit file
- * of a package can know. */
+/* Allows the unit to reach the node IP. The unit is restricted to localhost, but the servers listen on the
+ * node IP, which a packaged unit file cannot know. */
 static void reach_own_ports(const struct config *c) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
@@ -86,7 +95,7 @@ static void reach_own_ports(const struct config *c) {
                 (void)unit_allow_address(b, UNIT_CERTS, c->advertise_address, NULL);
 }
 
-/* ---- what is told ---- */
+/* ---- reporting ---- */
 
 static void add(struct run *r, const struct pki_leaf *leaf, const char *result, const char *message) {
         char text[TIME_TEXT_SIZE];
@@ -129,7 +138,7 @@ static void add_failure(struct run *r, const struct pki_leaf *leaf, const struct
 }
 
 /* Warns about a certificate that triarch cannot renew, while there is still time. */
-static void tell_ending(struct run *r, const struct pki_leaf *leaf) {
+static void report_expiring(struct run *r, const struct pki_leaf *leaf) {
         long long days = (leaf->ends - r->p.now) / DAY_S;
         char text[PATH_MAX + 200];
 
@@ -145,39 +154,39 @@ static void tell_ending(struct run *r, const struct pki_leaf *leaf) {
 }
 
 /* Reports a CA, or the client certificate for an external etcd. */
-static void tell_missing(struct run *r, const struct pki_leaf *leaf) {
+static void report_missing(struct run *r, const struct pki_leaf *leaf) {
         char text[PATH_MAX + 100];
 
-        snprintf(text, sizeof text, "%s: is missing. Restore it from another master or from a snapshot",
-                 leaf->path);
+        snprintf(text, sizeof text,
+                 "%s: the file is missing. Restore it from another master or from a snapshot", leaf->path);
         add(r, leaf, "failed", text);
 }
 
-static void tell_held(struct run *r, const struct pki_leaf *leaf, const struct peer_status_due *due) {
+static void report_postponed(struct run *r, const struct pki_leaf *leaf, const struct peer_status_due *due) {
         char text[PATH_MAX + 600], until[TIME_TEXT_SIZE];
 
         snprintf(text, sizeof text,
-                 "%s: is due, and waits until %.10s: its server on %s has not taken a new one. Look at that "
-                 "server's log, then run there: triarch certs renew %s",
+                 "%s: renewal is due but postponed until %.10s, because the server on %s did not load its "
+                 "new certificate. Check that server's log, then run `triarch certs renew %s` on that master",
                  leaf->path, time_text((struct timespec){ .tv_sec = due->at }, until), due->by, leaf->name);
         add(r, leaf, due->here ? "failed" : "held", text);
 }
 
-/* In the place of "renewed". */
-static void tell_refused(struct run *r, const struct serving_cert *x) {
+/* Replaces the certificate's "renewed" entry with a failure. */
+static void report_rejected(struct run *r, const struct serving_cert *x) {
         char text[PATH_MAX + SERVING_TEXT + 200];
 
         for (size_t i = json_array_size(r->list); i-- > 0;)
                 if (!strcmp(json_text(json_array_get(r->list, i), "name"), x->leaf.name))
                         json_array_remove(r->list, i);
         snprintf(text, sizeof text,
-                 "%s: its server does not take it: %s. Look at that server's log; `triarch upkeep status` "
-                 "tells what comes next",
+                 "%s: the server did not load the new certificate: %s. Check that server's log. `triarch "
+                 "upkeep status` shows what happens next",
                  x->leaf.path, x->refusal);
         add(r, &x->leaf, "failed", text);
 }
 
-/* ---- one after the other ---- */
+/* ---- renewing each certificate ---- */
 
 static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
         static const char *const results[] = {
@@ -190,15 +199,15 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
                 note_kubelet();
         k = serving_renew(&r->serving, leaf->name, &pe);
         if (k == -EREMOTE && leaf->missing && !leaf->optional) {
-                tell_missing(r, leaf);
+                report_missing(r, leaf);
         } else if (k == -EREMOTE && r->o->due && !leaf->missing && !leaf->unfit) {
-                tell_ending(r, leaf);
+                report_expiring(r, leaf);
         } else if (k < 0) {
                 add_failure(r, leaf, &pe);
         } else if (k != PKI_RENEW_KEPT || !r->o->due) {
                 if (k == PKI_RENEW_DONE) {
                         r->kubelet_old |= is_kubelets(leaf);
-                        pki_leaf_at(&r->p, i, leaf, &pe); /* its new end, and the kubelet's new file */
+                        pki_leaf_at(&r->p, i, leaf, &pe); /* get the new expiry, and the kubelet's new file */
                 }
                 add(r, leaf, results[k], NULL);
                 if (k == PKI_RENEW_REQUESTED)
@@ -206,18 +215,18 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
         }
 }
 
-/* Of one that is due. */
+/* Returns true, and reports it, if the renewal of a due certificate is postponed. */
 static bool is_held(struct run *r, const struct serving_cert *x) {
         struct peer_status_due due;
 
         if (r->p.now >= due_last_weeks(&x->leaf, &r->due))
                 return false;
         if (!r->asked)
-                peer_status_ask(limit_ms(r, NEWS_S, NEWS_PART));
+                peer_status_ask(limit_ms(r, PEER_STATUS_S, PEER_STATUS_PART));
         r->asked = true;
         due = peer_status_due(r->o->config, &x->verification, &x->leaf, &r->due);
         if (r->p.now < due.at)
-                tell_held(r, &x->leaf, &due);
+                report_postponed(r, &x->leaf, &due);
         return r->p.now < due.at;
 }
 
@@ -231,15 +240,16 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
         if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
                 serving_add(&r->serving, leaf, &port);
         x = serving_find(&r->serving, leaf->name);
-        r->news |= x && verify_holds_others(&x->verification, leaf);
-        if (serving_is_pending(x) && r->o->due && !due) { /* by an earlier run: this one ends its trial */
+        r->peers_wait |= x && verify_holds_others(&x->verification, leaf);
+        if (serving_is_pending(x) && r->o->due &&
+            !due) { /* an earlier run renewed it; this run verifies it */
                 add(r, leaf, "renewed", NULL);
                 return false;
         }
         return !r->o->due || leaf->unfit || leaf->outdated_ca || (due && !(x && is_held(r, x)));
 }
 
-/* Looks at one; true: it is to be renewed. */
+/* Examines one certificate. Returns true if it must be renewed. */
 static bool is_wanted(struct run *r, size_t i) {
         struct pki_error pe = { 0 };
         struct pki_leaf leaf;
@@ -250,9 +260,9 @@ static bool is_wanted(struct run *r, size_t i) {
         if (k < 0)
                 add_failure(r, &leaf, &pe);
         else if (!leaf.signer && leaf.missing)
-                tell_missing(r, &leaf);
+                report_missing(r, &leaf);
         else if (!leaf.signer)
-                tell_ending(r, &leaf);
+                report_expiring(r, &leaf);
         else
                 return is_leaf_wanted(r, &leaf);
         return false;
@@ -264,41 +274,42 @@ static int check_name(const struct run *r, struct error *e) {
         for (size_t i = 0; pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
                 if (!r->o->name || (leaf.signer && strcmp(r->o->name, leaf.name) == 0))
                         return 0;
-        return error_set(
-                e, EXIT_INPUT,
-                "there is no certificate \"%s\" that can be renewed; `triarch certs check-expiration` "
-                "lists them",
-                r->o->name);
+        return error_set(e, EXIT_INPUT,
+                         "no renewable certificate is named \"%s\". Run `triarch certs check-expiration` to "
+                         "list the certificates",
+                         r->o->name);
 }
 
-static void prove(struct run *r) {
-        bool owed = !r->due.only_to_start &&
-                    (r->kubelet_old || serving_is_pending(serving_find(&r->serving, PKI_LEAF_SERVING)));
+static void verify_all(struct run *r) {
+        bool needs_restart =
+                !r->due.only_to_start &&
+                (r->kubelet_old || serving_is_pending(serving_find(&r->serving, PKI_LEAF_SERVING)));
 
-        if (!owed || restart_kubelet())
+        if (!needs_restart || restart_kubelet())
                 state_file_remove("", KUBELET_NOTE);
         if (serving_wait(&r->serving, AT_ONCE_MS))
-                peer_status_ask(0); /* so that no other master begins meanwhile */
+                peer_status_ask(0); /* so that no other master begins in the meantime */
         serving_wait(&r->serving, r->serving.limit_ms);
         if (serving_is_starting(&r->serving))
-                serving_wait(&r->serving, limit_ms(r, START_S, TAKEN_PART));
+                serving_wait(&r->serving, limit_ms(r, START_S, RELOAD_PART));
         serving_evaluate(&r->serving);
         for (size_t i = 0; i < r->serving.n; i++)
                 if (*r->serving.v[i].refusal) {
-                        tell_refused(r, &r->serving.v[i]);
-                        r->news = true;
+                        report_rejected(r, &r->serving.v[i]);
+                        r->peers_wait = true;
                 }
 }
 
-/* The service that carries it also restarts who reads a file only once. */
-static void send_news(const struct run *r) {
+/* Publishes the peer status. The service that publishes it also restarts the components that read a file
+ * only at startup. */
+static void publish_status(const struct run *r) {
         size_t renewed = 0;
 
         for (size_t i = 0; i < json_array_size(r->list); i++)
                 renewed += !strcmp(json_text(json_array_get(r->list, i), "result"), "renewed");
         if (renewed > 0)
                 peer_status_note_renewed(r->p.now, renewed);
-        if (renewed > 0 || r->news)
+        if (renewed > 0 || r->peers_wait)
                 peer_status_ask(0);
 }
 
@@ -310,7 +321,7 @@ static void renew_at(struct run *r, size_t i) {
 }
 
 /* Of those that are wanted, keeps those that are missing or expire soon even by a trusted clock. */
-static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
+static size_t keep_expiring(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
         struct pki_leaf leaf;
         size_t kept = 0;
 
@@ -321,8 +332,8 @@ static size_t keep_ending(const struct run *r, size_t wanted[MAX_LEAVES], size_t
         return kept;
 }
 
-/* The kubelet's first: without it no static pod starts. */
-static int go_through(struct run *r, struct error *e) {
+/* Renews the kubelet's certificate first, because no static pod starts without it. */
+static int renew_all(struct run *r, struct error *e) {
         size_t wanted[MAX_LEAVES], n = 0;
         struct pki_leaf leaf;
         double back_s;
@@ -337,13 +348,13 @@ static int go_through(struct run *r, struct error *e) {
                         }
                 }
         if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &back_s, e)) < 0)
-                n = keep_ending(r, wanted, n, back_s);
+                n = keep_expiring(r, wanted, n, back_s);
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);
-        sd_notify(0, "READY=1"); /* the kubelet need not wait for the proof */
+        sd_notify(0, "READY=1"); /* the kubelet need not wait for the verification */
         if (!*r->o->root) {
-                prove(r);
-                send_news(r);
+                verify_all(r);
+                publish_status(r);
         }
         return n > 0 ? 0 : k;
 }
@@ -362,12 +373,12 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
         r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
         r.kubelet_old = !*o->root && kubelet_is_noted();
         r.serving =
-                (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, TAKEN_S, TAKEN_PART) };
+                (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, RELOAD_S, RELOAD_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);
-        k = go_through(&r, e);
+        k = renew_all(&r, e);
         if (!*o->root)
-                (void)expiry_write(&r.p, &unused); /* for the agent, whatever came of this */
+                (void)expiry_write(&r.p, &unused); /* for the agent, regardless of the result */
         if (k < 0) {
                 json_decref(r.list);
                 return k;

@@ -1,7 +1,8 @@
-/* `triarch certs renew`: the leaves of this master, signed again by the CA on its disk. With `due` only those
- * whose time has come (leaf_rules.h), as the unit has it. It needs no etcd, no API, no network.
+/* `triarch certs renew`: renewal of this master's leaf certificates with the CA on its disk. With `due`,
+ * which the systemd unit uses, only the certificates that are due are renewed (leaf_rules.h). It needs no
+ * etcd, API server or network.
  *
- * Each certificate is on its own: one that cannot be renewed does not keep another from it. */
+ * Certificates are independent: a failure to renew one does not block the others. */
 #ifndef AGENT_CERTS_RENEWAL_H
 #define AGENT_CERTS_RENEWAL_H
 
@@ -11,19 +12,26 @@
 
 struct renewal_order {
         const char *root;
-        const struct config
-                *config;  /* today's: it says the SANs that are wanted, and how long a leaf lives */
-        const char *name; /* as of kubeadm; NULL: all */
+        const struct config *config; /* the current one, which gives the SANs and the lifetime */
+        const char *name;            /* kubeadm's name for the certificate; NULL: all */
         bool due;
 };
 
-/* *ret is a list, owned by the caller, of {"name", "file", "result", "notAfter", "message"}: result is
- * "renewed", "requested" (its CA's key is elsewhere: FILE.csr lies there), "kept" (asked for by name or
- * `all`, and a new one would not end later), "held" (due, but another master's server has refused its new
- * one), "failed" or "ending" (it expires soon, and this program cannot renew it). "requested" and "ending"
- * have "overdue": true in the last two weeks. Certificates that are not due, and optional ones that are
- * missing, are left out. 0; -EINVAL: there is no such name; others: nothing was tried, as with a clock that
- * is wrong. */
+/* Runs the renewal. *ret is a list, owned by the caller, of {"name", "file", "result", "notAfter",
+ * "message"}. The result is one of:
+ *
+ * - "renewed"
+ * - "requested": the CA is external, and FILE.csr was written
+ * - "kept": selected by name or `all`, but a new certificate would not expire later
+ * - "held": due, but another master's server has rejected its new certificate
+ * - "failed"
+ * - "ending": it expires soon, and triarch cannot renew it
+ *
+ * "requested" and "ending" have "overdue": true in the last two weeks. Certificates that are not due, and
+ * missing optional ones, are omitted.
+ *
+ * Returns 0, or -EINVAL if there is no certificate with that name. Other errors mean that nothing was
+ * attempted, for example because the clock is wrong. */
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
 
 #endif

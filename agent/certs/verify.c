@@ -48,14 +48,15 @@ bool serving_is_pending(const struct serving_cert *x) {
         return x && x->awaited && !is_served(x);
 }
 
-/* ---- a trial begins ---- */
+/* ---- starting a verification ---- */
 
 struct beginning {
         const struct serving *t;
         struct serving_cert *x;
 };
 
-/* In the end a certificate is worth more than a note about it. */
+/* Stores the verification record. In the last two weeks a failure to store it is ignored, because the
+ * certificate matters more. */
 static int on_signed(void *userdata, const unsigned char hash[32], struct pki_error *e) {
         const struct beginning *b = userdata;
         struct serving_cert *x = b->x;
@@ -74,7 +75,7 @@ int serving_renew(struct serving *t, const char *name, struct pki_error *e) {
 
         if (!b.x)
                 return pki_renew(t->p, name, e);
-        /* One that is not proven must not become "the one before". */
+        /* An unverified certificate must not become the rollback target. */
         if (serving_is_pending(b.x) && pki_renew_undo(t->p, &b.x->leaf, NULL) == 0) {
                 b.x->verification.refusals += b.x->verification.refusals == 0;
                 read_again(t, b.x);
@@ -86,9 +87,9 @@ int serving_renew(struct serving *t, const char *name, struct pki_error *e) {
         return r;
 }
 
-/* ---- and ends ---- */
+/* ---- concluding a verification ---- */
 
-static bool look(struct serving *t) {
+static bool probe_pending(struct serving *t) {
         bool open = false;
 
         for (struct serving_cert *x = t->v; x < t->v + t->n; x++) {
@@ -102,7 +103,7 @@ static bool look(struct serving *t) {
 bool serving_wait(struct serving *t, unsigned limit_ms) {
         struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
 
-        while (look(t))
+        while (probe_pending(t))
                 if (!wait_more(&w))
                         return true;
         return false;
@@ -120,19 +121,23 @@ static void explain(struct serving_cert *x) {
         char ends[TIME_TEXT_SIZE];
 
         if (x->served.state == SERVED_CERT)
-                snprintf(x->verification.why, VERIFY_WHY, "port %u still serves one that ends %.10s",
-                         x->port.port, time_text((struct timespec){ .tv_sec = x->served.ends }, ends));
+                snprintf(x->verification.why, VERIFY_WHY,
+                         "port %u still serves a certificate that expires on %.10s", x->port.port,
+                         time_text((struct timespec){ .tv_sec = x->served.ends }, ends));
         else
                 snprintf(x->verification.why, VERIFY_WHY, "port %u %s", x->port.port,
-                         x->served.state == SERVED_CLOSED ? "is closed since" : "answers no handshake since");
+                         x->served.state == SERVED_CLOSED
+                                 ? "has been closed since the renewal"
+                                 : "has not completed a TLS handshake since the renewal");
 }
 
-static void tell(struct serving_cert *x, const char *done, const char *detail) {
+static void set_refusal(struct serving_cert *x, const char *done, const char *detail) {
         snprintf(x->refusal, sizeof x->refusal, "%s. %s%.200s", x->verification.why, done, detail);
 }
 
-/* True: the old one is back. A disk without room for the trial may still have some for that. */
-static bool judge(const struct serving *t, struct serving_cert *x) {
+/* Returns true if the old certificate was restored. A disk that is too full for the record may still have
+ * room for the rollback. */
+static bool conclude(const struct serving *t, struct serving_cert *x) {
         enum verify_verdict verdict = verify_judge(&x->verification, &x->served, t->p->now);
         struct pki_error e = { 0 };
 
@@ -143,11 +148,11 @@ static bool judge(const struct serving *t, struct serving_cert *x) {
         explain(x);
         (void)verify_store(t->p->root, x->leaf.name, &x->verification);
         if (verdict == VERIFY_UNCHANGED) {
-                tell(x, "The new one stays, as the one before ends soon", "");
+                set_refusal(x, "The new certificate is kept, because the previous one expires soon", "");
                 return false;
         }
         if (pki_renew_undo(t->p, &x->leaf, &e) < 0) {
-                tell(x, "The one before is not put back: it ", e.reason);
+                set_refusal(x, "Failed to restore the previous certificate: ", e.reason);
                 return false;
         }
         read_again(t, x);
@@ -158,16 +163,17 @@ void serving_evaluate(struct serving *t) {
         for (struct serving_cert *x = t->v; x < t->v + t->n; x++) {
                 enum verify_state state;
 
-                if (x->awaited) /* somebody else may have written it meanwhile */
+                if (x->awaited) /* the file may have been written externally in the meantime */
                         read_again(t, x);
                 state = verify_state(&x->verification, &x->leaf);
                 if (state == VERIFY_NONE)
                         verify_remove(t->p->root, x->leaf.name);
-                x->awaited = state == VERIFY_OPEN && judge(t, x);
+                x->awaited = state == VERIFY_OPEN && conclude(t, x);
         }
         serving_wait(t, t->limit_ms);
         for (struct serving_cert *x = t->v; x < t->v + t->n; x++)
                 if (x->awaited)
-                        tell(x, "The one before is back in its place",
-                             is_served(x) ? ", and is served" : ", but is not served either");
+                        set_refusal(x, "The previous certificate was restored",
+                                    is_served(x) ? " and is being served"
+                                                 : ", but is not being served either");
 }

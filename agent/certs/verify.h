@@ -1,5 +1,6 @@
-/* Have the servers of this machine taken up their new certificates? Does what verify_state.h decides: asks
- * the ports, keeps the trials on disk, takes back. Blocking; the caller has the lock of `certs renew`. */
+/* Verification that this machine's servers are serving their new certificates. It carries out the
+ * decisions of verify_state.h: it probes the ports, stores the verification records on disk, and rolls
+ * back. Blocking; the caller holds the lock of `certs renew`. */
 #ifndef AGENT_CERTS_VERIFY_H
 #define AGENT_CERTS_VERIFY_H
 
@@ -7,35 +8,37 @@
 
 enum { SERVING_MAX = 8, SERVING_TEXT = 512 };
 struct serving {
-        const struct pki_params *p; /* borrowed, as is the next; the caller sets these three */
+        const struct pki_params *p; /* borrowed, like `due`; the caller sets these three fields */
         const struct due *due;
-        unsigned limit_ms; /* that a server has to take up a file */
+        unsigned limit_ms; /* the time a server has to reload a file */
         struct serving_cert {
-                struct pki_leaf leaf; /* as it is in the file now */
+                struct pki_leaf leaf; /* as currently in the file */
                 struct served_port port;
                 struct served served;
                 struct verification verification;
                 bool awaited;
-                char refusal[SERVING_TEXT]; /* after serving_evaluate(): what happened, and what was done; "":
-                                             nothing */
+                char refusal[SERVING_TEXT]; /* set by serving_evaluate(): problem and action, or "" */
         } v[SERVING_MAX];
         size_t n;
 };
 
-/* A leaf that this port serves, with the trial that an earlier run has left. */
+/* Adds a certificate that this port serves, with any verification record from an earlier run. */
 void serving_add(struct serving *t, const struct pki_leaf *leaf, const struct served_port *port);
-/* NULL: it was not added. */
+/* Returns NULL if the certificate was not added. */
 struct serving_cert *serving_find(struct serving *t, const char *name);
-/* On trial, and its port did not serve it at the last look. False for NULL. */
+/* Returns true if the certificate is being verified and its port did not serve it at the last probe.
+ * Returns false for NULL. */
 bool serving_is_pending(const struct serving_cert *x);
 
-/* pki_renew(), with a trial where the leaf was added. */
+/* Calls pki_renew(), and starts a verification if the certificate was added. */
 int serving_renew(struct serving *t, const char *name, struct pki_error *e);
-/* Until no trial is open, at most limit_ms. True: one still is. */
+/* Waits up to limit_ms until no verification is pending. Returns true if one still is. */
 bool serving_wait(struct serving *t, unsigned limit_ms);
-/* Is a server with an open trial away that had to start anew, by a boot or in its turn? That takes longer. */
+/* Returns true if a server with a pending verification is down because it is starting, after a boot or a
+ * restart under the maintenance lock. That takes longer than a reload. */
 bool serving_is_starting(const struct serving *t);
-/* Ends the trials by the last look. Waits until the ports serve what was put back, at most limit_ms. */
+/* Concludes the verifications based on the last probe. Waits up to limit_ms until the ports serve the
+ * certificates that were rolled back. */
 void serving_evaluate(struct serving *t);
 
 #endif

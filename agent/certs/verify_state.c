@@ -14,8 +14,8 @@ bool verify_holds_others(const struct verification *t, const struct pki_leaf *le
         return verify_state(t, leaf) != VERIFY_NONE && (t->refusals > 0 || LEAF_RULE(UNPROVEN));
 }
 
-/* Who has a refusal of its own goes by that alone, or two would wait for each other. To ask an external CA
- * changes no file. */
+/* A master with its own rejection considers only that one; otherwise two masters would wait for each
+ * other. A request to an external CA changes no file, so it never waits. */
 static bool waits(const struct verification *t, const struct pki_leaf *leaf, bool refused_elsewhere) {
         if (leaf->external || verify_state(t, leaf) == VERIFY_OPEN)
                 return false;
@@ -33,7 +33,7 @@ time_t verify_due_at(const struct verification *t, const struct pki_leaf *leaf, 
 
 bool verify_begin(struct verification *t, const struct pki_leaf *leaf, const struct due *d,
                   const struct served *port, const unsigned char hash[32]) {
-        /* A server that is down since it refused one does not get the next one unwatched. */
+        /* If a server has been down since it rejected a certificate, the next one is verified too. */
         if (verify_state(t, leaf) != VERIFY_ROLLED_BACK) {
                 *t = (struct verification){ 0 };
                 if (leaf->unfit || !served_is(port, leaf->hash))
@@ -58,12 +58,12 @@ enum verify_verdict verify_judge(struct verification *t, const struct served *po
         return t->stays ? VERIFY_UNCHANGED : VERIFY_ROLL_BACK;
 }
 
-/* A server that passes over a file that is of no use is right, and would not start with it. */
+/* A server is right to ignore an unusable file, and would fail to start with it. */
 bool verify_wants_restart(const struct verification *t, const struct pki_leaf *leaf,
                           const struct served *port, time_t now) {
         if (leaf->missing || leaf->unfit || leaf->begins > now || !LEAF_RULE(RESTART))
                 return false;
-        if (verify_state(t, leaf) == VERIFY_OPEN && !t->stays) /* it may be about to take it */
+        if (verify_state(t, leaf) == VERIFY_OPEN && !t->stays) /* it may be about to reload */
                 return false;
         return port->state == SERVED_CERT && port->ends < leaf->ends &&
                (port->ends - now <= DUE_WEEKS_S || !LEAF_RULE(NEEDLESS));

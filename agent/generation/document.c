@@ -18,11 +18,11 @@ int generation_new(int64_t number, const struct config *c, json_t *patches, json
         g = json_pack("{s:I, s:s, s:O*, s:s, s:I}", "number", (json_int_t)number, "config", text, "patches",
                       patches, "by", c->node_name, "at", (json_int_t)time(NULL));
         if (!g)
-                return error_set(e, EXIT_INPUT, "the configuration is no text in UTF-8");
+                return error_set(e, EXIT_INPUT, "the configuration is not valid UTF-8 text");
         if ((size = json_dumpb(g, NULL, 0, JSON_COMPACT)) > GENERATION_MAX) {
                 error_set(e, EXIT_INPUT,
-                          "configuration and patches have %zu bytes, and %d is the limit; put large texts "
-                          "into files that extraVolumes mount",
+                          "the configuration and patches take %zu bytes, and the limit is %d. Move large "
+                          "texts into files and mount them with extraVolumes",
                           size, GENERATION_MAX);
                 return -E2BIG;
         }
@@ -84,7 +84,7 @@ int generation_patches_read(const char *dir, json_t **ret, struct error *e) {
                         json_pack("{s:s, s:s%}", "name", x->file + strlen(dir) + 1, "text", x->text, x->size);
 
                 if (memchr(x->text, '\0', x->size) || json_array_append(list, one) < 0)
-                        r = error_at(e, x->file, 0, 0, "is no text in UTF-8; save it as one");
+                        r = error_at(e, x->file, 0, 0, "the patch is not valid UTF-8 text. Save it as UTF-8");
                 json_decref(one);
         }
         if (r == 0)
@@ -113,7 +113,7 @@ int generation_patches_write(const json_t *patches, const char *dir, struct erro
 
         json_array_foreach(patches, i, patch) {
                 if ((r = write_patch(patch, dir, path)) < 0)
-                        return error_errno(e, r, path, "cannot be written");
+                        return error_errno(e, r, path, "failed to write");
         }
         return 0;
 }

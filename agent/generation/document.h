@@ -1,23 +1,25 @@
-/* A generation of the cluster's configuration: all that the masters have in common, as one JSON object that
- * never changes.
+/* A generation of the cluster's configuration: everything that the masters have in common, as one
+ * immutable JSON object.
  *
- *      {"number": 4, "config": TEXT, "patches": [{"name": "etcd.yaml", "text": TEXT}], "by": NODE, "at": S}
+ *      {"number": 4, "config": TEXT, "patches": [{"name": "etcd.yaml", "text": TEXT}],
+ *       "by": NODE, "at": S}
  *
- * "config" is what config_render() shares. Without "patches" each master goes by a directory of its own.
- * files.h describes the optional field "files". */
+ * "config" is the shared part of config_render(). Without "patches", each master uses its own patches
+ * directory. files.h describes the optional field "files". */
 #ifndef AGENT_GENERATION_DOCUMENT_H
 #define AGENT_GENERATION_DOCUMENT_H
 
 #include "agent/base/jread.h"
 #include "agent/config/settings.h"
 
-enum { GENERATION_MAX = 64 * 1024 }; /* as JSON */
+enum { GENERATION_MAX = 64 * 1024 }; /* bytes of JSON */
 
-/* patches: borrowed, may be NULL. -E2BIG, -EINVAL (no UTF-8) and -ENOMEM with *e. */
+/* Creates a generation. `patches` is borrowed and may be NULL. Returns -E2BIG, -EINVAL (invalid UTF-8) or
+ * -ENOMEM with *e. */
 int generation_new(int64_t number, const struct config *c, json_t *patches, json_t **ret, struct error *e);
-/* Pure. No name of a patch leads out of its directory. */
+/* Validates a generation, and checks that no patch name escapes its directory. Pure. */
 bool generation_is_valid(const json_t *g);
-/* The same configuration and patches, whatever their numbers. */
+/* Returns true if both have the same configuration and patches, regardless of their numbers. */
 bool generation_same(const json_t *a, const json_t *b);
 
 static inline int64_t generation_number(const json_t *g) {
@@ -30,15 +32,17 @@ static inline json_t *generation_patches(const json_t *g) {
         return json_object_get(g, "patches");
 }
 
-/* Its configuration under the name and address of `own`. Not what that master runs: merge.h. */
+/* Parses the generation's configuration with the node name and node IP of `own`. The result is not
+ * necessarily what that master runs: see merge.h. */
 int generation_config(const json_t *g, const struct config *own, struct config **ret, struct error *e);
 
-/* Patches out of a directory, and into one. Errors of reading as patches_load(). */
+/* Read patches from a directory, and write them to one. Read errors are as in patches_load(). */
 int generation_patches_read(const char *dir, json_t **ret, struct error *e);
 int generation_patches_write(const json_t *patches, const char *dir, struct error *e);
-/* Where a master keeps them: below TRIARCH_PATCHES_DIR, by their hash. NULL: there are none. */
+/* Returns the directory in which a master stores the patches: below TRIARCH_PATCHES_DIR, named after their
+ * hash. Returns NULL if there are no patches. */
 const char *generation_patches_dir(const json_t *patches, char out[PATH_MAX]);
-/* Is it such a directory, and not an operator's? dir may be NULL. */
+/* Returns true if `dir` is such a directory rather than an operator's. `dir` may be NULL. */
 bool generation_owns_dir(const char *dir);
 
 #endif

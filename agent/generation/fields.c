@@ -1,29 +1,30 @@
 #include "agent/generation/fields.h"
 #include <errno.h>
 
-#define AGREE   "all masters must agree on it at every moment, and they change one after the other"
-#define NEW_ONE "; it takes a new cluster"
+#define AGREE   "all masters must agree on it at all times, but a rollout changes one master at a time"
+#define NEW_ONE ". Changing it requires a new cluster"
 
-/* A path, or what begins with it and a dot. The first that fits counts. */
+/* Each entry matches its path and all fields below it. The first match applies. */
 static const struct {
         const char *path, *why;
 } fixed[] = {
-        { "clusterName", "the masters know one another by it" NEW_ONE },
-        { "kubernetesVersion", "`triarch upgrade apply VERSION` changes it" },
-        { "networking.serviceSubnet", "each Service has its address from there" NEW_ONE },
-        { "networking.podSubnet", "each Node has its network from there" NEW_ONE },
-        { "networking.dnsDomain", "each pod and each token has it" NEW_ONE },
+        { "clusterName", "the masters identify each other by it" NEW_ONE },
+        { "kubernetesVersion", "only `triarch upgrade apply VERSION` changes it" },
+        { "networking.serviceSubnet", "every Service has an IP address from this range" NEW_ONE },
+        { "networking.podSubnet", "every Node has a pod CIDR from this range" NEW_ONE },
+        { "networking.dnsDomain", "every pod and every token contains it" NEW_ONE },
         { "certificatesDir", "the keys would have to move while they are in use" },
-        { "encryptionAlgorithm", "the keys that there are stay" },
-        { "caCertificateValidityPeriod", "the CAs that there are stay" },
+        { "encryptionAlgorithm", "the existing keys are not replaced" },
+        { "caCertificateValidityPeriod", "the existing CAs are not replaced" },
         { "etcd.local.dataDir",
-          "etcd would begin without its data; replace the masters to move it, one by one" },
-        { "flannel.backend", "the pods of nodes with two backends do not reach one another" },
-        { "localAPIEndpoint.bindPort", "clients have that port, and the masters ask one another there" },
-        { "nodeRegistration.criSocket", "the pods run in the runtime that is there; replace the master" },
-        { "nodeRegistration.taints", "they count when a node is new; `kubectl taint` changes them" },
-        { "health.etcd.endpoint", "each step is proven by asking there" },
-        { "health.kubelet.endpoint", "each step is proven by asking there" },
+          "etcd would start without its data. To move the directory, replace the masters one at a time" },
+        { "flannel.backend", "pods on nodes with different backends cannot reach each other" },
+        { "localAPIEndpoint.bindPort", "clients use this port, and the masters probe each other on it" },
+        { "nodeRegistration.criSocket",
+          "the pods are running in the current runtime. Replace the master instead" },
+        { "nodeRegistration.taints", "they apply only when a node registers. Use `kubectl taint` instead" },
+        { "health.etcd.endpoint", "every step is verified through this endpoint" },
+        { "health.kubelet.endpoint", "every step is verified through this endpoint" },
         { "vip.address", NULL },
         { "vip.accept", NULL },
         { "vip.balancerPort", NULL },
@@ -31,21 +32,24 @@ static const struct {
         { "vip.preemptDelay", NULL },
         { "vip", AGREE },
         { "membersGeneration", AGREE },
-        { "enrollPort", "the lines that `token create` has printed lead there" },
-        { "socket", "the services find the agent there" },
-        { "stateDir", "the agent may write nowhere else" },
+        { "enrollPort", "the join commands that `token create` has printed use this port" },
+        { "socket", "the services reach the agent through this socket" },
+        { "stateDir", "the agent is not allowed to write anywhere else" },
 };
 
 static const struct {
         const char *path, *name, *why;
 } fixed_arguments[] = {
         { "apiServer.extraArgs", "etcd-prefix", "the API server would find none of its objects" },
-        { "etcd.local.extraArgs", "data-dir", "etcd would begin without its data" },
-        { "etcd.local.extraArgs", "wal-dir", "etcd would begin without its log" },
-        { "etcd.local.extraArgs", "initial-advertise-peer-urls", "the other members keep the URL they have" },
-        { "controllerManager.extraArgs", "node-cidr-mask-size", "each Node keeps the network that it has" },
-        { "controllerManager.extraArgs", "node-cidr-mask-size-ipv4", "each Node keeps the network it has" },
-        { "controllerManager.extraArgs", "node-cidr-mask-size-ipv6", "each Node keeps the network it has" },
+        { "etcd.local.extraArgs", "data-dir", "etcd would start without its data" },
+        { "etcd.local.extraArgs", "wal-dir", "etcd would start without its write-ahead log" },
+        { "etcd.local.extraArgs", "initial-advertise-peer-urls",
+          "the other members keep using the current URL" },
+        { "controllerManager.extraArgs", "node-cidr-mask-size", "every Node keeps its current pod CIDR" },
+        { "controllerManager.extraArgs", "node-cidr-mask-size-ipv4",
+          "every Node keeps its current pod CIDR" },
+        { "controllerManager.extraArgs", "node-cidr-mask-size-ipv6",
+          "every Node keeps its current pod CIDR" },
 };
 
 static bool is_below(const char *path, const char *top) {
@@ -124,7 +128,7 @@ struct walk {
 
 static int walk(const struct walk *w, const char *path, const struct ynode *old, const struct ynode *new);
 
-/* The keys of `map`, but for those that `seen` has. */
+/* Walks the keys of `map`, except those that `seen` has. */
 static int walk_keys(const struct walk *w, const char *path, const struct ynode *map,
                      const struct ynode *seen, const struct ynode *old, const struct ynode *new) {
         int r = 0;
@@ -193,9 +197,9 @@ static int note_fixed(void *userdata, const struct field_difference *d) {
         const char *why = strcmp(d->path, "kubernetesVersion") ? field_fixed(d->path) : NULL, *name;
 
         if (why)
-                snprintf(userdata, FIELD_REFUSAL, "%s cannot change: %s", d->path, why);
+                snprintf(userdata, FIELD_REFUSAL, "%s cannot be changed: %s", d->path, why);
         else if ((why = field_fixed_argument(d, &name)))
-                snprintf(userdata, FIELD_REFUSAL, "%s: %s cannot change: %s", d->path, name, why);
+                snprintf(userdata, FIELD_REFUSAL, "%s: %s cannot be changed: %s", d->path, name, why);
         return why != NULL;
 }
 

@@ -1,4 +1,5 @@
-/* The fields in which two configurations differ, and which of them a living cluster cannot change. Pure. */
+/* Comparison of two configurations by field, and the list of fields that are immutable in a running
+ * cluster. Pure. */
 #ifndef AGENT_GENERATION_FIELDS_H
 #define AGENT_GENERATION_FIELDS_H
 
@@ -6,35 +7,38 @@
 
 enum { FIELD_PATH = 256, FIELD_REFUSAL = 512 };
 
-/* A value that is no map: lists count as one, but for that of the address's groups. */
+/* A difference in a value that is not a map. A list counts as one value, except for the list of VIP
+ * groups. */
 struct field_difference {
-        const char *kind;              /* of its document */
-        const char *path;              /* "networking.podSubnet"; of each group "vip.port" */
-        const struct ynode *old, *new; /* NULL: not there */
+        const char *kind;              /* the kind of its document */
+        const char *path;              /* "networking.podSubnet"; "vip.port" for any group */
+        const struct ynode *old, *new; /* NULL if absent */
 };
-/* A result that is not 0 ends the walk, and is returned. */
+/* A nonzero result stops the walk and is returned. */
 typedef int (*field_fn)(void *userdata, const struct field_difference *d);
-/* Both as config_render() writes them. -EINVAL: no YAML. */
+/* Calls fn for each difference. Both texts are as config_render() writes them. Returns -EINVAL for invalid
+ * YAML. */
 int fields_differing(const char *old, const char *new, field_fn fn, void *userdata);
-/* Does one of them begin with one of these paths? NULL-ended. */
+/* Returns true if a differing field begins with one of `paths`, which is NULL-terminated. */
 bool fields_differ_in(const char *old, const char *new, const char *const *paths);
 
-/* Why it stays as it is; NULL: it may change. */
+/* Returns the reason why the field is immutable, or NULL if it may change. */
 const char *field_fixed(const char *path);
-/* The same of a list of extraArgs that differs; *ret_name is the argument. */
+/* Does the same for an extraArgs list that differs. *ret_name is the name of the argument. */
 const char *field_fixed_argument(const struct field_difference *d, const char **ret_name);
-/* Does one of either kind differ, other than the version? `out` names the first, with its reason. */
+/* Returns true if an immutable field or argument differs, other than the Kubernetes version. `out` names
+ * the first one, with the reason. */
 bool fields_fixed_differ(const char *old, const char *new, char out[FIELD_REFUSAL]);
 
-/* The document of that kind, and a value in it; of groups that of the first that has it. NULL: there is none.
- */
+/* Find the document of that kind, and a value in it. For VIP groups the value comes from the first group
+ * that has it. Both return NULL if there is none. */
 struct ynode *fields_document(const struct ydocs *docs, const char *kind);
 const struct ynode *fields_value(const struct ynode *document, const char *path);
-/* "" where it is no scalar. */
+/* Returns the value of a scalar, or "" for any other node. */
 const char *field_text(const struct ynode *n);
-/* Lists and maps by what is in them; NULL is like NULL alone. */
+/* Compares two nodes, including the contents of lists and maps. NULL equals only NULL. */
 bool field_equal(const struct ynode *a, const struct ynode *b);
-/* Of the address's groups, where all that are there have equally many. */
+/* Returns true if `path` is the list of VIP groups and both nodes have the same number of groups. */
 bool field_is_groups(const char *path, const struct ynode *a, const struct ynode *b);
 
 #endif

@@ -1,13 +1,13 @@
 #include "agent/generation/merge.h"
 #include <errno.h>
 
-struct three { /* each may be NULL: not there */
+struct three { /* each is NULL if absent */
         const struct ynode *own, *from, *to;
 };
 struct run {
         const struct merge *m;
         bool of_node; /* the document is the InitConfiguration */
-        bool failed;  /* no memory */
+        bool failed;  /* out of memory */
 };
 
 static struct ynode *copy(struct run *r, const struct ynode *n) {
@@ -24,7 +24,7 @@ static bool list_has(const struct ynode *list, const struct ynode *item) {
         return false;
 }
 
-static bool sets_anew(const struct three *x, const struct ynode *item) {
+static bool is_overridden(const struct three *x, const struct ynode *item) {
         for (size_t i = 0; x->to && i < x->to->n; i++)
                 if (field_equal(ynode_get(x->to->items[i], "name"), ynode_get(item, "name")) &&
                     !list_has(x->from, x->to->items[i]))
@@ -32,7 +32,8 @@ static bool sets_anew(const struct three *x, const struct ynode *item) {
         return false;
 }
 
-/* A kubelet's arguments are the cluster's and its own, like node-ip, in one list. */
+/* Merges the kubelet's arguments, which mix cluster-wide values and node-specific ones such as node-ip in
+ * one list. */
 static struct ynode *merge_arguments(struct run *r, const struct three *x) {
         struct ynode *list = ynode_new(YNODE_LIST);
 
@@ -43,7 +44,7 @@ static struct ynode *merge_arguments(struct run *r, const struct three *x) {
         for (size_t i = 0; list && x->own && i < x->own->n; i++) {
                 const struct ynode *item = x->own->items[i];
 
-                if (!list_has(x->from, item) && !sets_anew(x, item))
+                if (!list_has(x->from, item) && !is_overridden(x, item))
                         r->failed |= ynode_append(list, NULL, copy(r, item)) < 0;
         }
         if (list && list->n == 0)
@@ -66,7 +67,7 @@ static struct ynode *merge_value(struct run *r, const char *path, const struct t
 
 static struct ynode *merge_node(struct run *r, const char *path, const struct three *x);
 
-/* The keys of `of`, but for those that `seen` has. */
+/* Merges the keys of `of`, except those that `seen` has. */
 static void merge_keys(struct run *r, const char *path, const struct three *x, const struct ynode *of,
                        const struct ynode *seen, struct ynode *into) {
         for (size_t i = 0; of && i < of->n; i++) {
@@ -116,7 +117,7 @@ static struct ynode *merge_node(struct run *r, const char *path, const struct th
         }
         merge_keys(r, path, x, x->own, NULL, map);
         merge_keys(r, path, x, x->to, x->own, map);
-        /* Of a document its apiVersion and kind may be all that is left. */
+        /* Drop an empty map. A document is empty if only its apiVersion and kind remain. */
         if (map->n <= (*path ? 0 : 2) && !field_equal(map, x->to))
                 ynode_free(TAKE_PTR(map));
         return map;

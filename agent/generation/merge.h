@@ -1,26 +1,28 @@
-/* One master's configuration, when the cluster goes from one generation to another: what differs between the
- * two is taken, all else stays as this master has it. So it keeps its name, its address, and what a
- * JoinConfiguration or a person has given it. Pure. */
+/* The three-way merge of one master's configuration when the cluster moves from one generation to another.
+ * Values that differ between the two generations are applied, and everything else stays as this master has
+ * it. The master therefore keeps its name, its node IP, and the settings from a JoinConfiguration or from
+ * the operator. Pure. */
 #ifndef AGENT_GENERATION_MERGE_H
 #define AGENT_GENERATION_MERGE_H
 
 #include "agent/generation/fields.h"
 
 enum merge_mode {
-        MERGE_KEEP,    /* as above */
-        MERGE_EVEN,    /* what this master alone has goes, too, unless it is fixed or about its node */
-        MERGE_ALLOWED, /* as MERGE_KEEP, but nothing is taken that is fixed */
-        MERGE_COMMON,  /* nor what is about a node */
+        MERGE_KEEP,    /* as described above */
+        MERGE_EVEN,    /* also discard local values, unless they are immutable or node-specific */
+        MERGE_ALLOWED, /* like MERGE_KEEP, but apply no immutable field */
+        MERGE_COMMON,  /* like MERGE_ALLOWED, and apply no node-specific field either */
 };
 struct merge {
         enum merge_mode mode;
-        /* Told of each value that this master alone has. conflict: the generations differ there, and the new
-         * one has won. May be NULL. */
+        /* Called for each value that only this master has. `conflict` means that the generations differ
+         * there too, and that the new one took precedence. May be NULL. */
         void (*deviates)(void *userdata, const char *path, bool conflict);
         void *userdata;
 };
 
-/* Texts as config_render() writes them; *ret is malloc'ed. -EINVAL: no YAML; -ENOMEM. */
+/* Merges texts as config_render() writes them. *ret is malloc'ed. Returns -EINVAL for invalid YAML, or
+ * -ENOMEM. */
 int merge_texts(const struct merge *m, const char *own, const char *from, const char *to, char **ret);
 
 #endif

@@ -24,18 +24,19 @@ static void names_add(json_t *names, const char *name) {
                 json_array_append_new(names, json_string(name));
 }
 
-static void renew(json_t **list) {
+static void reset_list(json_t **list) {
         json_decref(*list);
         *list = json_array();
 }
 
-/* ---- whose go it is ---- */
+/* ---- which master is next ---- */
 
 bool progress_descends(const struct declared *d) {
         return d->back != (d->kind == DECLARED_DOWNGRADE);
 }
 
-/* The i-th of those that are listed: by the order, then who has come since. NULL past the end. */
+/* Returns the n-th listed master: first in the recorded order, then those that have joined since. Returns
+ * NULL past the end. */
 static const char *nth(const struct declared *d, const json_t *listed, size_t n) {
         for (size_t i = 0; i < json_array_size(d->order); i++)
                 if (names_have(listed, name_at(d->order, i)) && n-- == 0)
@@ -46,8 +47,8 @@ static const char *nth(const struct declared *d, const json_t *listed, size_t n)
         return NULL;
 }
 
-/* Who does what one master does for all. */
-static bool is_speaker(const struct declared *d, const json_t *listed, const char *name) {
+/* Returns true for the master that performs the cluster-wide stages. */
+static bool is_coordinator(const struct declared *d, const json_t *listed, const char *name) {
         const char *first;
 
         for (size_t i = 0; (first = nth(d, listed, i)); i++)
@@ -63,13 +64,14 @@ static bool takes_part(const struct declared *d, const json_t *listed, const cha
         case DECLARED_PREPARE:
                 return !d->back;
         case DECLARED_SNAPSHOT:
-                return !d->back && d->first_hop && d->kind >= DECLARED_UPGRADE && is_speaker(d, listed, name);
+                return !d->back && d->first_hop && d->kind >= DECLARED_UPGRADE &&
+                       is_coordinator(d, listed, name);
         case DECLARED_MASTERS:
                 return moves;
         case DECLARED_KUBELETS:
                 return moves && d->kind >= DECLARED_UPGRADE && names_have(d->late, name);
         case DECLARED_PUBLISH:
-                return (!d->back || (d->published && !d->alone)) && is_speaker(d, listed, name);
+                return (!d->back || (d->published && !d->alone)) && is_coordinator(d, listed, name);
         case DECLARED_HALTED:
         case DECLARED_STAGES:
                 break;
@@ -112,14 +114,14 @@ bool progress_is_last(const struct declared *d, const json_t *listed, const char
 
 static void enter(struct declared *d, enum declared_stage stage) {
         d->stage = stage;
-        renew(&d->done);
+        reset_list(&d->done);
 }
 
-static void begin_leg(struct declared *d) {
+static void begin_hop(struct declared *d) {
         d->round = 0;
         d->back = d->alone = d->published = d->passed = false;
         *d->refuter = *d->why = '\0';
-        renew(&d->touched);
+        reset_list(&d->touched);
         enter(d, DECLARED_PREPARE);
 }
 
@@ -128,12 +130,13 @@ void progress_begin(struct declared *d, int64_t id) {
         d->last = generation_number(json_array_get(d->route, json_array_size(d->route) - 1));
         d->result = DECLARED_OPEN;
         d->first_hop = true;
-        renew(&d->notes);
-        begin_leg(d);
+        reset_list(&d->notes);
+        begin_hop(d);
 }
 
-/* `undo` goes back over a whole route, but not over a bridge of etcd. */
-static void prove(struct declared *d) {
+/* Makes the desired generation current. `undo` reverts a whole route, but never an intermediate etcd
+ * version. */
+static void make_current(struct declared *d) {
         if (d->first_hop || d->kind >= DECLARED_UPGRADE) {
                 json_decref(d->previous);
                 d->previous = json_incref(d->proven);
@@ -142,7 +145,7 @@ static void prove(struct declared *d) {
         d->proven = json_incref(declared_wanted(d));
         json_array_remove(d->route, 0);
         d->first_hop = false;
-        begin_leg(d);
+        begin_hop(d);
         if (!declared_wanted(d))
                 d->result = DECLARED_VERIFIED;
 }
@@ -154,17 +157,17 @@ static bool others_touched(const struct declared *d, const json_t *listed, const
         return d->published;
 }
 
-static void arrive_back(struct declared *d, const json_t *listed) {
+static void finish_rollback(struct declared *d, const json_t *listed) {
         if (d->alone && others_touched(d, listed, d->refuter)) {
                 json_array_remove(d->touched, place_of(d->touched, d->refuter));
                 enter(d, DECLARED_HALTED);
                 return;
         }
         d->result = d->alone ? DECLARED_FAILED : DECLARED_UNDONE;
-        renew(&d->route);
+        reset_list(&d->route);
 }
 
-/* DECLARED_STAGES: it was the last. */
+/* Returns DECLARED_STAGES after the last stage. */
 static enum declared_stage stage_after(const struct declared *d) {
         bool down = progress_descends(d);
 
@@ -188,9 +191,9 @@ void progress_advance(struct declared *d, const json_t *listed) {
                 if (stage_after(d) != DECLARED_STAGES)
                         enter(d, stage_after(d));
                 else if (d->back)
-                        arrive_back(d, listed);
+                        finish_rollback(d, listed);
                 else
-                        prove(d);
+                        make_current(d);
 }
 
 bool progress_touch(struct declared *d, const char *name) {
@@ -209,7 +212,7 @@ void progress_done(struct declared *d, const json_t *listed, const char *name) {
         progress_advance(d, listed);
 }
 
-static void turn_round(struct declared *d, bool back, bool alone) {
+static void set_direction(struct declared *d, bool back, bool alone) {
         d->round++;
         d->back = back;
         d->alone = alone;
@@ -220,25 +223,26 @@ void progress_refute(struct declared *d, const json_t *listed, const char *name,
         snprintf(d->refuter, sizeof d->refuter, "%s", name);
         snprintf(d->why, sizeof d->why, "%s", why);
         clean_blank(d->why);
-        /* No API server goes back below the kubelets of others, which may ask it. */
+        /* An API server must not roll back to a version older than other masters' kubelets, which may
+         * connect to it. */
         if (d->back || ((d->passed || (d->stage == DECLARED_KUBELETS && !progress_descends(d))) &&
                         others_touched(d, listed, name))) {
                 d->round++;
                 enter(d, DECLARED_HALTED);
                 return;
         }
-        turn_round(d, true, true);
+        set_direction(d, true, true);
         progress_advance(d, listed);
 }
 
 void progress_undo(struct declared *d, const json_t *listed) {
-        turn_round(d, true, false);
+        set_direction(d, true, false);
         progress_advance(d, listed);
 }
 
 void progress_again(struct declared *d) {
         *d->refuter = *d->why = '\0';
-        turn_round(d, false, false);
+        set_direction(d, false, false);
 }
 
 void progress_note(struct declared *d, const char *text) {

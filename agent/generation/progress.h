@@ -1,16 +1,18 @@
-/* How a change goes from master to master: whose go it is, and what comes after. Pure: each function changes
- * the record in memory, and the caller writes it by compare-and-set.
+/* The progress of a rollout from master to master: which master is next, and which stage follows. Pure:
+ * each function changes the record in memory, and the caller writes it by compare-and-set.
  *
- * Claims, which tests/unit/declared/test_progress.c tries on random histories:
+ * Claims, which tests/unit/declared/test_progress.c checks on random histories:
  *
- *   C1  apart from DECLARED_PREPARE, it is the go of one master at most
- *   C2  a master is in `touched` before it changes anything, so each way back includes it
- *   C3  what one master has refuted begins on no other, until a person says so
- *   C4  a generation is proven only when each listed master has it; a master that is off is waited for
- *   C5  a change that ends otherwise leaves each listed master with the proven generation
- *   C6  once `passed`, no way back begins but of a master that has refuted it, and that only if it is alone
+ *   C1  Except in DECLARED_PREPARE, at most one master is active at a time.
+ *   C2  A master is in `touched` before it changes anything, so every rollback includes it.
+ *   C3  A change that failed on one master begins on no other until the operator says so.
+ *   C4  A generation becomes current only when every listed master has it. The rollout waits for a master
+ *       that is powered off.
+ *   C5  A change that ends in any other way leaves every listed master with the current generation.
+ *   C6  Once `passed` is set, no rollback begins, except on the master where the change failed, and only
+ *       if no other master has the change.
  *
- * `listed` is a JSON array: the names of the masters, as etcd has them now. */
+ * `listed` is a JSON array of the masters' names, from etcd's current member list. */
 #ifndef AGENT_GENERATION_PROGRESS_H
 #define AGENT_GENERATION_PROGRESS_H
 
@@ -18,31 +20,34 @@
 
 bool names_have(const json_t *names, const char *name);
 
-/* With route, kind, options and the lists of masters set. */
+/* Begins a change. The route, kind, options and lists of masters must already be set. */
 void progress_begin(struct declared *d, int64_t id);
 
-/* Versions fall on this way: kubelets before API servers, these before etcd. */
+/* Returns true if versions decrease in the current direction. Kubelets then go before API servers, and API
+ * servers before etcd. */
 bool progress_descends(const struct declared *d);
-/* The master that is waited for, of several the first. NULL: none is, and progress_advance() is due, unless
- * it is halted or over. Borrowed. */
+/* Returns the master that the rollout is waiting for, or the first of several. Returns NULL if there is
+ * none; progress_advance() is then due, unless the rollout is halted or finished. Borrowed. */
 const char *progress_whose(const struct declared *d, const json_t *listed);
-/* Has this master something to do: its part, or progress_advance()? */
+/* Returns true if this master has work to do: its own part, or progress_advance(). */
 bool progress_concerns(const struct declared *d, const json_t *listed, const char *name);
-/* Have all others done this stage? */
+/* Returns true if all other masters have completed this stage. */
 bool progress_is_last(const struct declared *d, const json_t *listed, const char *name);
 
-/* Before it changes its files or the cluster's objects. False: the record says so already. */
+/* Records that this master is about to change its files or the cluster's objects. Returns false if the
+ * record already says so. */
 bool progress_touch(struct declared *d, const char *name);
-/* It has done its part of this stage. */
+/* Records that this master has completed its part of this stage. */
 void progress_done(struct declared *d, const json_t *listed, const char *name);
-/* Past each stage in which nobody is waited for: perhaps to the next generation, or to the end. */
+/* Advances past every stage that waits for no master, possibly to the next generation or to the end. */
 void progress_advance(struct declared *d, const json_t *listed);
 
 void progress_refute(struct declared *d, const json_t *listed, const char *name, const char *why);
-/* A person: back to the proven generation; forth again. */
+/* Operator actions: roll back to the current generation, and retry the rollout. */
 void progress_undo(struct declared *d, const json_t *listed);
 void progress_again(struct declared *d);
-/* For people, at the end. Each text once; the first 32 stay. */
+/* Adds a note that is shown to the operator at the end. Duplicates are dropped, and only the first 32 are
+ * kept. */
 void progress_note(struct declared *d, const char *text);
 
 #endif

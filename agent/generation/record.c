@@ -31,7 +31,7 @@ void declared_done(struct declared *d) {
         *d = (struct declared){ 0 };
 }
 
-/* Its place in a table of words, or n. */
+/* Returns the index of `text` in a table of words, or n. */
 static unsigned find_word(const char *const *words, unsigned n, const char *text) {
         unsigned i = 0;
 
@@ -72,7 +72,7 @@ static int take_texts(const json_t *o, const char *key, size_t most, json_t **re
 }
 
 static int read_lists(const json_t *o, struct declared *d) {
-        enum { NAMES = 4 * ETCD_MAX_MEMBERS }; /* masters may come and go meanwhile */
+        enum { NAMES = 4 * ETCD_MAX_MEMBERS }; /* masters may join and leave during a change */
         int r;
 
         d->proven = json_incref(json_object_get(o, "proven"));
@@ -161,7 +161,8 @@ int declared_load(const struct etcd_client *c, struct declared *ret, struct erro
                 return r;
         if (v.revision > 0 && declared_parse(v.data, v.size, ret) < 0) {
                 declared_done(ret);
-                error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version: update triarch",
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s has a format that this release does not recognize. Update triarch",
                           DECLARED_KEY);
                 return -EPROTO;
         }
@@ -174,9 +175,11 @@ int declared_store(const struct etcd_client *c, const struct declared *d, struct
         CLEANUP(declared_done) struct declared again = { 0 };
         CLEANUP(freep) char *text = declared_render(d);
 
-        /* A record that nobody can read would stop every change and every join. */
+        /* An unreadable record would block every change and every join. */
         if (!text || strlen(text) > ETCD_VALUE_MAX || declared_parse(text, strlen(text), &again) < 0)
-                return error_set(e, EXIT_FAILED, "etcd's %s cannot be written", DECLARED_KEY);
+                return error_set(e, EXIT_FAILED,
+                                 "failed to write etcd key %s: the record is invalid or too large",
+                                 DECLARED_KEY);
         return etcd_put_if(c, DECLARED_KEY, d->revision, text, strlen(text), e);
 }
 
@@ -187,7 +190,8 @@ int declared_assume(struct declared *d, const struct config *own, struct error *
 
         if (d->proven)
                 return 0;
-        /* After a recovery: etcd has nothing of ours then, and this master has what was declared. */
+        /* After a recovery, etcd has none of triarch's keys, but this master still has the declared
+         * patches. */
         if (generation_owns_dir(own->patches_dir) &&
             (r = generation_patches_read(own->patches_dir, &patches, e)) < 0)
                 return r;

@@ -1,9 +1,11 @@
-/* What is declared: the generation that is *proven* on all masters, and at most one that is *wanted*, with
- * how far the masters are on the way there (rule 8 of agent/maintenance/lock_rules.h). One key in etcd,
- * written by compare-and-set. A cluster that was never changed has none.
+/* The record of the declared configuration: the *current* generation (`proven`), which is verified on all
+ * masters, and at most one *desired* generation, with the progress of its rollout (rule 8 of
+ * agent/maintenance/lock_rules.h). It is one key in etcd, written by compare-and-set. A cluster that was
+ * never changed has no such key.
  *
- * A change may need several generations, its *route*: etcd's bridge before the new Kubernetes, a new address
- * before the clients' files. Each of them is wanted in its time, and then proven. */
+ * A change may need several generations, called its *route*: for example an intermediate etcd version
+ * before the new Kubernetes version, or a new VIP before the clients' files. Each of them in order is
+ * first desired and then becomes current. */
 #ifndef AGENT_GENERATION_RECORD_H
 #define AGENT_GENERATION_RECORD_H
 
@@ -17,57 +19,57 @@ enum { DECLARED_NODE = 254, DECLARED_WHY = 1024, DECLARED_ROUTE = 5 };
 
 enum declared_kind {
         DECLARED_CONFIG,
-        DECLARED_ADOPT, /* what runs already is left as it is */
+        DECLARED_ADOPT, /* components that are already running are left as they are */
         DECLARED_UPGRADE,
-        DECLARED_DOWNGRADE, /* of an upgrade that was over: all in the opposite order */
+        DECLARED_DOWNGRADE, /* reverts a completed upgrade, in the opposite order */
         DECLARED_KINDS,
 };
 enum declared_stage {
-        DECLARED_PREPARE,  /* all at once: files are made ready and images had; nothing that runs changes */
+        DECLARED_PREPARE,  /* all masters at once: prepare files and pull images, changing nothing live */
         DECLARED_SNAPSHOT, /* one master */
-        DECLARED_MASTERS,  /* one after the other */
-        DECLARED_KUBELETS, /* those that ask the endpoint, and so may not be newer than any API server */
+        DECLARED_MASTERS,  /* one master at a time */
+        DECLARED_KUBELETS, /* kubelets that use the endpoint, and so must not be newer than any API server */
         DECLARED_PUBLISH,  /* one master: ConfigMaps and add-ons */
-        DECLARED_HALTED,   /* refuted, and other masters have it: a person says where to go */
+        DECLARED_HALTED,   /* failed while other masters have the change: the operator decides */
         DECLARED_STAGES,
 };
 enum declared_result { DECLARED_OPEN, DECLARED_VERIFIED, DECLARED_UNDONE, DECLARED_FAILED, DECLARED_RESULTS };
 
-/* What a person has said beside the route. */
+/* The operator's options for the change. */
 struct declared_options {
-        int64_t settle_us;      /* how long each step must be well; 0: as rule 3 has it */
-        bool overwrite;         /* others' changes give way */
-        bool no_eviction;       /* pods are deleted, whatever their budgets say */
-        bool undoes;            /* `config undo` has begun it */
-        bool hold;              /* stop before the way back ends */
-        char archive[PATH_MAX]; /* of images, on each master; "" */
+        int64_t settle_us;      /* how long each step must stay healthy; 0: the default of rule 3 */
+        bool overwrite;         /* overwrite drift */
+        bool no_eviction;       /* delete pods regardless of their disruption budgets */
+        bool undoes;            /* started by `config undo` */
+        bool hold;              /* stop before the point of no return */
+        char archive[PATH_MAX]; /* path of an image archive on each master, or "" */
 };
 
-/* Lists of names are JSON arrays, never NULL in a record that is open. All is owned. */
+/* The lists of names are JSON arrays, and are never NULL while a change is open. All fields are owned. */
 struct declared {
-        int64_t last;              /* the highest number that a generation has had */
-        json_t *proven, *previous; /* previous: NULL, or what `undo` goes back to */
+        int64_t last;              /* the highest generation number used so far */
+        json_t *proven, *previous; /* previous: the target of `undo`, or NULL */
 
-        int64_t id; /* of the change that is under way, or was last; random */
+        int64_t id; /* random ID of the current or last change */
         enum declared_kind kind;
         struct declared_options options;
-        json_t *route;                    /* its first is wanted; empty: nothing is */
-        json_t *order, *witnesses, *late; /* late: have their kubelet in DECLARED_KUBELETS */
+        json_t *route;                    /* the first entry is the desired generation; empty if none */
+        json_t *order, *witnesses, *late; /* late: masters whose kubelet changes in DECLARED_KUBELETS */
         enum declared_stage stage;
-        json_t *done;    /* with this stage */
-        json_t *touched; /* may have something of the wanted generation */
-        int64_t round;   /* one more whenever the way is taken anew, forth or back */
-        bool first_hop;  /* nothing of the route is proven yet */
-        bool back;       /* to the proven generation */
-        bool alone;      /* only `refuter` goes back */
-        bool published;  /* the cluster's objects may be those of the wanted generation */
-        bool passed;     /* the last member of etcd may have its new minor: no way back */
+        json_t *done;    /* masters that have completed this stage */
+        json_t *touched; /* masters that may have parts of the desired generation */
+        int64_t round;   /* incremented by each retry or rollback */
+        bool first_hop;  /* no generation of the route is current yet */
+        bool back;       /* rolling back to the current generation */
+        bool alone;      /* only `refuter` rolls back */
+        bool published;  /* the cluster's objects may be those of the desired generation */
+        bool passed;     /* the last etcd member may have its new minor version: no rollback */
 
         enum declared_result result;
-        char refuter[DECLARED_NODE], why[DECLARED_WHY]; /* "": nothing was refuted */
-        json_t *notes;                                  /* for people */
+        char refuter[DECLARED_NODE], why[DECLARED_WHY]; /* where and why it failed; "" if it did not */
+        json_t *notes;                                  /* for the operator */
 
-        uint64_t revision, at; /* of the key, 0: there is none; of the store when it was read */
+        uint64_t revision, at; /* the key's revision (0: no key); the store's revision at the read */
 };
 void declared_done(struct declared *d);
 
@@ -75,22 +77,24 @@ const char *declared_kind_word(enum declared_kind k);
 const char *declared_stage_word(enum declared_stage s);
 const char *declared_result_word(enum declared_result r);
 
-/* NULL: nothing is under way. Borrowed. */
+/* Returns the desired generation, or NULL if no change is in progress. Borrowed. */
 static inline json_t *declared_wanted(const struct declared *d) {
         return json_array_get(d->route, 0);
 }
 
-/* Pure. -EBADMSG; -EPROTO: a later release wrote it. *ret is to be ended in each case. */
+/* Parses the record. Returns -EBADMSG, or -EPROTO if a newer release wrote it. *ret needs declared_done()
+ * in every case. Pure. */
 int declared_parse(const char *text, size_t size, struct declared *ret);
-/* malloc'ed; NULL: no memory. */
+/* Returns a malloc'ed string, or NULL if out of memory. */
 char *declared_render(const struct declared *d);
 
-/* 0 also where there is no key: ret->proven is NULL then. Errors as in agent/clients/etcd.h, and -EPROTO.
- * What *ret held is freed. */
+/* Loads the record, and frees what *ret held before. Also returns 0 if the key does not exist; ret->proven
+ * is then NULL. Errors are as in agent/clients/etcd.h, plus -EPROTO. */
 int declared_load(const struct etcd_client *c, struct declared *ret, struct error *e);
-/* 1 written; 0 somebody was faster. It is loaded anew before it is written again. */
+/* Stores the record. Returns 1 if it was written, or 0 if another writer was first. The record must be
+ * loaded again before the next write. */
 int declared_store(const struct etcd_client *c, const struct declared *d, struct error *e);
-/* Where there is no key: this master's configuration is the first generation. */
+/* Uses this master's configuration as the first generation if the key does not exist. */
 int declared_assume(struct declared *d, const struct config *own, struct error *e);
 
 #endif

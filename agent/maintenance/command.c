@@ -14,7 +14,7 @@ int command_check(const char *program, struct error *e) {
         char file[PATH_MAX];
 
         if (strchr(program, '/'))
-                return access(program, X_OK) == 0 ? 0 : error_errno(e, -errno, program, "cannot be run");
+                return access(program, X_OK) == 0 ? 0 : error_errno(e, -errno, program, "failed to execute");
         for (const char *dir = path ? path : "/usr/sbin:/usr/bin:/sbin:/bin"; dir;
              dir = *end ? end + 1 : NULL) {
                 end = strchrnul(dir, ':');
@@ -22,11 +22,11 @@ int command_check(const char *program, struct error *e) {
                 if (access(file, X_OK) == 0)
                         return 0;
         }
-        error_set(e, EXIT_INPUT, "there is no program \"%s\"", program);
+        error_set(e, EXIT_INPUT, "program \"%s\" was not found in PATH", program);
         return -ENOENT;
 }
 
-/* SIGPIPE is ignored here, and not by the command. */
+/* Starts the command with the default action for SIGPIPE, which this process ignores. */
 static int spawn(struct command *c) {
         posix_spawnattr_t attr;
         sigset_t usual;
@@ -55,24 +55,23 @@ enum lock_result command_begin(void *userdata, const struct lock_journal *j, uin
         int r;
 
         if ((r = boot_id(note.boot)) < 0) {
-                error_errno(e, r, NULL, "this boot has no id");
+                error_errno(e, r, NULL, "failed to read the boot ID");
                 return LOCK_ERROR;
         }
         if (upkeep_note_store(&note, e) < 0)
                 return LOCK_ERROR;
-        if (upkeep_now_us() >=
-            until_us) { /* the disk took its time; what was seen of the others is too old */
-                error_set(e, EXIT_FAILED, "it took too long to begin");
+        if (upkeep_now_us() >= until_us) { /* the disk was slow, and the probe has expired */
+                error_set(e, EXIT_FAILED, "the health probe expired before the maintenance could start");
                 return give_up();
         }
         if (c->argv && (r = spawn(c))) {
-                error_errno(e, -r, c->argv[0], "cannot be run");
+                error_errno(e, -r, c->argv[0], "failed to execute");
                 c->refused = true;
                 return give_up();
         }
         c->begun = true;
         if (c->pid > 0 && upkeep_note_process(&note, c->pid) == 0)
-                upkeep_note_store(&note, NULL); /* else its end is not waited for by others than us */
+                upkeep_note_store(&note, NULL); /* if this fails, only this process waits for the command */
         return LOCK_OK;
 }
 

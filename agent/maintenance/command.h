@@ -1,6 +1,6 @@
-/* What a person has this machine do when it has the turn: a command with the terminal's streams, or a
- * maintenance that has a begin and an end. Each is noted on disk before it begins (upkeep/state.h), so that
- * whoever goes by the journal later knows whether it still goes on. */
+/* Operator maintenance under the lock: either a command that uses the terminal's streams, or a maintenance
+ * period with a begin and an end. Each is recorded on disk before it begins (state.h), so that a later
+ * process that reads the journal knows whether it is still in progress. */
 #ifndef AGENT_MAINTENANCE_COMMAND_H
 #define AGENT_MAINTENANCE_COMMAND_H
 
@@ -9,19 +9,20 @@
 #include <sys/types.h>
 
 struct command {
-        char **argv; /* ended by NULL; NULL: a maintenance */
+        char **argv; /* NULL-terminated; NULL for a maintenance period */
         pid_t pid;   /* 0: not started */
         bool begun;
-        bool refused; /* the system does not run it: to try again would not help */
+        bool refused; /* the command cannot be executed, so a retry would not help */
 };
 
-/* For runner.h. LOCK_ERROR: nothing was started. */
+/* Begins the command; this is the `begin` callback of runner.h. LOCK_ERROR means that nothing was started. */
 enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                struct error *e);
-/* Is there such a program? -ENOENT with *e: said before anybody waits for a turn. */
+/* Checks that the program exists, so that a mistake is reported before waiting for the lock. Returns
+ * -ENOENT with *e if it does not. */
 int command_check(const char *program, struct error *e);
-/* Waits for its end: its status as a shell has it, 128 and the number of the signal that ended it. Meanwhile
- * what the terminal sends to all (SIGINT, SIGQUIT) is the command's alone. */
+/* Waits for the command and returns its status as a shell would: 128 plus the signal number if it was
+ * killed. Meanwhile, signals from the terminal (SIGINT, SIGQUIT) affect only the command. */
 int command_wait(const struct command *c);
 
 #endif

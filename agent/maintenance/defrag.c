@@ -11,14 +11,14 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-#define TRY_FILE "defragment.json"
-#define SPARE    (UINT64_C(128) << 20) /* for etcd's log, which goes on meanwhile */
+#define ATTEMPT_FILE "defragment.json"
+#define SPARE        (UINT64_C(128) << 20) /* for etcd's WAL, which keeps growing meanwhile */
 
 enum { WORK_MS = 600000, HOUR_S = 3600, DAY_S = 86400 };
-/* A member that live data fills is blocked for a twentieth of the time at most. */
+/* A member that is full of live data is blocked for at most a twentieth of the time. */
 enum { REST_S = 15, REST_TIMES = 20 };
 
-/* ---- the last try ---- */
+/* ---- the last attempt ---- */
 
 static int64_t count_of(const json_t *o, const char *key, int64_t most) {
         int64_t v = json_integer_value(json_object_get(o, key));
@@ -27,7 +27,7 @@ static int64_t count_of(const json_t *o, const char *key, int64_t most) {
 }
 
 struct defrag_attempt defrag_last(void) {
-        CLEANUP(jread_decref) json_t *o = state_file_load("", TRY_FILE);
+        CLEANUP(jread_decref) json_t *o = state_file_load("", ATTEMPT_FILE);
         struct defrag_attempt t = { .lock_state = strtoull(json_text(o, "turn"), NULL, 16),
                                     .at_s = count_of(o, "at", INT64_MAX),
                                     .room = json_is_true(json_object_get(o, "room")),
@@ -44,12 +44,12 @@ static int store(const struct defrag_attempt *t) {
         o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->lock_state),
                       "at", (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision",
                       (json_int_t)t->revision, "room", t->room, "problem", t->problem);
-        return state_file_store("", TRY_FILE, o);
+        return state_file_store("", ATTEMPT_FILE, o);
 }
 
-/* ---- when ---- */
+/* ---- scheduling ---- */
 
-/* A try in the future was made by another clock, and holds nothing back. */
+/* An attempt dated in the future was recorded by a different clock, and delays nothing. */
 static bool within(const struct defrag_attempt *t, int64_t now_s, int64_t span_s) {
         return t->at_s && now_s >= t->at_s && now_s - t->at_s < span_s;
 }
@@ -58,8 +58,8 @@ bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last
         return etcd_space_is_wasted(s) && (*last->problem || !within(last, now_s, DAY_S));
 }
 
-/* The size in use cannot tell: etcd counts it anew only as it writes. But under the alarm each new revision
- * is a deletion. */
+/* The size in use is no help here, because etcd updates it only on writes. During the alarm, however, each
+ * new revision is a deletion. */
 bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision, int64_t now_s) {
         bool same = revision == last->revision && !*last->problem;
 
@@ -76,7 +76,7 @@ struct lock_due defrag_step(int64_t now_s) {
         return due;
 }
 
-/* After a failure, too, the turn stays until the member is there again. */
+/* Even after a failure, the lock is kept until the member is healthy again. */
 enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l) {
         struct defrag_attempt last = defrag_last();
 
@@ -98,8 +98,8 @@ bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, st
         }
         need = self->space.in_use + self->space.in_use / 8 + SPARE;
         left = (uint64_t)v.f_bfree * v.f_frsize;
-        error_set(e, EXIT_FAILED, "%s has %" PRIu64 " MiB left, and needs %" PRIu64, c->etcd_data_dir,
-                  left >> 20, need >> 20);
+        error_set(e, EXIT_FAILED, "%s has %" PRIu64 " MiB free, and %" PRIu64 " MiB are needed",
+                  c->etcd_data_dir, left >> 20, need >> 20);
         return left < need;
 }
 
@@ -112,25 +112,27 @@ bool defrag_snapshot_runs(const struct upkeep_etcd *x) {
         return etcd_sends_snapshot(&client);
 }
 
-/* etcdctl takes no lock, so etcd's metrics are read once more. */
+/* Fails if a snapshot is in progress. etcdctl takes no lock, so etcd's metrics are checked again. */
 static int refuse_snapshot(int lock, const struct upkeep_etcd *x, struct error *e) {
         if (lock != -EWOULDBLOCK && !defrag_snapshot_runs(x))
                 return 0;
-        return error_set(
-                e, EXIT_FAILED,
-                "a snapshot of this etcd member has just started; the defragmentation waits for its end");
+        return error_set(e, EXIT_FAILED,
+                         "a snapshot of this etcd member has just started; the defragmentation waits until "
+                         "it finishes");
 }
 
-/* ---- how ---- */
+/* ---- running a defragmentation ---- */
 
-/* Rather a whole master than a witness, and rather one that will not have to hand it on again. */
+/* Ranks a candidate for leader. A full master is preferred to a witness, and then a member that will not
+ * have to transfer the leadership again. */
 static unsigned fitness(const struct master_probe *m) {
         if (m->self || !m->votes || !m->in_sync)
                 return 0;
         return 1U + 2U * !m->witness + (etcd_space_has_room(&m->space) && !etcd_space_is_wasted(&m->space));
 }
 
-static int stop_leading(const struct etcd_client *own, const struct cluster_probe *l, struct error *e) {
+static int transfer_leadership(const struct etcd_client *own, const struct cluster_probe *l,
+                               struct error *e) {
         const struct master_probe *best = &l->v[0];
         struct etcd_status now;
         int r = etcd_status(own, &now, e);
@@ -143,17 +145,19 @@ static int stop_leading(const struct etcd_client *own, const struct cluster_prob
         return fitness(best) ? etcd_move_leader(own, best->id, e) : 0;
 }
 
-/* Noted before it begins: etcd goes on when this process is killed. */
+/* Records the attempt before it begins, because etcd continues even if this process is killed. */
 static int begin(const struct defrag_attempt *t, uint64_t until_us, struct error *e) {
         struct defrag_attempt before = defrag_last();
         int r = store(t);
 
         if (r < 0)
-                return error_errno(e, r, UPKEEP_DIR "/" TRY_FILE, "cannot be written");
+                return error_errno(e, r, UPKEEP_DIR "/" ATTEMPT_FILE, "failed to write");
         if (upkeep_now_us() < until_us)
                 return 0;
         (void)store(&before);
-        return error_set(e, EXIT_FAILED, "it took too long to begin; the others are asked again");
+        return error_set(
+                e, EXIT_FAILED,
+                "the health probe expired before the defragmentation could start; probing the masters again");
 }
 
 enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
@@ -167,9 +171,11 @@ enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
         int r;
 
         patient.timeout_ms = WORK_MS;
-        /* The API servers compact by themselves, but they agree on it by a put. */
-        if ((lock_state == 0 && etcd_compact(&patient, x->at, e) < 0) || stop_leading(&x->client, l, e) < 0 ||
-            refuse_snapshot(lock, x, e) < 0 || begin(&t, until_us, e) < 0)
+        /* The API servers normally compact etcd, but they coordinate that with a write, which the alarm
+         * blocks. */
+        if ((lock_state == 0 && etcd_compact(&patient, x->at, e) < 0) ||
+            transfer_leadership(&x->client, l, e) < 0 || refuse_snapshot(lock, x, e) < 0 ||
+            begin(&t, until_us, e) < 0)
                 return LOCK_ERROR;
         began_us = upkeep_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)

@@ -12,7 +12,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-enum { CALL_MS = 9000 }; /* a write has to hear etcd's own verdict */
+enum { CALL_MS = 9000 }; /* long enough for a write to receive etcd's own result */
 
 uint64_t upkeep_now_us(void) {
         struct timespec t;
@@ -34,7 +34,7 @@ int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error
         return etcd_own_client(c, "", CALL_MS, &x->files, &x->client, e);
 }
 
-/* What was seen of the others counts for some seconds only. */
+/* Returns a client with a short timeout, because a probe is valid for only a few seconds. */
 static struct etcd_client reader(const struct upkeep_etcd *x) {
         struct etcd_client client = x->client;
 
@@ -53,7 +53,7 @@ enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint
                 return LOCK_RECORD_UNREAD;
         *ret_revision = v.revision;
         x->at = v.at;
-        /* What is no record at all is no free turn either. */
+        /* An invalid record must not count as a free lock. */
         return v.revision == 0 || lock_record_parse(v.data, v.size, ret) == 0 ? LOCK_RECORD_READ
                                                                               : LOCK_RECORD_NEWER;
 }
@@ -66,18 +66,18 @@ static bool is_paused(const struct upkeep_etcd *x) {
         return etcd_get(&client, UPKEEP_PAUSED, &v, &e) == 0 && v.revision > 0;
 }
 
-/* Whether its agent speaks, and is in a step, by the agent of this machine. Where agents do not speak with
- * one another (no virtual address, plain VRRP), who answers is heard. */
-static void hear(const struct standby_state *standby_state, struct lock_master *m) {
-        const json_t *said = standby_member(standby_state, m->name);
-        bool silent = json_array_size(json_object_get(standby_state->report, "members")) < 2;
+/* Asks the local agent whether this master's agent is reachable and has a step in progress. If the agents
+ * do not communicate (no VIP, or plain VRRP), any master that responds counts as reachable. */
+static void read_agent_state(const struct standby_state *standby_state, struct lock_master *m) {
+        const json_t *entry = standby_member(standby_state, m->name);
+        bool no_peers = json_array_size(json_object_get(standby_state->report, "members")) < 2;
 
-        m->heard = m->self || json_is_true(json_object_get(said, "session")) ||
-                   (silent && (m->answers || m->in_sync));
-        m->busy = !m->self && m->heard && json_is_true(json_object_get(said, "upkeep"));
+        m->heard = m->self || json_is_true(json_object_get(entry, "session")) ||
+                   (no_peers && (m->answers || m->in_sync));
+        m->busy = !m->self && m->heard && json_is_true(json_object_get(entry, "upkeep"));
 }
 
-static void take_masters(const struct cluster_probe *l, const struct standby_state *standby_state,
+static void copy_masters(const struct cluster_probe *l, const struct standby_state *standby_state,
                          struct lock_facts *f) {
         for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
                 const struct master_probe *from = &l->v[f->n_masters];
@@ -90,17 +90,17 @@ static void take_masters(const struct cluster_probe *l, const struct standby_sta
                                            .room = etcd_space_has_room(&from->space),
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
-                hear(standby_state, m);
+                read_agent_state(standby_state, m);
         }
 }
 
-static bool goes_down(void) {
+static bool is_shutting_down(void) {
         struct error e;
 
-        return shutdown_pending(&e) != 0; /* a systemd that does not answer is on its way */
+        return shutdown_pending(&e) != 0; /* assume a shutdown if systemd does not respond */
 }
 
-/* Of what a person asked for: by the note, which is written when it begins. */
+/* Derives the effect of an operator request from the note, which is written when the request begins. */
 static enum lock_effect effect_of_command(const struct lock_journal *j, const struct upkeep_note *n,
                                           const char *boot) {
         if (n->id != j->id)
@@ -108,9 +108,9 @@ static enum lock_effect effect_of_command(const struct lock_journal *j, const st
         if (j->due.step == LOCK_STEP_COMMAND) {
                 if (strcmp(n->boot, boot) != 0)
                         return LOCK_DONE;
-                return upkeep_note_runs(n, boot) || goes_down() ? LOCK_RUNNING : LOCK_DONE;
+                return upkeep_note_runs(n, boot) || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
         }
-        return !n->ended || goes_down() ? LOCK_RUNNING : LOCK_DONE;
+        return !n->ended || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
 }
 
 void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
@@ -134,7 +134,7 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lo
         ret->well = cluster_probe->well;
         ret->full = cluster_probe->full;
         ret->no_disk = defrag_lacks_disk(c, cluster_probe, &e);
-        take_masters(cluster_probe, &standby_state, ret);
+        copy_masters(cluster_probe, &standby_state, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
         ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
         if (upkeep_note_load(&note, &e) < 0)
@@ -145,7 +145,7 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lo
         else if (j->due.step == LOCK_STEP_DEFRAGMENT)
                 ret->effect = defrag_effect(j, cluster_probe);
         else if (lock_step_is_new(j->due.step))
-                ret->effect = LOCK_RUNNING; /* unless the runner's guest knows better */
+                ret->effect = LOCK_RUNNING; /* unless the runner's step_ops correct it */
         else
                 ret->effect = restart_effect(c, j->due.step);
         ret->proof = cluster_probe->well ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;

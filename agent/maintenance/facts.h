@@ -1,5 +1,6 @@
-/* What lock.h wants to know, gathered by asking: the others now, etcd's record, this machine, and what became
- * of the step that the journal names. Blocking, some seconds at most. */
+/* The facts that lock.h needs, collected by probing: the current health of the other masters, the lock
+ * record in etcd, this machine's health, and the effect of the step in the journal. Blocks for a few
+ * seconds at most. */
 #ifndef AGENT_MAINTENANCE_FACTS_H
 #define AGENT_MAINTENANCE_FACTS_H
 
@@ -8,27 +9,28 @@
 #include "agent/maintenance/lock.h"
 #include "agent/maintenance/probe.h"
 
-#define UPKEEP_PAUSED "/triarch/upkeep/paused" /* there: a person paused upkeep; who, and when */
-/* Its value, for this machine and now; malloc'ed, NULL without memory. */
+#define UPKEEP_PAUSED "/triarch/upkeep/paused" /* exists while paused; says by whom and when */
+/* Returns the key's value for this machine and the current time. It is malloc'ed, or NULL if out of
+ * memory. */
 char *upkeep_paused_text(const struct config *c);
 
-/* Whom it asks: this machine's etcd, as long as `config` and `files` live. */
+/* The client for this machine's etcd. It is valid as long as `config` and `files` are. */
 struct upkeep_etcd {
         struct etcd_files files;
         struct etcd_client client;
-        uint64_t at; /* the store's revision when the record was last read, 0: it could not be */
+        uint64_t at; /* the store's revision at the last read of the record; 0 if that read failed */
 };
 int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error *e);
 
-/* CLOCK_BOOTTIME: it goes on while the machine sleeps. */
+/* Returns CLOCK_BOOTTIME, which keeps running while the machine is suspended. */
 uint64_t upkeep_now_us(void);
 
-/* All but `due`, `ineffective` and `force`, which are planned elsewhere. *look is what was seen, for people.
- */
+/* Collects all facts except `due`, `ineffective` and `force`, which are planned elsewhere. *cluster_probe
+ * receives the details for display. */
 void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
                   struct cluster_probe *cluster_probe, struct lock_facts *ret);
 
-/* The record alone. */
+/* Reads only the lock record. */
 enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision);
 
 #endif

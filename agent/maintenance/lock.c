@@ -1,9 +1,9 @@
-/* What comes next, as long as nothing of this machine has been stopped; then lock_verify.c goes on. */
+/* The phases before anything on this machine has been stopped. lock_verify.c handles the later ones. */
 #include "agent/maintenance/lock.h"
 #include "agent/maintenance/lock_priv.h"
 
 void lock_wait(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
-        /* What agents say changes within seconds, and no change in etcd tells of it. */
+        /* The agents' reports change within seconds, and no change in etcd signals that. */
         bool soon = (why >= LOCK_WHY_STANDBY && why < LOCK_WHY_LATER) || why == LOCK_WHY_BUSY ||
                     why == LOCK_WHY_AGENTS || why == LOCK_WHY_SNAPSHOT;
 
@@ -27,9 +27,10 @@ void lock_write_journal(const struct lock_state *t, const struct lock_facts *f, 
                 a->journal.seen = f->record.number;
 }
 
-/* What stands against this step beside the turn itself: looked at before it is taken, and again after. */
-static enum lock_why against(const struct lock_state *t, const struct lock_facts *f,
-                             const struct lock_due *due, const char **whom) {
+/* Returns what blocks this step, apart from the lock itself. It is checked both before and after the lock
+ * is acquired. */
+static enum lock_why blocking_reason(const struct lock_state *t, const struct lock_facts *f,
+                                     const struct lock_due *due, const char **whom) {
         const char *node = lock_record_failure(&f->record, due->change);
         enum lock_why lost = lock_lost(t, f, whom);
 
@@ -53,9 +54,9 @@ static enum lock_why against(const struct lock_state *t, const struct lock_facts
         return lock_budget(f, due, whom);
 }
 
-/* A turn of this master that its journal does not know: a write that came late, a disk or an etcd that was
- * set back. *a clears it, or waits until that is safe. */
-static bool orphan(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+/* Handles a lock in this master's name that its journal does not know, caused by a delayed write or by a
+ * reverted disk or etcd. *a releases it, or waits until that is safe. */
+static bool handle_orphan(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         struct lock_state none = *t;
 
         if (f->read != LOCK_RECORD_READ || !lock_same(f->record.node, f->node) || !LOCK_RULE(ORPHAN))
@@ -88,15 +89,15 @@ static void begin(const struct lock_state *t, const struct lock_facts *f, struct
         lock_copy(j->boot, sizeof j->boot, f->boot);
 }
 
-/* Rule 4: what this master knows of the record outlives its process. */
-static bool learn(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+/* Stores the record's number in the journal, so that it outlives this process (rule 4). */
+static bool store_number(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         if (f->read != LOCK_RECORD_READ || f->record.number <= t->journal.seen)
                 return false;
         lock_write_journal(t, f, a, t->journal.phase, t->journal.outcome);
         return true;
 }
 
-/* Rule 10: what a journal of before began, and did not end. */
+/* Ends a standby that an earlier step began and did not end (rule 10). */
 static bool end_standby(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         if (!t->journal.standby)
                 return false;
@@ -114,12 +115,12 @@ static void idle(struct lock_state *t, const struct lock_facts *f, struct lock_a
         enum lock_why why = LOCK_WHY_NOTHING;
         const char *whom = "";
 
-        if (end_standby(t, f, a) || learn(t, f, a) || orphan(t, f, a))
+        if (end_standby(t, f, a) || store_number(t, f, a) || handle_orphan(t, f, a))
                 ;
         else if (f->due.step == LOCK_STEP_NONE)
                 lock_wait(f, a, LOCK_WHY_NOTHING, "");
         else if ((nothing || (why = lock_free(t, f, &whom)) == LOCK_WHY_NOTHING) &&
-                 (why = against(t, f, &f->due, &whom)) == LOCK_WHY_NOTHING)
+                 (why = blocking_reason(t, f, &f->due, &whom)) == LOCK_WHY_NOTHING)
                 begin(t, f, a);
         else
                 lock_wait(f, a, why, whom);
@@ -129,8 +130,8 @@ static void later(struct lock_state *t, const struct lock_facts *f, struct lock_
         const struct lock_due *old = &t->journal.due;
         bool same = old->step == f->due.step && lock_same(old->change, f->due.change) && !f->due.again;
 
-        /* What an etcd that was set back does not know any more. */
-        if (learn(t, f, a) || (f->record.number < t->seen && lock_publish_failure(t, f, a)))
+        /* Publish the failure again if a reverted etcd has lost it. */
+        if (store_number(t, f, a) || (f->record.number < t->seen && lock_publish_failure(t, f, a)))
                 return;
         if (t->journal.outcome == LOCK_FAILED_HERE)
                 idle(t, f, a);
@@ -142,7 +143,7 @@ static void later(struct lock_state *t, const struct lock_facts *f, struct lock_
                 idle(t, f, a);
 }
 
-/* Rule 6: the plan is still this step. */
+/* Checks that the planned step is still the one in the journal (rule 6). */
 static bool planned(const struct lock_state *t, const struct lock_facts *f) {
         const struct lock_due *d = &t->journal.due;
 
@@ -154,17 +155,17 @@ static void asking(struct lock_state *t, const struct lock_facts *f, struct lock
 
         if (lock_mine(t, f))
                 lock_write_journal(t, f, a, LOCK_READY, LOCK_OPEN);
-        else if (f->read == LOCK_RECORD_UNREAD) /* perhaps it is ours */
+        else if (f->read == LOCK_RECORD_UNREAD) /* the lock may be ours */
                 lock_wait(f, a, LOCK_WHY_ETCD, "");
         else if (!planned(t, f) || lock_free(t, f, &whom) != LOCK_WHY_NOTHING ||
-                 against(t, f, &t->journal.due, &whom) != LOCK_WHY_NOTHING)
+                 blocking_reason(t, f, &t->journal.due, &whom) != LOCK_WHY_NOTHING)
                 lock_write_journal(t, f, a, LOCK_IDLE, LOCK_OPEN);
         else
                 lock_take(t, f, a, false);
 }
 
 bool lock_ensure_standby(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        /* One master alone has nobody to give the address to. */
+        /* A single master has no other node to move the VIP to. */
         if (lock_step_stops(t->journal.due.step) < LOCK_STOPS_APISERVER || lock_serves_alone(f) ||
             !LOCK_RULE(STANDBY))
                 return true;
@@ -180,8 +181,9 @@ bool lock_ensure_standby(const struct lock_state *t, const struct lock_facts *f,
         return false;
 }
 
-/* Nothing is stopped yet, and the turn is given back at the first doubt: others may be waiting for it. */
-static bool still_good(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+/* Checks that the step may still begin. Nothing is stopped yet, so the lock is released at the first
+ * doubt, because other masters may be waiting for it. */
+static bool may_still_begin(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         bool needs = lock_step_stops(t->journal.due.step) != LOCK_STOPS_NOTHING;
         bool booted = !lock_same(f->boot, t->journal.boot);
         const char *whom = "";
@@ -191,18 +193,19 @@ static bool still_good(const struct lock_state *t, const struct lock_facts *f, s
                 return false;
         }
         if (!booted && (!needs || lock_mine(t, f) || !LOCK_RULE(TURN)) && planned(t, f) &&
-            (!LOCK_RULE(AGAIN) || against(t, f, &t->journal.due, &whom) == LOCK_WHY_NOTHING))
+            (!LOCK_RULE(AGAIN) || blocking_reason(t, f, &t->journal.due, &whom) == LOCK_WHY_NOTHING))
                 return true;
-        /* Under another boot id this is a journal of before, and the step may have been done: then the turn
-         * is cleared as one that the journal does not know, when all is well. */
+        /* Under a different boot ID this journal is from an earlier boot, and the step may have been
+         * performed. The lock is then treated as unknown to the journal, and released once the master is
+         * healthy. */
         lock_write_journal(t, f, a, booted ? LOCK_IDLE : LOCK_ENDING, LOCK_OPEN);
         return false;
 }
 
 static void ready(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        if (!still_good(t, f, a))
+        if (!may_still_begin(t, f, a))
                 return;
-        if (!lock_within_timeout(t, f)) { /* nobody takes the address: others may go on */
+        if (!lock_within_timeout(t, f)) { /* no node takes over the VIP, so let other masters continue */
                 lock_write_journal(t, f, a, LOCK_ENDING, LOCK_UNKNOWN);
                 return;
         }
@@ -219,7 +222,7 @@ static void ready(struct lock_state *t, const struct lock_facts *f, struct lock_
 static void begun(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         switch (f->effect) {
         case LOCK_NOT_DONE:
-                if (still_good(t, f, a) && lock_ensure_standby(t, f, a) && lock_confirmed(t, f, a))
+                if (may_still_begin(t, f, a) && lock_ensure_standby(t, f, a) && lock_confirmed(t, f, a))
                         lock_act(f, a, LOCK_ACT);
                 return;
         case LOCK_RUNNING:
@@ -235,14 +238,14 @@ static void begun(struct lock_state *t, const struct lock_facts *f, struct lock_
         }
 }
 
-static void strange(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+static void unrecognized(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         if (LOCK_RULE(STRANGE))
                 lock_wait(f, a, LOCK_WHY_UNRECOGNIZED, t->journal.strange);
         else
                 idle(t, f, a);
 }
 
-/* The record of another, as it was first seen. */
+/* Tracks the highest record number, and when the record's current revision was first seen. */
 static void watch(struct lock_state *t, const struct lock_facts *f) {
         if (f->record.number > t->seen)
                 t->seen = f->record.number;
@@ -268,7 +271,7 @@ void lock_next(struct lock_state *t, const struct lock_facts *f, struct lock_act
                 [LOCK_HALTED] = lock_halted,
                 [LOCK_ENDING] = lock_ending,
                 [LOCK_LATER] = later,
-                [LOCK_UNRECOGNIZED] = strange,
+                [LOCK_UNRECOGNIZED] = unrecognized,
         };
 
         if (t->phase_us == 0)
@@ -292,7 +295,7 @@ void lock_answer(struct lock_state *t, const struct lock_action *a, enum lock_re
         if (a->what == LOCK_WRITE_JOURNAL) {
                 if (r != LOCK_OK)
                         return;
-                if (a->journal.phase != t->journal.phase) { /* effect and proof now speak of something else */
+                if (a->journal.phase != t->journal.phase) { /* effect and proof now refer to the new phase */
                         t->phase_us = t->steady_us = 0;
                         t->need_us = now_us;
                 }

@@ -1,22 +1,23 @@
-/* The turn: when this master may stop something, and what comes next (rules 4 to 7, and 10 to 12 of
- * agent/maintenance/lock_rules.h). A value: no clock, socket, file, log or heap.
+/* The maintenance lock's state machine: it decides when this master may stop something, and what to do
+ * next (rules 4 to 7 and 10 to 12 of agent/maintenance/lock_rules.h). It is a pure value and uses no
+ * clock, socket, file, log or heap.
  *
- * The caller goes round: it looks, asks lock_next() for the one action that comes next, does it, says with
- * lock_answer() how it went, and looks again. Everything that must outlive the process is in the journal.
- * Whoever is killed starts with lock_init() and the journal on disk.
+ * The caller runs a loop: it probes, gets the next action from lock_next(), performs it, reports the
+ * result with lock_answer(), and probes again. Everything that must outlive the process is in the journal.
+ * After a kill, the next process calls lock_init() with the journal from disk.
  *
  *      lock_init(&t, &journal);
  *      for (;;) {
- *              look(&facts);
+ *              probe(&facts);
  *              lock_next(&t, &facts, &action);
  *              lock_answer(&t, &action, perform(&action), now());
  *      }
  *
- * What the caller owes:
- * - one process at a time, by a lock beside the journal
- * - a look within 15 seconds: all masters are asked at once, each with a short timeout
- * - a pause of some seconds after what did not go
- * - the journal for ever, also when nothing is due: it knows the record's number */
+ * The caller must:
+ * - run only one process at a time, enforced by a file lock for the journal
+ * - complete a probe within 15 seconds, by querying all masters in parallel with short timeouts
+ * - pause for a few seconds after an action fails
+ * - keep the journal permanently, even when nothing is due, because it stores the record's number */
 #ifndef AGENT_MAINTENANCE_LOCK_H
 #define AGENT_MAINTENANCE_LOCK_H
 
@@ -24,161 +25,161 @@
 
 enum { LOCK_MASTERS = 16 };
 
-/* One of the masters that are listed in etcd, as asked just now. Who does not answer has every bool false but
- * `self` and `voter`. */
+/* A master in etcd's member list, as just probed. For a master that does not respond, every bool except
+ * `self` and `voter` is false. */
 struct lock_master {
         char name[NODE_NAME_SIZE];
         bool self;
-        bool witness; /* it has no API server, and never the address */
-        bool voter;   /* votes in etcd, by the list as committed; none does beside an external etcd */
-        bool in_sync; /* its member answers, has a leader, and is not behind */
-        bool room;    /* and its file is well below its quota */
-        bool answers; /* its API server is ready, asked at its own address */
-        bool heard;   /* its agent speaks */
-        bool busy;    /* and says that a step is under way there: lock_busy() of its journal */
+        bool witness; /* has no API server and never holds the VIP */
+        bool voter;   /* is a voter in the committed member list; always false with an external etcd */
+        bool in_sync; /* its member responds, has a leader, and is not lagging */
+        bool room;    /* its database file is well below the quota */
+        bool answers; /* its API server is ready at the node IP */
+        bool heard;   /* its agent is reachable */
+        bool busy;    /* its agent reports a step in progress: lock_busy() of its journal */
 };
 
 enum lock_read {
-        LOCK_RECORD_UNREAD, /* no quorum, or no answer */
-        LOCK_RECORD_READ,   /* linearizable; a key that does not exist is a record of zeros at revision 0 */
-        LOCK_RECORD_NEWER,  /* -EPROTO: of a later release */
+        LOCK_RECORD_UNREAD, /* no quorum, or no response */
+        LOCK_RECORD_READ,   /* linearizable; a missing key is a zeroed record at revision 0 */
+        LOCK_RECORD_NEWER,  /* -EPROTO: written by a newer release */
 };
-/* What became of the step in the journal. While it is taken back (TAKING_BACK, HELD) both speak of the old.
- */
+/* The effect of the step in the journal. In LOCK_ROLLING_BACK and LOCK_HALTED, this and enum lock_check
+ * describe the rollback. */
 enum lock_effect {
-        LOCK_NOT_DONE, /* certainly not yet, so it may be done (again). Of a command: it was never started */
-        LOCK_RUNNING,  /* the command runs, `maintenance end` was not said, or the machine is going down */
-        LOCK_DONE,     /* also where nobody knows, and under another boot id */
-        LOCK_FAILED,   /* could not be done, and stopped nothing. Told until the journal's phase changes */
+        LOCK_NOT_DONE, /* certainly not done, so it may be run (again); a command was never started */
+        LOCK_RUNNING,  /* the command runs, `maintenance end` is pending, or a shutdown has begun */
+        LOCK_DONE,     /* also if the effect is unknown, and under a different boot ID */
+        LOCK_FAILED,   /* could not be done and stopped nothing; reported until the journal's phase changes */
 };
 enum lock_check {
-        LOCK_CHECK_PENDING, /* not yet, or nobody can tell (rule 3: unknown) */
+        LOCK_CHECK_PENDING, /* not passed yet, or undeterminable (rule 3: unknown) */
         LOCK_CHECK_PASSED,
-        LOCK_CHECK_FAILED, /* it ends, or answers wrongly */
+        LOCK_CHECK_FAILED, /* the process exits or responds incorrectly */
 };
 
 struct lock_facts {
         uint64_t now_us;    /* CLOCK_BOOTTIME */
-        uint64_t looked_us; /* the same clock, when the look began that told what follows */
-        int64_t wall_s;     /* for people */
-        uint64_t random;    /* fresh with each call, not 0 */
+        uint64_t looked_us; /* the same clock, at the start of the probe that gathered these facts */
+        int64_t wall_s;     /* for display only */
+        uint64_t random;    /* new for each call, never 0 */
         char node[NODE_NAME_SIZE], boot[LOCK_BOOT];
 
-        struct lock_master masters[LOCK_MASTERS]; /* all that are listed, this one included */
+        struct lock_master masters[LOCK_MASTERS]; /* all listed masters, including this one */
         size_t n_masters;
-        bool lease; /* the address needs a majority of their agents */
+        bool lease; /* the VIP needs a majority of their agents */
 
         enum lock_read read;
         struct lock_record record;
-        uint64_t revision; /* of the key's last change, for compare-and-set */
+        uint64_t revision; /* of the key's last modification, for compare-and-set */
 
-        struct lock_due due; /* planned anew with each look */
-        bool paused;         /* a person paused upkeep: only commands begin */
-        bool well;           /* all that a master has runs here, under this boot id */
-        bool standby;        /* on standby; true also where there is no virtual address */
-        bool address;        /* this master still has the address */
+        struct lock_due due; /* planned again with each probe */
+        bool paused;         /* automatic maintenance is paused: only commands begin */
+        bool well;           /* all components of this master are healthy, under this boot ID */
+        bool standby;        /* in standby; also true if there is no VIP */
+        bool address;        /* this master still holds the VIP */
 
-        bool full;    /* the alarm NOSPACE, of an etcd that is ours */
-        bool no_disk; /* a copy of this member's data would not fit on its disk */
-        bool sending; /* this member is sending a snapshot: a defragmentation would block it until the end */
-        bool ineffective; /* it was defragmented under the alarm, and another try is not worth it yet */
-        bool force;       /* a person says that the silent members are down */
+        bool full;        /* the NOSPACE alarm is active in an etcd that triarch manages */
+        bool no_disk;     /* a copy of this member's data would not fit on its disk */
+        bool sending;     /* this member is sending a snapshot, which a defragmentation would block */
+        bool ineffective; /* it was defragmented during the alarm, and a retry is not useful yet */
+        bool force;       /* the operator declares that the unresponsive members are down */
 
         enum lock_effect effect;
         enum lock_check proof;
-        uint64_t settle_us; /* how long proof must hold, where a person has said so; 0: as rule 3 has it */
-        bool foreign;       /* rule 9: somebody else changed the step's files since, or took them away */
-        bool ended; /* since this step began a person has looked, and says that it is over: `maintenance end`
-                     */
+        uint64_t settle_us; /* the operator's duration for the verification; 0: the default of rule 3 */
+        bool foreign;       /* drift (rule 9): the step's files were changed or deleted externally */
+        bool ended;         /* the operator has run `maintenance end` since this step began */
 };
 
 enum lock_do {
-        LOCK_WAIT,          /* until `until_us`, or until something is heard; `why` says for what */
-        LOCK_PROBE,         /* look again now */
-        LOCK_WRITE_JOURNAL, /* put `journal` on disk, synced */
-        LOCK_PUT,           /* write `record` if the key's last change is still `revision` */
-        LOCK_STANDBY_ON,    /* and tell when it is so, and when the address has gone */
+        LOCK_WAIT,          /* until `until_us` or an event; `why` gives the reason */
+        LOCK_PROBE,         /* probe again now */
+        LOCK_WRITE_JOURNAL, /* write `journal` to disk and sync it */
+        LOCK_PUT,           /* write `record` if the key is still at `revision` */
+        LOCK_STANDBY_ON,    /* the facts then report the standby, and when the VIP has moved */
         LOCK_STANDBY_OFF,
-        LOCK_ACT,          /* do the step of the journal */
-        LOCK_ROLL_BACK,    /* put the old files back and start what runs by them */
+        LOCK_ACT,          /* perform the step in the journal */
+        LOCK_ROLL_BACK,    /* restore the old files and start the programs that use them */
         LOCK_FREE_SPACE,   /* compact, and defragment this member */
-        LOCK_DISARM_ALARM, /* NOSPACE, and no other */
+        LOCK_DISARM_ALARM, /* only NOSPACE */
 };
 enum lock_why {
         LOCK_WHY_NOTHING,      /* nothing is due */
-        LOCK_WHY_UNRECOGNIZED, /* * a later release wrote the journal or the record */
+        LOCK_WHY_UNRECOGNIZED, /* * a newer release wrote the journal or the record */
         LOCK_WHY_ETCD,         /* * the record cannot be read: etcd has no quorum */
-        LOCK_WHY_TURN,         /* `whom` has the turn */
-        LOCK_WHY_DEAD,         /* * `whom` has it for a step that stops etcd or the machine, and is silent */
-        LOCK_WHY_HALTED,       /* * `whom` stands by after a failure until a person has looked (rule 7) */
-        LOCK_WHY_LOST, /* * etcd was set back, and `whom` is not heard: it may be in the middle of a step */
-        LOCK_WHY_SET_BACK,    /* etcd was set back, and others may still tell what it has lost */
-        LOCK_WHY_BUSY,        /* `whom` says that it is in the middle of a step */
-        LOCK_WHY_APISERVER,   /* * no other API server answers */
-        LOCK_WHY_VOTERS,      /* * without this one etcd would have no majority: `whom` is not in step */
-        LOCK_WHY_AGENTS,      /* * nor would the address: the agent of `whom` is not heard */
-        LOCK_WHY_COMMAND,     /* * only a command may do this here (rule 5) */
-        LOCK_WHY_PAUSED,      /* * */
-        LOCK_WHY_FAILED,      /* * `whom` refuted this change */
-        LOCK_WHY_DISK,        /* * no room for a defragmentation */
-        LOCK_WHY_SNAPSHOT,    /* a defragmentation waits for the end of a snapshot */
-        LOCK_WHY_FULL,        /* etcd is full, and `whom` makes room next */
-        LOCK_WHY_FULL_SILENT, /* * etcd is full, and the member of `whom` is not in step */
+        LOCK_WHY_TURN,         /* `whom` holds the lock */
+        LOCK_WHY_DEAD,   /* * `whom` holds it for a step that stops etcd or the machine, and is silent */
+        LOCK_WHY_HALTED, /* * `whom` is halted after a failure and waits for the operator (rule 7) */
+        LOCK_WHY_LOST,   /* * etcd was reverted, and `whom` is unreachable and may have a step in progress */
+        LOCK_WHY_SET_BACK,    /* etcd was reverted, and other masters may still republish what it lost */
+        LOCK_WHY_BUSY,        /* `whom` reports a step in progress */
+        LOCK_WHY_APISERVER,   /* * no other API server responds */
+        LOCK_WHY_VOTERS,      /* * etcd would lose quorum without this master: `whom` is not in sync */
+        LOCK_WHY_AGENTS,      /* * the VIP would lose its majority: the agent of `whom` is unreachable */
+        LOCK_WHY_COMMAND,     /* * only a command may start this step here (rule 5) */
+        LOCK_WHY_PAUSED,      /* * automatic maintenance is paused */
+        LOCK_WHY_FAILED,      /* * this change failed on `whom` */
+        LOCK_WHY_DISK,        /* * not enough disk space for a defragmentation */
+        LOCK_WHY_SNAPSHOT,    /* a defragmentation waits for a snapshot to finish */
+        LOCK_WHY_FULL,        /* etcd is full, and `whom` frees space next */
+        LOCK_WHY_FULL_SILENT, /* * etcd is full, and the member on `whom` is not in sync */
         LOCK_WHY_FULL_DATA,   /* * etcd is full of live data */
-        LOCK_WHY_STANDBY,     /* for the address to go */
-        LOCK_WHY_RUNNING,     /* * the command runs, or `maintenance end` was not said yet */
-        LOCK_WHY_REBOOT,      /* * the machine has not booted anew */
-        LOCK_WHY_VERIFYING,   /* for proof that all is well */
-        LOCK_WHY_UNVERIFIED,  /* * proof is long overdue, and the step cannot be taken back */
-        LOCK_WHY_DRIFT,       /* * somebody else changed the step's files */
-        LOCK_WHY_LATER,       /* came to nothing, and is tried again */
-        LOCK_WHYS,            /* * waits for a person's act: lock_why_needs_operator() */
+        LOCK_WHY_STANDBY,     /* waiting for the VIP to move */
+        LOCK_WHY_RUNNING,     /* * the command is running, or `maintenance end` is pending */
+        LOCK_WHY_REBOOT,      /* * the machine has not rebooted */
+        LOCK_WHY_VERIFYING,   /* waiting for the verification to pass */
+        LOCK_WHY_UNVERIFIED,  /* * verification is long overdue, and the step cannot be rolled back */
+        LOCK_WHY_DRIFT,       /* * the step's files were changed externally */
+        LOCK_WHY_LATER,       /* the step was inconclusive and will be retried */
+        LOCK_WHYS,            /* * marks reasons that need the operator: lock_why_needs_operator() */
 };
 
 struct lock_action {
         enum lock_do what;
-        /* ACT, TAKE_BACK, MAKE_ROOM, END_ALARM: read the clock once more, last of all, and act only before
-         * this moment; later say LOCK_ERROR. WAIT: look again then at the latest. */
+        /* For LOCK_ACT, LOCK_ROLL_BACK, LOCK_FREE_SPACE and LOCK_DISARM_ALARM, a deadline: read the clock
+         * immediately before acting, and report LOCK_ERROR if the deadline has passed. For LOCK_WAIT, the
+         * latest time for the next probe. */
         uint64_t until_us;
-        struct lock_journal journal; /* KEEP */
-        struct lock_record record;   /* PUT */
-        uint64_t revision;           /* PUT */
-        enum lock_why why;           /* WAIT */
-        char whom[NODE_NAME_SIZE];   /* WAIT; "": nobody */
+        struct lock_journal journal; /* LOCK_WRITE_JOURNAL */
+        struct lock_record record;   /* LOCK_PUT */
+        uint64_t revision;           /* LOCK_PUT */
+        enum lock_why why;           /* LOCK_WAIT */
+        char whom[NODE_NAME_SIZE];   /* LOCK_WAIT; "" if no master is concerned */
 };
 enum lock_result {
-        LOCK_OK,       /* done; WAIT and LOOK always */
-        LOCK_ERROR,    /* certainly not done: disk full, another revision */
-        LOCK_IN_DOUBT, /* may have been done, or may still be: etcd did not answer */
+        LOCK_OK,       /* done; always the result of LOCK_WAIT and LOCK_PROBE */
+        LOCK_ERROR,    /* certainly not done: the disk is full, or the revision changed */
+        LOCK_IN_DOUBT, /* may have been done, or may still happen: etcd did not respond */
 };
 
 struct lock_state {
-        struct lock_journal journal;  /* as it is on disk */
-        uint64_t phase_us;            /* since when this process sees this phase; 0: not looked yet */
-        uint64_t confirmed_us;        /* before the last write of the record that certainly went; 0: none */
-        uint64_t need_us;             /* a look must have begun after this moment */
-        uint64_t issued_us;           /* when the last action was asked for */
-        uint64_t steady_us, proof_us; /* since when each look found proof, 0: the last did not; that look */
-        uint64_t tried_us;            /* last time that the old files were put back */
-        uint64_t seen;                /* as the journal's, where the disk was full */
-        uint64_t watch_revision, watch_us; /* the record of another as it was first seen, and when */
-        uint64_t tight_us, tight_look_us;  /* since when each look found this member full; the last look */
-        uint64_t rescue_us;                /* since when it tries to stand by for that */
+        struct lock_journal journal;       /* as stored on disk */
+        uint64_t phase_us;                 /* when this process first saw this phase; 0: no probe yet */
+        uint64_t confirmed_us;             /* just before the last confirmed write of the record; 0: none */
+        uint64_t need_us;                  /* the next probe must start after this time */
+        uint64_t issued_us;                /* when the last action was issued */
+        uint64_t steady_us, proof_us;      /* start of the run of passing probes (0: none); the last probe */
+        uint64_t tried_us;                 /* when the old files were last restored */
+        uint64_t seen;                     /* like the journal's, but also kept if the disk is full */
+        uint64_t watch_revision, watch_us; /* the record's current revision, and when it was first seen */
+        uint64_t tight_us, tight_look_us;  /* since when this member has lacked room; the last probe */
+        uint64_t rescue_us;                /* since when it has tried to enter standby for rule 12 */
 };
 
 void lock_init(struct lock_state *t, const struct lock_journal *j);
-/* Overwrites *ret. Cannot fail. */
+/* Computes the next action and overwrites *ret. Cannot fail. */
 void lock_next(struct lock_state *t, const struct lock_facts *f, struct lock_action *ret);
-/* How the action went; now_us when it was over. */
+/* Reports the result of an action. now_us is the time at which the action finished. */
 void lock_answer(struct lock_state *t, const struct lock_action *a, enum lock_result r, uint64_t now_us);
 
 bool lock_why_needs_operator(enum lock_why why);
-/* The reason for people, naming whom, and what a person does about it: "the same change failed on master-2:
- * look at master-2, then begin it with --again". Cuts to fit. */
+/* Formats the reason for the operator, with the master's name and the remedy: "the same change failed on
+ * master-2. Fix the cause on master-2, then retry with --again". Truncates the text to fit. */
 void lock_why_text(const struct lock_action *a, char *out, size_t size);
 
-/* Rule 5 alone: LOCK_WHY_NOTHING, or what stands against this step now, with *whom (may be NULL) borrowed
- * from the facts. */
+/* Checks only rule 5. Returns LOCK_WHY_NOTHING, or the reason that blocks this step now. *whom is borrowed
+ * from the facts; `whom` may be NULL. */
 enum lock_why lock_budget(const struct lock_facts *f, const struct lock_due *due, const char **whom);
 
 #endif

@@ -1,4 +1,4 @@
-/* Rule 5: what must run elsewhere before something stops here. */
+/* Rule 5: the disruption budget, which says what must be running elsewhere before something stops here. */
 #include "agent/maintenance/lock_priv.h"
 
 static bool is_witness(const struct lock_facts *f) {
@@ -15,7 +15,7 @@ bool lock_serves_alone(const struct lock_facts *f) {
         return f->n_masters > 0;
 }
 
-static bool other_answers(const struct lock_facts *f, const char **whom) {
+static bool other_api_responds(const struct lock_facts *f, const char **whom) {
         for (size_t i = 0; i < f->n_masters; i++) {
                 const struct lock_master *m = &f->masters[i];
 
@@ -28,7 +28,8 @@ static bool other_answers(const struct lock_facts *f, const char **whom) {
         return false;
 }
 
-/* A step that stops this voter. *whom: another one that is missing. */
+/* Checks etcd's quorum for a step that stops this voter. *whom is set to another voter that is not in
+ * sync. */
 static enum lock_why voters(const struct lock_facts *f, const struct lock_due *due, const char **whom) {
         size_t all = 0, rest = 0;
         bool self = false;
@@ -51,7 +52,8 @@ static enum lock_why voters(const struct lock_facts *f, const struct lock_due *d
         return rest + 1 < all ? LOCK_WHY_VOTERS : LOCK_WHY_NOTHING;
 }
 
-/* A machine takes its vote for the address along, also where etcd is elsewhere. Of two none can be spared. */
+/* Checks the VIP's majority. A machine that stops also loses its VIP vote, even with an external etcd.
+ * With two machines neither can be spared, so the check is skipped. */
 static enum lock_why agents(const struct lock_facts *f, const char **whom) {
         size_t rest = 0;
 
@@ -73,14 +75,14 @@ enum lock_why lock_budget(const struct lock_facts *f, const struct lock_due *due
         *missing = "";
         if (stops < LOCK_STOPS_APISERVER)
                 return LOCK_WHY_NOTHING;
-        if (f->n_masters == 0) /* the list could not be read: that is not "alone" */
+        if (f->n_masters == 0) /* the member list could not be read, which does not mean a single master */
                 return LOCK_WHY_ETCD;
         if (lock_serves_alone(f)) {
                 bool allowed = due->by_command || (stops == LOCK_STOPS_APISERVER && due->last_week);
 
                 if (!allowed && LOCK_RULE(COMMAND))
                         return LOCK_WHY_COMMAND;
-        } else if (LOCK_RULE(APISERVER) && !is_witness(f) && !other_answers(f, missing))
+        } else if (LOCK_RULE(APISERVER) && !is_witness(f) && !other_api_responds(f, missing))
                 return LOCK_WHY_APISERVER;
         *missing = "";
         why = stops >= LOCK_STOPS_ETCD && LOCK_RULE(VOTERS) ? voters(f, due, missing) : LOCK_WHY_NOTHING;

@@ -1,4 +1,4 @@
-/* Rule 4: taking the turn, keeping it, and clearing it. */
+/* Rule 4: acquiring, keeping and releasing the lock. */
 #include "agent/maintenance/lock_priv.h"
 
 bool lock_mine(const struct lock_state *t, const struct lock_facts *f) {
@@ -13,7 +13,8 @@ static const struct lock_master *find(const struct lock_facts *f, const char *na
         return NULL;
 }
 
-/* The same revision for ten minutes, by the own clock: no clock of another decides anything. */
+/* Returns true if the record has kept its revision for ten minutes. Only the local clock is used, so that
+ * no other master's clock affects the decision. */
 static bool silent(const struct lock_state *t, const struct lock_facts *f) {
         return !LOCK_RULE(SILENCE) ||
                (t->watch_revision == f->revision && f->looked_us >= t->watch_us + LOCK_SILENT_US);
@@ -35,7 +36,7 @@ enum lock_why lock_free(const struct lock_state *t, const struct lock_facts *f, 
         *whom = r->node;
         if (!silent(t, f))
                 return r->held ? LOCK_WHY_HALTED : LOCK_WHY_TURN;
-        if (!holder) /* a person removed that master */
+        if (!holder) /* the operator removed that master */
                 return LOCK_WHY_NOTHING;
         if (r->held)
                 return LOCK_WHY_HALTED;
@@ -66,7 +67,7 @@ enum lock_why lock_lost(const struct lock_state *t, const struct lock_facts *f, 
         return f->looked_us < t->watch_us + LOCK_SILENT_US ? LOCK_WHY_SET_BACK : LOCK_WHY_NOTHING;
 }
 
-/* The record as it was read, with what is to be told. */
+/* Prepares a write of the record as it was read, with this master's failure added or cleared. */
 static void put(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         const struct lock_journal *j = &t->journal;
 
@@ -82,8 +83,9 @@ void lock_take(const struct lock_state *t, const struct lock_facts *f, struct lo
 
         put(t, f, a);
         if (!lock_mine(t, f)) {
-                /* Above all that this master has seen: after a look at all others etcd no longer counts as
-                 * set back. Who takes again what was lost in the middle of a step has not looked. */
+                /* Use a number above all that this master has seen: once it has probed all other masters,
+                 * etcd no longer counts as reverted. A master that reacquires a lost lock during a step
+                 * has not done that probe. */
                 if (t->journal.phase == LOCK_ASKING && t->seen > r->number)
                         r->number = t->seen;
                 r->number++;
@@ -109,7 +111,7 @@ bool lock_hold(const struct lock_state *t, const struct lock_facts *f, struct lo
         } else if (!LOCK_RULE(RETAKE) || lock_cleared(t, f) ||
                    (*f->record.node && !lock_same(f->record.node, f->node)))
                 return false;
-        /* else etcd was set back, and nobody has it */
+        /* Otherwise etcd was reverted, and no other master holds the lock. */
         lock_take(t, f, a, held);
         return true;
 }
@@ -135,7 +137,7 @@ bool lock_publish_failure(const struct lock_state *t, const struct lock_facts *f
 bool lock_release(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         if (!lock_mine(t, f))
                 return lock_publish_failure(t, f, a);
-        put(t, f, a); /* which tells what was refuted, too: nobody begins it in between */
+        put(t, f, a); /* also publishes a failure, so that no master begins the change in between */
         *a->record.node = '\0';
         a->record.held = false;
         return true;

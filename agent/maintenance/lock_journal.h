@@ -1,6 +1,7 @@
-/* The journal of a step, on this machine's disk: how far the step is. Each transition is written, as a whole
- * and synced, before it is acted on, so a program that was killed goes on from here, and a new release ends
- * what an old one began (rule 11). One process at a time goes by it: the caller has a lock. Pure. */
+/* The journal on this machine's disk, which records the progress of a step. Each transition is written
+ * atomically and synced before it is acted on. A process that was killed therefore resumes from the
+ * journal, and a new release finishes what an older one began (rule 11). Only one process uses it at a
+ * time: the caller holds a file lock. Pure. */
 #ifndef AGENT_MAINTENANCE_LOCK_JOURNAL_H
 #define AGENT_MAINTENANCE_LOCK_JOURNAL_H
 
@@ -9,26 +10,26 @@
 #define LOCK_JOURNAL "/var/lib/triarch/upkeep/turn.json"
 enum { LOCK_JOURNAL_MAX = 4 * 1024 };
 
-/* Steps, each with a word that stays. A later release adds more at the end. */
+/* The steps. Their names in the journal never change, and newer releases append new steps. */
 enum lock_step {
         LOCK_STEP_NONE,
-        LOCK_STEP_FILES,              /* "files": stops nothing, needs no turn */
+        LOCK_STEP_FILES,              /* "files": stops nothing and needs no lock */
         LOCK_STEP_CONTROLLER_MANAGER, /* "controller-manager": restart it */
         LOCK_STEP_SCHEDULER,          /* "scheduler" */
         LOCK_STEP_APISERVER,          /* "apiserver" */
         LOCK_STEP_ETCD,               /* "etcd" */
         LOCK_STEP_COMMAND,            /* "command": `maintenance run`; may stop the machine */
         LOCK_STEP_MAINTENANCE,        /* "maintenance": from `maintenance begin` to `maintenance end` */
-        LOCK_STEP_DEFRAGMENT,         /* "defragment": blocks this member of etcd */
-        /* Of a new generation (agent/rollout): each can be taken back. */
+        LOCK_STEP_DEFRAGMENT,         /* "defragment": blocks this etcd member */
+        /* The steps of a new generation (agent/rollout). Each can be rolled back. */
         LOCK_STEP_NEW_HOST,               /* "new-host": chronyd or the container runtime restarts */
         LOCK_STEP_NEW_CREDENTIALS,        /* "new-credentials": names in certificates, kubeconfigs */
-        LOCK_STEP_NEW_ETCD,               /* "new-etcd": another manifest */
+        LOCK_STEP_NEW_ETCD,               /* "new-etcd": a new manifest */
         LOCK_STEP_NEW_APISERVER,          /* "new-apiserver" */
         LOCK_STEP_NEW_CONTROLLER_MANAGER, /* "new-controller-manager" */
         LOCK_STEP_NEW_SCHEDULER,          /* "new-scheduler" */
-        LOCK_STEP_NEW_KUBELET,            /* "new-kubelet": that of another minor may restart all pods */
-        LOCK_STEP_NEW_AGENT,              /* "new-agent": this master has no vote meanwhile */
+        LOCK_STEP_NEW_KUBELET,            /* "new-kubelet": a new minor version may restart all pods */
+        LOCK_STEP_NEW_AGENT,              /* "new-agent": this master has no VIP vote meanwhile */
         LOCK_STEPS,
 };
 static inline bool lock_step_is_new(enum lock_step s) {
@@ -37,31 +38,31 @@ static inline bool lock_step_is_new(enum lock_step s) {
 const char *lock_step_word(enum lock_step s);
 enum lock_stops lock_step_stops(enum lock_step s);
 
-/* The one step that is next on this machine. */
+/* The next step on this machine. */
 struct lock_due {
-        enum lock_step step;      /* NONE: nothing is due */
-        char change[LOCK_CHANGE]; /* what it belongs to, the same on all masters: "loopback 2027", "command
-                                     dnf upgrade". Refuted on one, it begins on no other */
-        bool can_roll_back;       /* the old files are kept, and are still good */
-        bool by_command;          /* a person asks for it here and now */
-        bool again;               /* and knows that it was refuted (--again) */
-        bool reboots;             /* proven only under another boot id */
-        bool last_week;           /* something ends within a week (rule 5, one master alone) */
+        enum lock_step step;      /* LOCK_STEP_NONE: nothing is due */
+        char change[LOCK_CHANGE]; /* the change's name, the same on all masters: "loopback 2027", "command dnf
+                                     upgrade". If it fails on one master, it begins on no other */
+        bool can_roll_back;       /* the old files are kept and still valid */
+        bool by_command;          /* the operator requests it here and now */
+        bool again;               /* the operator retries it after a failure (--again) */
+        bool reboots;             /* verified only under a different boot ID */
+        bool last_week;           /* something expires within a week (rule 5, single master) */
 };
 
-/* Words as in the file. Between BEGUN and HELD something of this machine may be stopped or unproven: the
- * other masters are told so (lock_busy()). */
+/* The phases, with their names in the file. From LOCK_BEGUN to LOCK_HALTED, a component of this machine
+ * may be stopped or unverified, and the other masters are told so (lock_busy()). */
 enum lock_phase {
         LOCK_IDLE,         /* "idle" */
-        LOCK_ASKING,       /* "asking": the turn may be ours, or become it */
-        LOCK_READY,        /* "ready": it is; looking again, going on standby */
-        LOCK_BEGUN,        /* "begun": the step may have been done */
-        LOCK_VERIFYING,    /* "proving": it was */
+        LOCK_ASKING,       /* "asking": acquiring the lock, which may already be ours */
+        LOCK_READY,        /* "ready": the lock is held; probing again and entering standby */
+        LOCK_BEGUN,        /* "begun": the step may have been performed */
+        LOCK_VERIFYING,    /* "proving": the step was performed */
         LOCK_ROLLING_BACK, /* "taking-back" */
-        LOCK_HALTED,       /* "held": that failed; only the old files are tried, until a person has looked */
-        LOCK_ENDING,       /* "ending": standby off, then the turn is cleared */
-        LOCK_LATER,        /* "later": came to nothing; tried again after a while */
-        LOCK_UNRECOGNIZED, /* not understood: left alone, and named */
+        LOCK_HALTED, /* "held": the rollback failed; retries only the old files until the operator acts */
+        LOCK_ENDING, /* "ending": leaving standby, then releasing the lock */
+        LOCK_LATER,  /* "later": the step did not succeed, and is retried after a delay */
+        LOCK_UNRECOGNIZED, /* the journal is not understood; it is reported and left untouched */
 };
 const char *lock_phase_word(enum lock_phase p);
 
@@ -70,23 +71,24 @@ enum lock_outcome { LOCK_OPEN, LOCK_VERIFIED, LOCK_FAILED_HERE, LOCK_UNKNOWN };
 struct lock_journal {
         enum lock_phase phase;
         struct lock_due due;
-        uint64_t id;          /* of the turn, as in the record */
-        char boot[LOCK_BOOT]; /* when the step was begun */
+        uint64_t id;          /* the lock's ID, as in the record */
+        char boot[LOCK_BOOT]; /* the boot ID when the step began */
         enum lock_outcome outcome;
-        unsigned tries; /* that came to nothing, of this change */
-        bool standby;   /* this step put the master on standby, and ends it */
-        bool rescue;    /* rule 12, in whichever phase: this member may be blocked */
-        uint64_t seen; /* highest number of the record that this machine knows: a lower one says that etcd was
-                          set back */
-        char strange[LOCK_WORD]; /* the word that was not understood */
+        unsigned tries; /* inconclusive attempts at this change */
+        bool standby;   /* this step put the master in standby, and must end it */
+        bool rescue;    /* rule 12, in any phase: this member may be blocked */
+        uint64_t seen;  /* highest record number seen here; a lower one shows that etcd was reverted */
+        char strange[LOCK_WORD]; /* the word that was not recognized */
 };
 
-/* A text that is not understood, or is of a later release, gives LOCK_UNRECOGNIZED: cannot fail. No file: a
- * journal of zeros. */
+/* Parses a journal. Cannot fail: invalid text, or a journal from a newer release, gives LOCK_UNRECOGNIZED.
+ * A missing file corresponds to a zeroed journal. */
 void lock_journal_parse(const char *text, size_t size, struct lock_journal *ret);
-/* Into out, NUL-terminated. Its length, or -ENOMEM. LOCK_JOURNAL_MAX is enough for each journal. */
+/* Writes the journal to `out`, NUL-terminated. Returns its length, or -ENOMEM. LOCK_JOURNAL_MAX is enough
+ * for any journal. */
 int lock_journal_render(const struct lock_journal *j, char *out, size_t size);
-/* What the other masters are told: something is stopped or unproven here. */
+/* Returns true if something on this machine is stopped or unverified. The other masters are told this
+ * value. */
 bool lock_busy(const struct lock_journal *j);
 
 #endif

@@ -1,71 +1,78 @@
-/* Why the turn waits, for people. */
+/* The messages that tell the operator why a step is waiting. */
 #include "agent/maintenance/lock_priv.h"
 
-/* With %s for whom. `act`: what a person does about it; NULL: it goes by by itself. */
+/* %s stands for the master's name. `act` is the remedy, or NULL if the wait ends without the operator. */
 static const struct {
         const char *text, *act;
 } whys[LOCK_WHYS] = {
         [LOCK_WHY_NOTHING] = { "nothing is due", NULL },
-        [LOCK_WHY_UNRECOGNIZED] = { "a later release of triarch wrote \"%s\", which this one does not know",
-                                    "update triarch on this master" },
-        [LOCK_WHY_ETCD] = { "etcd does not answer, or has no quorum",
-                            "if it stays so, repair the member that triarch status shows" },
-        [LOCK_WHY_TURN] = { "%s has the turn", NULL },
-        [LOCK_WHY_DEAD] = { "%s has the turn for a step that may stop the machine, and is not heard",
-                            "start %s, or take its turn away: triarch maintenance end --node %s" },
-        [LOCK_WHY_HALTED] = { "%s has failed in a step and stands by",
-                              "look at %s, then say there: triarch maintenance end" },
-        [LOCK_WHY_LOST] = { "etcd was set back, and %s is not heard: it may be in the middle of a step",
-                            "start %s, or remove it from the cluster" },
-        [LOCK_WHY_SET_BACK] = { "etcd was set back: for ten minutes each master tells again what it knows",
+        [LOCK_WHY_UNRECOGNIZED] = { "the maintenance state (%s) was written by a newer triarch release and "
+                                    "is not recognized",
+                                    "Update triarch on this master" },
+        [LOCK_WHY_ETCD] = { "etcd is not responding or has no quorum",
+                            "If this persists, repair the member that `triarch status` reports" },
+        [LOCK_WHY_TURN] = { "%s holds the maintenance lock", NULL },
+        [LOCK_WHY_DEAD] = { "%s is unreachable and holds the maintenance lock for a step that may stop the "
+                            "machine",
+                            "Start %s, or release its lock with `triarch maintenance end --node %s`" },
+        [LOCK_WHY_HALTED] = { "%s is halted because a step failed",
+                              "Fix the cause on %s, then run `triarch maintenance end` there" },
+        [LOCK_WHY_LOST] = { "etcd was reverted to an older state, and %s is unreachable and may have a step "
+                            "in progress",
+                            "Start %s, or remove it from the cluster" },
+        [LOCK_WHY_SET_BACK] = { "etcd was reverted to an older state; waiting ten minutes for the masters to "
+                                "publish their state again",
                                 NULL },
-        [LOCK_WHY_BUSY] = { "%s is in the middle of a step", NULL },
-        [LOCK_WHY_APISERVER] = { "no other API server answers, not that of %s either",
-                                 "repair the API server of %s" },
-        [LOCK_WHY_VOTERS] = { "without this master etcd would have no majority: the member of %s is not in "
-                              "step",
-                              "repair the member of %s" },
-        [LOCK_WHY_AGENTS] = { "without this master the virtual address would have no majority: %s is not "
-                              "heard",
-                              "start %s, or its triarch-agent" },
-        [LOCK_WHY_COMMAND] = { "this ends the service for a moment, so nobody begins it unasked",
-                               "reboot the machine when it suits; an API server is restarted unasked in its "
-                               "last week" },
-        [LOCK_WHY_PAUSED] = { "upkeep is paused", "triarch upkeep resume" },
-        [LOCK_WHY_FAILED] = { "the same change failed on %s", "look at %s, then begin it with --again" },
-        [LOCK_WHY_DISK] = { "etcd's disk has no room for the copy that a defragmentation makes",
-                            "free some space there" },
-        [LOCK_WHY_SNAPSHOT] = { "this etcd member is sending a snapshot, and the defragmentation waits for "
-                                "its end",
+        [LOCK_WHY_BUSY] = { "%s has a maintenance step in progress", NULL },
+        [LOCK_WHY_APISERVER] = { "no other API server is responding, including the one on %s",
+                                 "Repair the API server on %s" },
+        [LOCK_WHY_VOTERS] = { "etcd would lose quorum without this master, because the member on %s is not "
+                              "in sync",
+                              "Repair the etcd member on %s" },
+        [LOCK_WHY_AGENTS] = { "the VIP would lose its majority without this master, because %s is "
+                              "unreachable",
+                              "Start %s, or triarch-agent on it" },
+        [LOCK_WHY_COMMAND] = { "this step briefly interrupts the control plane, so it does not start "
+                               "automatically",
+                               "Reboot the machine at a convenient time. An API server is restarted "
+                               "automatically in the last week before its certificate expires" },
+        [LOCK_WHY_PAUSED] = { "automatic maintenance is paused", "Run `triarch upkeep resume` to resume it" },
+        [LOCK_WHY_FAILED] = { "the same change failed on %s",
+                              "Fix the cause on %s, then retry with --again" },
+        [LOCK_WHY_DISK] = { "etcd's disk has too little free space for the copy that a defragmentation "
+                            "creates",
+                            "Free some space on that disk" },
+        [LOCK_WHY_SNAPSHOT] = { "the defragmentation is waiting for this etcd member to finish sending a "
+                                "snapshot",
                                 NULL },
-        [LOCK_WHY_FULL] = { "etcd is full, and %s makes room next; if that lasts, triarch status there tells "
-                            "why",
+        [LOCK_WHY_FULL] = { "etcd is full, and %s is next to free space; if this persists, `triarch status` "
+                            "on that master shows why",
                             NULL },
-        [LOCK_WHY_FULL_SILENT] = { "etcd is full, and the member of %s does not answer",
-                                   "start it, or if it is lost say on each other master: triarch upkeep "
-                                   "defragment --force" },
-        [LOCK_WHY_FULL_DATA] = { "live data fills etcd's quota, so defragmenting has not helped",
-                                 "raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml, one "
-                                 "master after the other, or delete keys with etcdctl; the alarm then ends "
-                                 "by itself" },
-        [LOCK_WHY_STANDBY] = { "the virtual address is still here", NULL },
-        [LOCK_WHY_RUNNING] = { "maintenance is under way here",
-                               "it ends with its command, or by triarch maintenance end" },
-        [LOCK_WHY_REBOOT] = { "the machine has not booted anew",
-                              "reboot it, or say that it need not be: triarch maintenance end" },
-        [LOCK_WHY_VERIFYING] = { "it is not proven yet that all is well here", NULL },
-        [LOCK_WHY_UNVERIFIED] = { "it could not be proven that all is well here",
-                                  "look at triarch status, and begin it with --again" },
-        [LOCK_WHY_DRIFT] = { "somebody else changed files of this step meanwhile",
-                             "put them in order, then say: triarch maintenance end" },
-        [LOCK_WHY_LATER] = { "this came to nothing, and is tried again within an hour", NULL },
+        [LOCK_WHY_FULL_SILENT] = { "etcd is full, and the member on %s is not responding",
+                                   "Start that member. If it is lost, run `triarch upkeep defragment "
+                                   "--force` on each other master" },
+        [LOCK_WHY_FULL_DATA] = { "live data fills etcd's quota, so defragmentation did not help",
+                                 "Raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml, one "
+                                 "master at a time, or delete keys with etcdctl. The alarm is then disarmed "
+                                 "automatically" },
+        [LOCK_WHY_STANDBY] = { "this master still holds the VIP", NULL },
+        [LOCK_WHY_RUNNING] = { "maintenance is in progress on this master",
+                               "It ends when its command exits, or when you run `triarch maintenance end`" },
+        [LOCK_WHY_REBOOT] = { "the machine has not rebooted yet",
+                              "Reboot it, or run `triarch maintenance end` to skip the reboot" },
+        [LOCK_WHY_VERIFYING] = { "this master is not yet verified as healthy", NULL },
+        [LOCK_WHY_UNVERIFIED] = { "failed to verify that this master is healthy",
+                                  "Check `triarch status`, then retry with --again" },
+        [LOCK_WHY_DRIFT] = { "files of this step were changed externally while it was in progress",
+                             "Fix the files, then run `triarch maintenance end`" },
+        [LOCK_WHY_LATER] = { "the step did not complete and will be retried within an hour", NULL },
 };
 
 bool lock_why_needs_operator(enum lock_why why) {
         return whys[why].act;
 }
 
-/* Each %s becomes whom; cuts to fit. */
+/* Replaces each %s with `whom`, and truncates the text to fit. */
 static size_t fill(char *out, size_t size, const char *text, const char *whom) {
         size_t n = 0;
 
@@ -87,11 +94,11 @@ static size_t fill(char *out, size_t size, const char *text, const char *whom) {
 }
 
 void lock_why_text(const struct lock_action *a, char *out, size_t size) {
-        const char *whom = *a->whom ? a->whom : "the others";
+        const char *whom = *a->whom ? a->whom : "unknown";
         size_t n = fill(out, size, whys[a->why].text, whom);
 
         if (whys[a->why].act && n + 2 < size) {
-                memcpy(out + n, ": ", 3);
+                memcpy(out + n, ". ", 3);
                 fill(out + n + 2, size - n - 2, whys[a->why].act, whom);
         }
 }

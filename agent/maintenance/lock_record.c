@@ -22,7 +22,7 @@ bool lock_record_drop(struct lock_record *r, const char *node) {
         size_t before = r->n_failures;
         bool had = *node && lock_same(r->node, node);
 
-        if (had) { /* the number stays: a higher one could hide that etcd was set back */
+        if (had) { /* keep the number: a higher one could hide that etcd was reverted */
                 *r->node = '\0';
                 r->held = false;
         }

@@ -1,8 +1,8 @@
-/* Rule 12: etcd is full, and no turn can be written. */
+/* Rule 12: freeing space while etcd is full and the lock cannot be written. */
 #include "agent/maintenance/lock_priv.h"
 
-#define SETTLE_US  (LOCK_FRESH_US + LOCK_S(3)) /* and the way of a request to its member */
-#define STANDBY_US LOCK_S(20)                  /* until it goes on with the address */
+#define SETTLE_US  (LOCK_FRESH_US + LOCK_S(3)) /* plus the time a request needs to reach its member */
+#define STANDBY_US LOCK_S(20)                  /* then it continues even while holding the VIP */
 #define AGAIN_US   LOCK_S(4)
 
 static void wait_for(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
@@ -24,15 +24,15 @@ static const struct lock_master *first_without_room(const struct lock_facts *f) 
         return first;
 }
 
-/* A voter that is down, or is being defragmented: from here both look the same. */
-static const struct lock_master *silent(const struct lock_facts *f) {
+/* Finds a voter that is down or is being defragmented. The two cases look the same from here. */
+static const struct lock_master *unresponsive_voter(const struct lock_facts *f) {
         for (const struct lock_master *m = f->masters; m < f->masters + f->n_masters; m++)
                 if (m->voter && !m->in_sync && (m->self || m->busy || !f->force) && LOCK_RULE(ALL))
                         return m;
         return NULL;
 }
 
-static void note_tight(struct lock_state *t, const struct lock_facts *f) {
+static void track_lack_of_room(struct lock_state *t, const struct lock_facts *f) {
         bool tight = false;
 
         for (size_t i = 0; i < f->n_masters; i++)
@@ -44,14 +44,15 @@ static void note_tight(struct lock_state *t, const struct lock_facts *f) {
         t->tight_look_us = f->looked_us;
 }
 
-/* What stands against making room here now, or against ending the alarm where all have some. */
-static enum lock_why against(const struct lock_state *t, const struct lock_facts *f, const char **whom) {
-        const struct lock_master *away = silent(f), *first = first_without_room(f);
+/* Returns what blocks freeing space here now or, if all members have room, disarming the alarm. */
+static enum lock_why blocking_reason(const struct lock_state *t, const struct lock_facts *f,
+                                     const char **whom) {
+        const struct lock_master *missing = unresponsive_voter(f), *first = first_without_room(f);
         bool asked = f->due.step == LOCK_STEP_DEFRAGMENT && f->due.by_command;
 
-        *whom = away ? away->name : first ? first->name : "";
-        if (away)
-                return away->busy ? LOCK_WHY_BUSY : LOCK_WHY_FULL_SILENT;
+        *whom = missing ? missing->name : first ? first->name : "";
+        if (missing)
+                return missing->busy ? LOCK_WHY_BUSY : LOCK_WHY_FULL_SILENT;
         if (!first)
                 return LOCK_WHY_NOTHING;
         if (!first->self)
@@ -67,26 +68,26 @@ static enum lock_why against(const struct lock_state *t, const struct lock_facts
         return f->looked_us < t->tight_us + SETTLE_US && LOCK_RULE(SETTLE) ? LOCK_WHY_FULL : LOCK_WHY_NOTHING;
 }
 
-static void make_room(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+static void free_space(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         const struct lock_journal *j = &t->journal;
-        bool aside;
+        bool use_standby;
 
         if (!j->rescue || t->rescue_us == 0)
                 t->rescue_us = f->now_us;
-        aside = !lock_serves_alone(f) && f->now_us < t->rescue_us + STANDBY_US;
-        if (!j->rescue || (aside && !f->standby && !j->standby)) {
+        use_standby = !lock_serves_alone(f) && f->now_us < t->rescue_us + STANDBY_US;
+        if (!j->rescue || (use_standby && !f->standby && !j->standby)) {
                 lock_write_journal(t, f, a, j->phase, j->outcome);
                 a->journal.rescue = true;
-                a->journal.standby |= aside && !f->standby;
-        } else if (aside && !f->standby)
+                a->journal.standby |= use_standby && !f->standby;
+        } else if (use_standby && !f->standby)
                 *a = (struct lock_action){ .what = LOCK_STANDBY_ON };
-        else if (aside && f->address)
+        else if (use_standby && f->address)
                 wait_for(f, a, LOCK_WHY_STANDBY, "");
         else
                 lock_act(f, a, LOCK_FREE_SPACE);
 }
 
-/* The standby stays where the step that the alarm has interrupted needs it. */
+/* Ends the rescue. The standby remains if the step that the alarm interrupted needs it. */
 static void end_rescue(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         const struct lock_journal *j = &t->journal;
         bool needed = j->phase >= LOCK_READY && j->phase <= LOCK_HALTED &&
@@ -106,19 +107,19 @@ bool lock_rescue(struct lock_state *t, const struct lock_facts *f, struct lock_a
         const char *whom;
         enum lock_why why;
 
-        note_tight(t, f);
+        track_lack_of_room(t, f);
         if (j->phase == LOCK_UNRECOGNIZED || (!f->full && !j->rescue) || !LOCK_RULE(RESCUE))
                 return false;
-        if (f->read ==
-            LOCK_RECORD_UNREAD) { /* this member may still be at it; but rule 7 holds for what is down */
+        /* This member may still be defragmenting, but rule 7 still applies to a component that is down. */
+        if (f->read == LOCK_RECORD_UNREAD) {
                 wait_for(f, a, LOCK_WHY_ETCD, "");
                 return j->rescue && (j->phase < LOCK_BEGUN || j->phase > LOCK_HALTED);
         }
-        t->phase_us = f->now_us; /* nothing can be proven meanwhile, so no patience is used up */
+        t->phase_us = f->now_us; /* nothing can be verified meanwhile, so restart the timeout */
         t->steady_us = 0;
-        why = against(t, f, &whom);
+        why = blocking_reason(t, f, &whom);
         if (f->full && why == LOCK_WHY_NOTHING && first_without_room(f))
-                make_room(t, f, a);
+                free_space(t, f, a);
         else if (j->rescue)
                 end_rescue(t, f, a);
         else if (why == LOCK_WHY_NOTHING)

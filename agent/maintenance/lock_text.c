@@ -1,4 +1,5 @@
-/* The record and the journal as JSON of format 1. Words, not numbers: each release may add some. */
+/* The JSON encoding (format 1) of the record and the journal. Enumerations are stored as words rather than
+ * numbers, so that each release can add values. */
 #include "agent/base/jread.h"
 #include "agent/maintenance/lock_journal.h"
 #include "agent/util/macros.h"
@@ -6,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Its place in a table of words, or n. */
+/* Returns the index of `text` in a table of words, or n. */
 static unsigned find_word(const char *(*word)(unsigned), unsigned n, const char *text) {
         for (unsigned i = 0; i < n; i++)
                 if (strcmp(word(i), text) == 0)
@@ -48,7 +49,7 @@ static uint64_t id_of(const uint8_t b[8]) {
         return id;
 }
 
-/* Takes the reference. */
+/* Serializes `o` and consumes the reference. */
 static int render(json_t *o, char *out, size_t size) {
         size_t n = o ? json_dumpb(o, out, size - 1, JSON_COMPACT) : 0;
 
@@ -61,7 +62,7 @@ static int render(json_t *o, char *out, size_t size) {
 
 /* --- the record */
 
-static int refuted_from_json(const json_t *list, struct lock_record *r) {
+static int failures_from_json(const json_t *list, struct lock_record *r) {
         for (r->n_failures = 0; r->n_failures < json_array_size(list); r->n_failures++) {
                 struct lock_failure *one = &r->refuted[r->n_failures];
                 const struct jread_field fields[] = {
@@ -105,7 +106,7 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
         int r;
 
         *ret = (struct lock_record){ 0 };
-        if ((r = jread_object(o, fields, NULL)) < 0 || (r = refuted_from_json(refuted, ret)) < 0) {
+        if ((r = jread_object(o, fields, NULL)) < 0 || (r = failures_from_json(refuted, ret)) < 0) {
                 *ret = (struct lock_record){ 0 };
                 return r;
         }
@@ -135,24 +136,24 @@ int lock_record_render(const struct lock_record *r, char *out, size_t size) {
 
 /* --- the journal */
 
-/* The first word that this release does not know is what people are told. */
+/* Parses the journal's words. The first one that this release does not know is kept for the operator. */
 static bool journal_words(struct lock_journal *j, const char *phase, const char *step, const char *outcome) {
-        const char *strange = NULL;
+        const char *unknown = NULL;
 
         j->phase = (enum lock_phase)find_word(phase_word, LOCK_UNRECOGNIZED, phase);
         j->due.step = (enum lock_step)find_word(step_word, LOCK_STEPS, step);
         j->outcome = (enum lock_outcome)find_word(outcome_word, LOCK_UNKNOWN + 1, outcome);
         if (j->phase == LOCK_UNRECOGNIZED)
-                strange = phase;
+                unknown = phase;
         else if (j->due.step == LOCK_STEPS)
-                strange = step;
+                unknown = step;
         else if (j->outcome > LOCK_UNKNOWN)
-                strange = outcome;
-        if (strange) {
+                unknown = outcome;
+        if (unknown) {
                 *j = (struct lock_journal){ .phase = LOCK_UNRECOGNIZED };
-                snprintf(j->strange, sizeof j->strange, "%s", strange);
+                snprintf(j->strange, sizeof j->strange, "%s", unknown);
         }
-        return !strange;
+        return !unknown;
 }
 
 void lock_journal_parse(const char *text, size_t size, struct lock_journal *ret) {

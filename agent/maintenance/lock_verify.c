@@ -1,23 +1,24 @@
-/* After something was stopped: proof, taking back, and the end (rules 3 and 7). */
+/* The phases after something was stopped: verification, rollback and completion (rules 3 and 7). */
 #include "agent/maintenance/lock_priv.h"
 
-/* A person has put files of their own in the place of the step's, and says that it is over. They stay. */
-static bool is_mended(const struct lock_facts *f) {
+/* Returns true if the operator has replaced the step's files and run `maintenance end`. Those files are
+ * kept. */
+static bool is_fixed_manually(const struct lock_facts *f) {
         return f->foreign && f->ended;
 }
 
-/* Where the journal speaks of a step, its proof; else, and when a person says that it is over, all that a
- * master has. */
-static bool proof(const struct lock_state *t, const struct lock_facts *f) {
+/* Returns whether this probe passed. While a step or its rollback is being verified, the step's own check
+ * counts. Otherwise, and after a manual fix, the health of the whole master counts. */
+static bool probe_passed(const struct lock_state *t, const struct lock_facts *f) {
         enum lock_phase p = t->journal.phase;
 
-        return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_mended(f)
+        return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_fixed_manually(f)
                        ? f->proof == LOCK_CHECK_PASSED
                        : f->well;
 }
 
 void lock_track_settle(struct lock_state *t, const struct lock_facts *f) {
-        if (!proof(t, f))
+        if (!probe_passed(t, f))
                 t->steady_us = 0;
         else if (t->steady_us == 0 || f->looked_us > t->proof_us + LOCK_GAP_US)
                 t->steady_us = f->now_us;
@@ -38,8 +39,8 @@ void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct loc
         const struct lock_due *due = &t->journal.due;
         bool rebooted =
                 !due->reboots || f->ended || !lock_same(f->boot, t->journal.boot) || !LOCK_RULE(REBOOT);
-        bool over = !lock_within_timeout(t, f), refuted = f->proof == LOCK_CHECK_FAILED;
-        enum lock_outcome outcome = refuted || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
+        bool over = !lock_within_timeout(t, f), failed = f->proof == LOCK_CHECK_FAILED;
+        enum lock_outcome outcome = failed || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
 
         if (lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
                 return;
@@ -51,17 +52,17 @@ void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct loc
                 lock_write_journal(t, f, a, LOCK_ENDING, LOCK_OPEN);
         else if (f->foreign && LOCK_RULE(FOREIGN)) /* rule 9 */
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
-        else if (!refuted && !over)
+        else if (!failed && !over)
                 lock_wait(f, a, LOCK_WHY_VERIFYING, "");
         else if (due->can_roll_back)
                 lock_write_journal(t, f, a, LOCK_ROLLING_BACK, outcome);
-        else if (refuted)
+        else if (failed)
                 lock_write_journal(t, f, a, LOCK_HALTED, outcome);
         else
                 lock_wait(f, a, LOCK_WHY_UNVERIFIED, "");
 }
 
-/* What would be stopped by taking the step back is down already. */
+/* Returns true if the component that a rollback would stop is already down. */
 static bool is_down(const struct lock_state *t, const struct lock_facts *f) {
         enum lock_stops stops = lock_step_stops(t->journal.due.step);
 
@@ -71,8 +72,9 @@ static bool is_down(const struct lock_state *t, const struct lock_facts *f) {
         return false;
 }
 
-/* Taking back stops something once more, so it needs what the step needed; but not what is down. */
-static void put_old_back(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+/* Restores the old files. A rollback stops the component again, so it needs the same lock and budget as
+ * the step, unless the component is already down. */
+static void roll_back(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         enum lock_stops stops = lock_step_stops(t->journal.due.step);
         enum lock_why why;
         const char *whom = "";
@@ -95,10 +97,10 @@ void lock_rolling_back(struct lock_state *t, const struct lock_facts *f, struct 
         if (lock_publish_failure(t, f, a) || lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
                 return;
         if ((f->effect == LOCK_DONE && !LOCK_RULE(BACK_PROVEN)) ||
-            ((f->effect == LOCK_DONE || is_mended(f)) && lock_is_settled(t, f)))
+            ((f->effect == LOCK_DONE || is_fixed_manually(f)) && lock_is_settled(t, f)))
                 lock_write_journal(t, f, a, LOCK_ENDING, outcome);
         else if (f->effect == LOCK_NOT_DONE && !ineffective)
-                put_old_back(t, f, a);
+                roll_back(t, f, a);
         else if (f->effect == LOCK_FAILED || f->proof == LOCK_CHECK_FAILED || !lock_within_timeout(t, f))
                 lock_write_journal(t, f, a, LOCK_RULE(HELD) ? LOCK_HALTED : LOCK_ENDING, outcome);
         else
@@ -123,7 +125,7 @@ void lock_ending(struct lock_state *t, const struct lock_facts *f, struct lock_a
         bool needs = lock_step_stops(j->due.step) != LOCK_STOPS_NOTHING;
         const char *whom = "";
 
-        /* The address may come back before another master goes on standby. */
+        /* Leave standby first, so that the VIP can return before another master enters standby. */
         if (f->standby && (j->standby || !LOCK_RULE(OWN_STANDBY)))
                 *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };
         else if (f->read != LOCK_RECORD_READ && (needs || j->outcome == LOCK_FAILED_HERE))

@@ -132,7 +132,8 @@ int node_state_load(const struct etcd_client *c, const char *node, struct node_s
         if ((r = etcd_get(c, key, &v, e)) < 0 || v.revision == 0)
                 return r;
         if ((r = node_state_parse(v.data, v.size, ret)) < 0)
-                error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version", key);
+                error_set(e, EXIT_FAILED,
+                          "etcd key %s has a format that this triarch release does not recognize", key);
         return r;
 }
 

@@ -1,18 +1,20 @@
-/* The alarm NOSPACE, for others than who heals it. Nothing can be told through etcd meanwhile, so what upkeep
- * waits for is in UPKEEP_DIR/full.json: {"why": TEXT}. Blocking. */
+/* The NOSPACE alarm, as seen by programs other than the one that clears it. Nothing can be published
+ * through etcd during the alarm, so the reason why automatic maintenance is waiting is stored in
+ * UPKEEP_DIR/full.json: {"why": TEXT}. Blocking. */
 #ifndef AGENT_MAINTENANCE_NOSPACE_ALARM_H
 #define AGENT_MAINTENANCE_NOSPACE_ALARM_H
 
 #include "agent/config/settings.h"
 #include <jansson.h>
 
-/* Under the alarm it starts triarch-upkeep.service, whose timer comes only each hour. May be called often: it
- * asks etcd when *next_us (0 at first) has come. */
+/* Starts triarch-upkeep.service during the alarm, because its timer fires only hourly. May be called
+ * often: it queries etcd only when *next_us (initially 0) has been reached. */
 void nospace_alarm_wake(const struct config *c, uint64_t *next_us);
 
-/* why NULL: there is no alarm. */
+/* Stores the reason. `why` is NULL if there is no alarm. */
 void nospace_alarm_note(const char *why);
-/* {"why": TEXT}; null: no alarm, an external etcd, or this user cannot ask. A new reference. */
+/* Returns a new reference to {"why": TEXT}, or JSON null if there is no alarm, etcd is external, or this
+ * user cannot query it. */
 json_t *nospace_alarm_json(const struct config *c);
 
 #endif

@@ -11,26 +11,26 @@
 #include <errno.h>
 #include <pthread.h>
 
-/* One question to one server; each has a thread of its own, for a dead machine answers nothing at all. */
+/* One request to one server. Each request has its own thread, because a dead machine never responds. */
 enum what { ASK_ETCD, ASK_API, ASK_COMPONENT, ASK_KUBELET };
 struct question {
         enum what what;
-        const struct look_files *files;
-        size_t master; /* whom it is about; ASK_COMPONENT: which component */
+        const struct probe_files *files;
+        size_t master; /* index of the master, or of the component for ASK_COMPONENT */
         char url[COMPONENT_URL_SIZE];
-        bool good; /* it has answered, and well */
+        bool good; /* the server responded successfully */
         struct etcd_status status;
         struct etcd_space space;
         char why[PROBE_REASON_SIZE];
 };
-struct look_files {
+struct probe_files {
         struct etcd_files etcd;
-        char ca[PATH_MAX]; /* of the API servers */
+        char ca[PATH_MAX]; /* the CA of the API servers */
 };
 enum { QUESTIONS = 2 * ETCD_MAX_MEMBERS + COMPONENTS + 1 };
 struct round {
-        struct look_files files;
-        struct vrrp_list listed; /* the address's members; none where no majority elects it */
+        struct probe_files files;
+        struct vrrp_list listed; /* the VIP's member list; empty unless a majority elects the VIP owner */
         struct question v[QUESTIONS];
         size_t n;
 };
@@ -42,7 +42,8 @@ static size_t drop(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-/* The API server is asked as the health check does it; the components' certificates are signed by nobody. */
+/* Probes the API server in the same way as the health check. The other components' certificates are
+ * self-signed, so they are not verified. */
 static void ask_http(struct question *q) {
         CLEANUP(curl_easy_cleanupp) CURL *c = curl_easy_init();
         char error[CURL_ERROR_SIZE] = "";
@@ -70,8 +71,8 @@ static void ask_http(struct question *q) {
                 snprintf(q->why, sizeof q->why, "HTTP status %ld", status);
 }
 
-/* Under the alarm all depends on the sizes, and on a read: a member that is being defragmented may still tell
- * its status. */
+/* Queries an etcd member. During the NOSPACE alarm, decisions depend on the sizes and on a test read,
+ * because a member that is being defragmented may still report its status. */
 static int ask_member(const struct etcd_client *client, struct question *q, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_status(client, &q->status, e);
@@ -103,12 +104,12 @@ static void *ask(void *userdata) {
         return NULL;
 }
 
-/* Who gets no thread is asked here. */
+/* Sends all requests in parallel. A request that gets no thread runs in the calling thread. */
 static void ask_all(struct round *r) {
         pthread_t threads[QUESTIONS];
         bool started[QUESTIONS] = { false };
 
-        curl_global_init(CURL_GLOBAL_DEFAULT); /* once, before there are threads */
+        curl_global_init(CURL_GLOBAL_DEFAULT); /* once, before any thread starts */
         for (size_t i = 0; i < r->n; i++)
                 started[i] = pthread_create(&threads[i], NULL, ask, &r->v[i]) == 0;
         for (size_t i = 0; i < r->n; i++)
@@ -150,12 +151,12 @@ static void add_master(struct round *r, const struct config *c, const struct etc
         }
         if (ret->self)
                 ret->witness = c->witness;
-        snprintf(ret->etcd_why, sizeof ret->etcd_why, "it has not started");
+        snprintf(ret->etcd_why, sizeof ret->etcd_why, "the member has not started");
         if (!c->etcd_external.endpoints.n && *m->client_url)
                 snprintf(add(r, ASK_ETCD, i)->url, COMPONENT_URL_SIZE, "%s",
                          ret->self && own_etcd ? own_etcd : m->client_url);
         snprintf(ret->api_why, sizeof ret->api_why, "%s",
-                 ret->witness ? "it is a witness" : "it has no address");
+                 ret->witness ? "the node is a witness" : "the node has no known IP address");
         if (*ret->address && !ret->witness)
                 snprintf(add(r, ASK_API, i)->url, COMPONENT_URL_SIZE, "https://%s/readyz",
                          config_host_port(ret->address, c->bind_port, server));
@@ -175,8 +176,8 @@ static int add_components(struct round *r, struct error *e) {
         return 0;
 }
 
-/* By the member that knows most of the log. */
-static void judge_etcd(const struct round *r, struct cluster_probe *l) {
+/* Evaluates each member against the one with the highest committed index. */
+static void evaluate_etcd(const struct round *r, struct cluster_probe *l) {
         const struct etcd_status *most = NULL;
 
         for (size_t i = 0; i < r->n; i++)
@@ -201,7 +202,7 @@ static void judge_etcd(const struct round *r, struct cluster_probe *l) {
         }
 }
 
-static void judge_api(const struct round *r, struct cluster_probe *l) {
+static void evaluate_api(const struct round *r, struct cluster_probe *l) {
         for (size_t i = 0; i < r->n; i++)
                 if (r->v[i].what == ASK_API) {
                         l->v[r->v[i].master].serves = r->v[i].good;
@@ -216,11 +217,11 @@ const struct master_probe *probe_self(const struct cluster_probe *l) {
         return NULL;
 }
 
-static void judge_self(const struct round *r, struct cluster_probe *l) {
+static void evaluate_self(const struct round *r, struct cluster_probe *l) {
         const struct master_probe *self = probe_self(l);
 
         if (!self)
-                snprintf(l->unwell, sizeof l->unwell, "this machine is not in the list of masters");
+                snprintf(l->unwell, sizeof l->unwell, "this machine is not in the member list");
         else if (!self->serves && !self->witness)
                 snprintf(l->unwell, sizeof l->unwell, "kube-apiserver: %s", self->api_why);
         else if (!l->external && !self->in_sync)
@@ -234,11 +235,11 @@ static void judge_self(const struct round *r, struct cluster_probe *l) {
         l->well = !*l->unwell;
 }
 
-static int find_files(const struct config *c, struct look_files *ret, const char **ret_own_etcd,
+static int find_files(const struct config *c, struct probe_files *ret, const char **ret_own_etcd,
                       struct error *e) {
         if (etcd_own(c, "", &ret->etcd, ret_own_etcd) < 0 ||
             snprintf(ret->ca, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
-                return error_set(e, EXIT_FAILED, "the path of the certificates is too long");
+                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
         return 0;
 }
 
@@ -256,8 +257,8 @@ int probe_master_at(const struct config *c, const struct etcd_members *members, 
         for (size_t i = 0; i < members->n; i++)
                 add_master(r, c, &members->v[i], NULL, i, &ret->v[i]);
         ask_all(r);
-        judge_etcd(r, ret);
-        judge_api(r, ret);
+        evaluate_etcd(r, ret);
+        evaluate_api(r, ret);
         return 0;
 }
 
@@ -283,11 +284,11 @@ int probe_masters(const struct config *c, struct cluster_probe *ret, struct erro
                 r->listed.n = 0;
         for (ret->n = 0; ret->n < members.n; ret->n++)
                 add_master(r, c, &members.v[ret->n], own, ret->n, &ret->v[ret->n]);
-        if (c->health.kubelet.enabled) /* its pods outlive it */
+        if (c->health.kubelet.enabled) /* its pods keep running without it */
                 snprintf(add(r, ASK_KUBELET, 0)->url, COMPONENT_URL_SIZE, "%s", c->health.kubelet.endpoint);
         ask_all(r);
-        judge_etcd(r, ret);
-        judge_api(r, ret);
-        judge_self(r, ret);
+        evaluate_etcd(r, ret);
+        evaluate_api(r, ret);
+        evaluate_self(r, ret);
         return 0;
 }

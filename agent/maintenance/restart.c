@@ -11,24 +11,24 @@
 
 #define DAY_S INT64_C(86400)
 
-/* What the kubelet gives its pods, too. */
+/* The same grace period that the kubelet gives its pods. */
 enum { GRACE_S = 30 };
-/* Of the year that the loopback certificate lasts. */
+/* Days within the one-year lifetime of the loopback certificate. */
 enum { API_DAYS = 270, API_SPREAD_DAYS = 45, API_ALL_DAYS = 365 };
-/* A server that reads its files again has done so by then. */
-enum { TAKE_UP_S = 300 };
+/* A server that reloads its files has done so within this time. */
+enum { RELOAD_S = 300 };
 
 static const struct restart_row {
         enum lock_step step;
         const char *component;
-        const char *reads;     /* once, when it starts */
-        const char *serves[2]; /* leaves that it should take up by itself */
+        const char *reads;     /* a file that it reads only at startup */
+        const char *serves[2]; /* leaf certificates that it should reload automatically */
 } rows[RESTARTS] = {
         { LOCK_STEP_CONTROLLER_MANAGER, "kube-controller-manager",
           .reads = KUBE_DIR "/controller-manager.conf" },
         { LOCK_STEP_SCHEDULER, "kube-scheduler", .reads = KUBE_DIR "/scheduler.conf" },
         { LOCK_STEP_APISERVER, "kube-apiserver", .serves = { "apiserver" } },
-        /* Last: with one or two masters it waits for a person, and would keep the others waiting. */
+        /* etcd is last: with one or two masters it waits for the operator, and would block the others. */
         { LOCK_STEP_ETCD, "etcd", .serves = { "etcd-server", "etcd-peer" } },
 };
 
@@ -40,16 +40,16 @@ int64_t restart_api_due(const char *node, int64_t started_s) {
         return started_s + (API_DAYS + hash % API_SPREAD_DAYS) * DAY_S;
 }
 
-/* A container that was started in the second in which the file was written may have read either. */
+/* A container that started in the same second in which the file was written may have read either version. */
 static int64_t written_since(const char *path, int64_t started_s) {
         struct stat st;
 
         return stat(path, &st) == 0 && st.st_mtim.tv_sec >= started_s ? st.st_mtim.tv_sec : INT64_MAX;
 }
 
-/* What one restart has not mended, a second one will not: only a file that is younger than the server counts.
- */
-static void look_at_port(const struct config *c, const char *name, struct restart *x) {
+/* Checks whether the port serves an outdated certificate. A second restart would not fix what the first
+ * did not, so only a file that is newer than the server counts. */
+static void check_port(const struct config *c, const char *name, struct restart *x) {
         struct pki_params p = leaves_params("", c);
         struct served_port port;
         struct pki_leaf leaf;
@@ -65,7 +65,7 @@ static void look_at_port(const struct config *c, const char *name, struct restar
         if (!verify_wants_restart(&verification, &leaf, &served, p.now))
                 return;
         if (verify_state(&verification, &leaf) != VERIFY_OPEN)
-                due_s += TAKE_UP_S;
+                due_s += RELOAD_S;
         if (due_s < x->due_s)
                 x->due_s = due_s;
         if (served.ends < x->ends_s)
@@ -80,7 +80,7 @@ static void find_due(const struct config *c, const struct restart_row *row, stru
                 x->ends_s = x->started_s + API_ALL_DAYS * DAY_S;
         }
         for (size_t i = 0; i < ARRAY_SIZE(row->serves) && row->serves[i]; i++)
-                look_at_port(c, row->serves[i], x);
+                check_port(c, row->serves[i], x);
 }
 
 static int find(const struct config *c, struct cri *cri, const struct restart_row *row, struct restart *ret,
@@ -107,7 +107,7 @@ int restart_list(const struct config *c, struct restart ret[RESTARTS], struct er
         return r < 0 ? r : 0;
 }
 
-/* Its name tells this occasion from the next one: what came to nothing today says nothing of next year. */
+/* Names the change with a date, so that a failure today does not block next year's restart. */
 static void name_change(const struct restart *x, char out[LOCK_CHANGE]) {
         time_t since = x->step == LOCK_STEP_APISERVER ? x->started_s : x->due_s;
         char day[16] = "";
@@ -132,13 +132,13 @@ void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct loc
         }
 }
 
-/* 1: *ret runs; 0: none does; negative errno. */
+/* Returns 1 if the component in *ret is running, 0 if it is not, or a negative errno. */
 static int find_step(const struct config *c, struct cri *cri, enum lock_step step, struct restart *ret,
                      struct cri_container *container, struct error *e) {
         for (size_t i = 0; i < RESTARTS; i++)
                 if (rows[i].step == step)
                         return find(c, cri, &rows[i], ret, container, e);
-        return error_set(e, EXIT_FAILED, "\"%s\" is no restart", lock_step_word(step));
+        return error_set(e, EXIT_FAILED, "step \"%s\" is not a restart", lock_step_word(step));
 }
 
 enum lock_effect restart_effect(const struct config *c, enum lock_step step) {
@@ -152,14 +152,15 @@ enum lock_effect restart_effect(const struct config *c, enum lock_step step) {
                 return LOCK_DONE;
         r = cri_new(c->cri_socket, &cri, &e);
         if (r < 0 || (r = find_step(c, cri, step, &now, &container, &e)) < 0)
-                return LOCK_RUNNING; /* nobody can tell: something may be stopped, so the turn stays */
+                return LOCK_RUNNING; /* unknown: something may be stopped, so keep the lock */
         if (r == 0)
                 return LOCK_DONE;
         return now.due_s <= time(NULL) ? LOCK_NOT_DONE : LOCK_DONE;
 }
 
-/* A server that does not start with its new certificate gets the old one back now, not tomorrow. */
-static void end_trials(void) {
+/* Starts the certificate service, so that a server that fails to start with its new certificate gets the
+ * old one back now rather than tomorrow. */
+static void start_cert_verification(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (unit_bus_open(&b, NULL) == 0)
@@ -178,11 +179,11 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
         if (r == 0 || now.due_s > time(NULL))
                 return LOCK_OK;
         if (upkeep_now_us() >= until_us) {
-                error_set(e, EXIT_FAILED, "it took too long to ask");
+                error_set(e, EXIT_FAILED, "the health probe expired before the restart could begin");
                 return LOCK_ERROR;
         }
         r = cri_container_stop(cri, container.id, GRACE_S, e);
         if (lock_step_stops(step) >= LOCK_STOPS_APISERVER)
-                end_trials();
+                start_cert_verification();
         return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }

@@ -1,13 +1,12 @@
-/* Restarts that have to be: what a component has read once and for all changes or ends, and only another
- * process has it anew. Which one is next follows from when its container was started, so nothing is noted
- * anywhere, and a restart by anybody else counts as well. Blocking.
+/* Required restarts of control plane components. A restart is required when something that a component
+ * reads only at startup changes or expires. The next restart is derived from the start time of each
+ * container, so no state is stored, and a restart for any other reason counts too. Blocking.
  *
- *   controller-manager, scheduler   their kubeconfig was written since
- *   API server                      its certificate for the loopback, in memory alone, ends after a year;
- *                                   from Kubernetes 1.36 on /livez fails then
- *   API server, etcd                their port goes on with an older certificate than the file's
- * (agent/certs/verify_state.h)
- */
+ *   controller-manager, scheduler   Their kubeconfig was written after they started.
+ *   API server                      Its in-memory loopback certificate expires after a year. From
+ *                                   Kubernetes 1.36 on, /livez then fails.
+ *   API server, etcd                Their port still serves an older certificate than the one in the
+ *                                   file (agent/certs/verify_state.h). */
 #ifndef AGENT_MAINTENANCE_RESTART_H
 #define AGENT_MAINTENANCE_RESTART_H
 
@@ -16,27 +15,27 @@
 
 struct restart {
         enum lock_step step;
-        const char *component; /* "kube-scheduler" */
-        int64_t started_s;     /* of its container; 0: none runs */
-        int64_t due_s;         /* from when on it has to be; INT64_MAX: nothing is known that wants it */
-        int64_t ends_s;        /* when a server fails without it; INT64_MAX: not known */
+        const char *component; /* for example "kube-scheduler" */
+        int64_t started_s;     /* start of its container; 0: not running */
+        int64_t due_s;         /* when the restart becomes due; INT64_MAX: none is needed */
+        int64_t ends_s;        /* when the server fails without a restart; INT64_MAX: unknown */
 };
 enum { RESTARTS = 4 };
 
-/* All of them, in the order in which they come. -ENOENT and others with *e: the container runtime does not
- * tell. */
+/* Lists all components in the order in which they are restarted. Returns -ENOENT or another error with *e
+ * if the container runtime cannot be queried. */
 int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e);
-/* The one that is due now; step LOCK_STEP_NONE: none is. */
+/* Returns the restart that is due now in *ret, or LOCK_STEP_NONE as its step. */
 void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct lock_due *ret);
 
-/* Of a restart that a journal names. */
+/* Returns the effect of the restart that a journal names. */
 enum lock_effect restart_effect(const struct config *c, enum lock_step step);
-/* Stops the container, if it is still the one that has to go; the kubelet starts the next one. Begins before
+/* Stops the container if it still needs the restart; the kubelet then starts a new one. Begins before
  * until_us (CLOCK_BOOTTIME), or not at all. */
 enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us, struct error *e);
 
-/* Pure: since when an API server that was started then has to be restarted. The masters are some weeks apart,
- * so that what was started together is not due together. */
+/* Returns when an API server that started at started_s is due for a restart. The masters are spread over
+ * several weeks, so that servers that started together are not due together. Pure. */
 int64_t restart_api_due(const char *node, int64_t started_s);
 
 #endif

@@ -11,10 +11,10 @@
 #include <errno.h>
 #include <time.h>
 
-enum { REST_MS = 1000 }; /* between two looks at *stop */
+enum { REST_MS = 1000 }; /* between two checks of *stop */
 enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
-#define GUEST_US UINT64_C(1000000)   /* a person watches, and a master may be on standby */
-#define GAUGE_US UINT64_C(900000000) /* what is not over by then is no gap, but an outage */
+#define ROLLOUT_POLL_US UINT64_C(1000000)   /* an operator is watching, and a master may be in standby */
+#define GAP_MAX_US      UINT64_C(900000000) /* anything longer is an outage, not a gap */
 
 int runner_init(struct runner *r, struct error *e) {
         curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -38,7 +38,7 @@ static bool same_journal(const struct lock_journal *a, const struct lock_journal
                lock_journal_render(b, other, sizeof other) > 0 && !strcmp(one, other);
 }
 
-/* What this process has seen lately counts on, where nobody else has gone by the journal meanwhile. */
+/* Keeps this process's recent observations if no other process has changed the journal in the meantime. */
 int runner_lock(struct runner *r, struct error *e) {
         struct lock_journal now;
         int k;
@@ -64,9 +64,9 @@ void runner_unlock(struct runner *r) {
         r->lock = -1;
 }
 
-/* ---- how long the address does not answer ---- */
+/* ---- measuring how long the VIP does not respond ---- */
 
-static void gauge_begin(struct runner *r) {
+static void start_gap_meter(struct runner *r) {
         const struct config *c = r->config;
         const struct gap_meter_question q = {
                 .url = r->url, .ca_file = r->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
@@ -76,9 +76,9 @@ static void gauge_begin(struct runner *r) {
 
         enum lock_step step = r->lock_state.journal.due.step;
 
-        /* A command may reboot the machine, and nobody here would see the end of the gap. */
+        /* A command may reboot the machine, and then this process would not see the end of the gap. */
         if (r->gap_meter || r->facts.full || step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE ||
-            step == LOCK_STEP_NEW_AGENT /* which may take this very address away */ || !c->vips.n ||
+            step == LOCK_STEP_NEW_AGENT /* which may remove this VIP */ || !c->vips.n ||
             snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
                 return;
         snprintf(r->url, sizeof r->url, "https://%s/livez",
@@ -88,8 +88,9 @@ static void gauge_begin(struct runner *r) {
         r->gap_meter_us = upkeep_now_us();
 }
 
-/* Once this machine is well, the address has answered as long as it does. */
-static void gauge_look(struct runner *r) {
+/* Updates the measured gap. Measuring stops once this machine is healthy, because the gap cannot grow
+ * after that. */
+static void update_gap_meter(struct runner *r) {
         enum lock_phase p = r->lock_state.journal.phase;
         struct gap_meter_measure m;
 
@@ -98,15 +99,16 @@ static void gauge_look(struct runner *r) {
         gap_meter_take(r->gap_meter, &m);
         if (m.gap_us > r->state.gap_us)
                 r->state.gap_us = m.gap_us;
-        if (upkeep_now_us() > r->gap_meter_us + GAUGE_US || p == LOCK_IDLE || p == LOCK_LATER ||
+        if (upkeep_now_us() > r->gap_meter_us + GAP_MAX_US || p == LOCK_IDLE || p == LOCK_LATER ||
             p == LOCK_ENDING || (p == LOCK_VERIFYING && r->cluster_probe.well))
                 gap_meter_free(TAKE_PTR(r->gap_meter));
 }
 
 /* ---- one action ---- */
 
-/* Only what was refused before the new file got its name was certainly not done. */
-static enum lock_result keep(const struct lock_journal *j, struct error *e) {
+/* Writes the journal. The write has certainly failed only if the error occurred before the new file was
+ * renamed into place. */
+static enum lock_result write_journal(const struct lock_journal *j, struct error *e) {
         int k = upkeep_journal_store(j, e);
 
         return k == 0 ? LOCK_OK : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? LOCK_ERROR : LOCK_IN_DOUBT;
@@ -122,7 +124,7 @@ static enum lock_result put(const struct runner *r, const struct lock_action *a,
         }
         k = etcd_put_if(&r->etcd.client, LOCK_KEY, a->revision, text, (size_t)n, e);
         if (k == 0)
-                error_set(e, EXIT_FAILED, "another master was faster");
+                error_set(e, EXIT_FAILED, "another master updated the maintenance lock first");
         return k > 0 ? LOCK_OK : k == 0 ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
 
@@ -130,15 +132,15 @@ static enum lock_result standby(const struct runner *r, bool on, struct error *e
         int k = on ? standby_enter(r->config, r->facts.full, e) : standby_leave(r->config, e);
 
         if (on && k == 0 && r->facts.full)
-                error_set(e, EXIT_FAILED,
-                          "no other master takes the virtual address; room is made all the same");
+                error_set(e, EXIT_FAILED, "no other master can take over the VIP; freeing space anyway");
         return k < 0 || (on && k == 0) ? LOCK_ERROR : LOCK_OK;
 }
 
-static enum lock_result by_guest(const struct runner *r, bool roll_back, uint64_t until_us, struct error *e) {
+static enum lock_result call_ops(const struct runner *r, bool roll_back, uint64_t until_us, struct error *e) {
         if (r->ops && lock_step_is_new(r->lock_state.journal.due.step))
                 return r->ops->act(r->ops, &r->lock_state.journal, roll_back, until_us, e);
-        error_set(e, EXIT_FAILED, "this step cannot be %s here", roll_back ? "taken back" : "done");
+        error_set(e, EXIT_FAILED, "this step cannot be %s by this process",
+                  roll_back ? "rolled back" : "performed");
         return LOCK_ERROR;
 }
 
@@ -146,7 +148,7 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
         enum lock_step step = r->lock_state.journal.due.step;
 
         if (lock_step_is_new(step))
-                return by_guest(r, false, until_us, e);
+                return call_ops(r, false, until_us, e);
         if (step == LOCK_STEP_DEFRAGMENT)
                 return defrag_run(r->config, &r->etcd, &r->cluster_probe, r->lock_state.journal.id, until_us,
                                   e);
@@ -154,21 +156,21 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
                 return r->begin(r->userdata, &r->lock_state.journal, until_us, e);
-        error_set(e, EXIT_FAILED, "whoever asked for it is gone");
+        error_set(e, EXIT_FAILED, "the process that requested this step has exited");
         return LOCK_ERROR;
 }
 
-static enum lock_result make_room(struct runner *r, uint64_t until_us, struct error *e) {
+static enum lock_result free_space(struct runner *r, uint64_t until_us, struct error *e) {
         enum lock_result result = defrag_run(r->config, &r->etcd, &r->cluster_probe, 0, until_us, e);
 
         r->tried |= result != LOCK_ERROR;
         return result;
 }
 
-static enum lock_result end_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
+static enum lock_result disarm_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
         if (upkeep_now_us() < until_us)
                 return etcd_end_nospace(&r->etcd.client, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
-        error_set(e, EXIT_FAILED, "it took too long to ask");
+        error_set(e, EXIT_FAILED, "the health probe expired before the alarm could be disarmed");
         return LOCK_ERROR;
 }
 
@@ -178,27 +180,27 @@ static enum lock_result perform(struct runner *r, const struct lock_action *a, s
         case LOCK_PROBE:
                 return LOCK_OK;
         case LOCK_WRITE_JOURNAL:
-                return keep(&a->journal, e);
+                return write_journal(&a->journal, e);
         case LOCK_PUT:
                 return put(r, a, e);
         case LOCK_STANDBY_ON:
-                gauge_begin(r);
+                start_gap_meter(r);
                 __attribute__((fallthrough));
         case LOCK_STANDBY_OFF:
                 return standby(r, a->what == LOCK_STANDBY_ON, e);
         case LOCK_ACT:
                 return act(r, a->until_us, e);
         case LOCK_FREE_SPACE:
-                return make_room(r, a->until_us, e);
+                return free_space(r, a->until_us, e);
         case LOCK_DISARM_ALARM:
-                return end_alarm(r, a->until_us, e);
+                return disarm_alarm(r, a->until_us, e);
         case LOCK_ROLL_BACK:
                 break;
         }
-        return by_guest(r, true, a->until_us, e);
+        return call_ops(r, true, a->until_us, e);
 }
 
-/* What will be due is for people. */
+/* Records the upcoming restarts, for display. */
 static void note_due(struct node_state *s, const struct restart list[RESTARTS]) {
         s->n_due = 0;
         for (size_t i = 0; i < RESTARTS; i++)
@@ -209,7 +211,8 @@ static void note_due(struct node_state *s, const struct restart list[RESTARTS]) 
                 }
 }
 
-/* A person's wish goes first, then a new generation: it may well restart what is due. */
+/* Plans the next step. An operator request comes first. A new generation comes next, because it may
+ * restart a component that is due anyway. */
 static void plan(struct runner *r, struct lock_facts *f) {
         const struct lock_journal *j = &r->lock_state.journal;
         struct restart list[RESTARTS];
@@ -226,14 +229,15 @@ static void plan(struct runner *r, struct lock_facts *f) {
             (lock_step_is_new(j->due.step) && j->phase != LOCK_IDLE && j->phase != LOCK_LATER))
                 return;
         if (restart_list(r->config, list, &e) < 0) {
-                snprintf(r->blind, sizeof r->blind, "no restart is planned: %.200s", e.message);
+                snprintf(r->blind, sizeof r->blind, "failed to plan restarts: %.200s", e.message);
                 return;
         }
         restart_plan(list, time(NULL), ret);
         note_due(&r->state, list);
 }
 
-/* After the restarts. A person who asks gets one try, whatever the last one has come to. */
+/* Plans a defragmentation, which has lower priority than restarts. An operator request gets one attempt,
+ * regardless of the previous result. */
 static void plan_space(const struct runner *r, struct lock_facts *f) {
         const struct master_probe *self = probe_self(&r->cluster_probe);
         struct defrag_attempt last = defrag_last();
@@ -259,12 +263,13 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
         plan(r, &r->facts);
         plan_space(r, &r->facts);
         lock_next(&r->lock_state, &r->facts, ret);
-        if (ret->what == LOCK_WAIT && r->ops && r->ops->active && ret->until_us > r->facts.now_us + GUEST_US)
-                ret->until_us = r->facts.now_us + GUEST_US;
+        if (ret->what == LOCK_WAIT && r->ops && r->ops->active &&
+            ret->until_us > r->facts.now_us + ROLLOUT_POLL_US)
+                ret->until_us = r->facts.now_us + ROLLOUT_POLL_US;
         result = perform(r, ret, e);
         if (ret->what == LOCK_WRITE_JOURNAL && result == LOCK_OK &&
             ret->journal.phase != r->lock_state.journal.phase) {
-                gauge_look(r);
+                update_gap_meter(r);
                 node_state_step(&r->state, &r->lock_state.journal, &ret->journal, r->facts.wall_s);
                 r->told = false;
         }
@@ -277,9 +282,9 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
 void runner_publish_state(struct runner *r, const char *why) {
         struct error e;
 
-        gauge_look(r);
+        update_gap_meter(r);
         nospace_alarm_note(r->facts.full ? why : NULL);
-        if (r->facts.full) /* a put could only raise the alarm anew */
+        if (r->facts.full) /* a write could only raise the alarm again */
                 return;
         why = *why ? why : r->blind;
         if (r->told && !strcmp(r->state.why, why))

@@ -1,6 +1,6 @@
-/* Does what lock.h says comes next: asks, writes, stops, waits. A command of a person and
- * triarch-upkeep.service go by the same journal, one at a time; either ends what the other began. Blocking.
- */
+/* The runner, which performs the actions that lock.h decides: it probes, writes, stops components and
+ * waits. An operator's command and triarch-upkeep.service use the same journal, one at a time, and either
+ * finishes what the other began. Blocking. */
 #ifndef AGENT_MAINTENANCE_RUNNER_H
 #define AGENT_MAINTENANCE_RUNNER_H
 
@@ -9,62 +9,60 @@
 #include "agent/maintenance/node_state.h"
 #include <signal.h>
 
-/* Who knows the steps of a new generation (agent/rollout/steps.h). */
+/* Callbacks that implement the steps of a new generation (agent/rollout/steps.h). */
 struct step_ops {
-        /* After each look: corrects what the facts say of its own step. may_plan: it does what needs no turn,
-         * which may take long, and says what is due. */
+        /* Called after each probe to correct the facts about the rollout's own step. With may_plan it also
+         * does the work that needs no lock, which may take long, and sets the step that is due. */
         void (*cluster_probe)(struct step_ops *g, const struct upkeep_etcd *x, const struct lock_journal *j,
                               bool may_plan, struct lock_facts *f);
-        /* LOCK_ACT, or LOCK_ROLL_BACK. */
+        /* Performs LOCK_ACT or LOCK_ROLL_BACK. */
         enum lock_result (*act)(struct step_ops *g, const struct lock_journal *j, bool roll_back,
                                 uint64_t until_us, struct error *e);
         void (*free)(struct step_ops *g);
-        bool active;   /* it has more to do here, and wants to look again soon */
-        char why[512]; /* what it waits for, "" */
+        bool active;   /* the rollout has more work here and needs another probe soon */
+        char why[512]; /* what it is waiting for, or "" */
 };
 
 struct runner {
         struct step_ops *ops; /* owned; may be NULL */
         const struct config *config;
-        struct lock_due
-                request; /* what a person asks for here and now; step LOCK_STEP_NONE: what is due by itself */
-        /* Begins the wish before until_us (CLOCK_BOOTTIME), and notes that (upkeep/state.h). */
+        struct lock_due request; /* the operator's request; LOCK_STEP_NONE runs what is due automatically */
+        /* Begins the request before until_us (CLOCK_BOOTTIME), and records that on disk (state.h). */
         enum lock_result (*begin)(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                   struct error *e);
         void *userdata;
         bool force; /* as in struct lock_facts */
 
         struct lock_state lock_state;
-        struct lock_facts facts;            /* of the last round, */
-        struct cluster_probe cluster_probe; /* and what was seen */
+        struct lock_facts facts;            /* from the last round */
+        struct cluster_probe cluster_probe; /* the probe behind those facts */
         struct upkeep_etcd etcd;
-        struct node_state state; /* as the other masters are told, */
-        bool looked;             /* it is from etcd, with what was done before */
-        bool told;               /* and nothing has changed since */
-        struct gap_meter
-                *gap_meter; /* from the standby on until all is well: how long the address did not answer */
-        uint64_t gap_meter_us;                                   /* when it began */
-        char url[CONFIG_HOST_PORT_SIZE + 32], ca_file[PATH_MAX]; /* of its questions */
-        char blind[256]; /* why nobody can tell which restart is due, "" */
-        bool tried;      /* this process has defragmented under the alarm */
+        struct node_state state;     /* as published to the other masters */
+        bool looked;                 /* `state` was loaded from etcd, with its history */
+        bool told;                   /* `state` is unchanged since it was published */
+        struct gap_meter *gap_meter; /* measures the VIP's downtime from standby until healthy */
+        uint64_t gap_meter_us;       /* when it started */
+        char url[CONFIG_HOST_PORT_SIZE + 32], ca_file[PATH_MAX]; /* for its requests */
+        char blind[256];                                         /* why restarts cannot be planned, or "" */
+        bool tried; /* this process has defragmented during the alarm */
         int lock;
 };
 
-/* Borrows config; the caller has set what comes before `turn`. */
+/* Initializes the runner, which borrows `config`. The caller has set the fields before `lock_state`. */
 int runner_init(struct runner *r, struct error *e);
 void runner_done(struct runner *r);
 
-/* The lock and the journal as it is on disk now. -EBUSY: another process goes by it. Held already: 0. */
+/* Takes the file lock and loads the journal from disk. Returns -EBUSY if another process holds the file
+ * lock, and 0 if this runner already holds it. */
 int runner_lock(struct runner *r, struct error *e);
 void runner_unlock(struct runner *r);
 
-/* One round, with the lock: looks, and does the one thing that comes next. *ret is that; of LOCK_WAIT the
- * rest is the caller's (runner_wait()). *e says why what was tried did not go. */
+/* Runs one round while the file lock is held: probes, then performs the next action, which is returned in
+ * *ret. For LOCK_WAIT the caller does the waiting (runner_wait()). *e says why an action failed. */
 enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e);
-/* Tells the others how far it is, and what it waits for: for people (upkeep/node_state.h). Nothing depends on
- * it. */
+/* Publishes this master's progress and what it is waiting for (node_state.h). This is for display only. */
 void runner_publish_state(struct runner *r, const char *why);
-/* Until that moment, until the record changes, or until *stop. */
+/* Waits until until_us, until the lock record changes, or until *stop is set. */
 void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop);
 
 #endif

@@ -5,12 +5,12 @@
 #include "vrrp/protocol/list.h"
 #include <errno.h>
 
-/* SETTLE_MS: an owner that spreads connections over the masters leaves this one out as soon as it hears of
- * the standby; what is on its way meanwhile still finds its server. */
+/* SETTLE_MS: a VIP owner that balances connections across the masters excludes this one as soon as it
+ * learns of the standby. The delay lets connections in flight still reach their server. */
 enum { FOLLOW_MS = 5000, PAUSE_MS = 20, SETTLE_MS = 500 };
 
-/* With plain VRRP nobody knows the backups, so the agent wants to be forced. That another API server answers
- * is known by then. */
+/* With plain VRRP the backups are unknown, so the agent requires "force". By this point another API server
+ * is known to respond. */
 static int post(const struct config *c, bool on, bool force, struct error *e) {
         bool blind = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
 
@@ -32,7 +32,7 @@ static bool is_here(const json_t *vip) {
                (*owner && !strcmp(owner, json_text(vip, "self")));
 }
 
-/* Another one has each that was here. Of plain VRRP it is not known who. */
+/* Returns true if another node holds each VIP that was here. With plain VRRP the new owner is unknown. */
 static bool all_followed(const json_t *before, const json_t *report) {
         const json_t *old = json_object_get(before, "vips"), *vip;
         size_t i;
@@ -65,7 +65,8 @@ const json_t *standby_member(const struct standby_state *a, const char *name) {
         size_t i;
 
         json_array_foreach(json_object_get(a->report, "members"), i, m) {
-                if (name ? !strncmp(json_text(m, "name"), name, VRRP_LIST_NAME - 1) /* which the agent cuts */
+                if (name ? !strncmp(json_text(m, "name"), name,
+                                    VRRP_LIST_NAME - 1) /* the agent truncates names */
                          : json_is_true(json_object_get(m, "self")))
                         return m;
         }
@@ -117,7 +118,7 @@ int standby_enter(const struct config *c, bool shared, struct error *e) {
                 return 1;
         }
         post(c, false, false, NULL);
-        error_set(e, EXIT_FAILED, "no other node takes the virtual address");
+        error_set(e, EXIT_FAILED, "no other node took over the VIP");
         return 0;
 }
 

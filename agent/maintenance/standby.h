@@ -1,6 +1,6 @@
-/* Standing by first: before something stops on this machine, its virtual addresses go to others, and new
- * connections with them. What is open (watches, exec, logs -f) ends with the server behind it. Blocking, a
- * few seconds. */
+/* Standby before maintenance: before something stops on this machine, its VIPs move to other nodes, and
+ * new connections follow them. Open connections (watches, exec, logs -f) close when their server stops.
+ * Blocks for a few seconds. */
 #ifndef AGENT_MAINTENANCE_STANDBY_H
 #define AGENT_MAINTENANCE_STANDBY_H
 
@@ -8,26 +8,29 @@
 #include <jansson.h>
 
 struct standby_state {
-        bool standby;   /* this machine takes no address; true also where there is none, or no agent */
-        bool address;   /* it has one */
-        json_t *report; /* of the agent (agent/clients/agent.h); NULL: none answers */
+        bool standby;   /* this machine accepts no VIP; also true without a VIP or an agent */
+        bool address;   /* it holds a VIP */
+        json_t *report; /* the agent's status (agent/clients/agent.h); NULL if it does not respond */
 };
 void standby_done(struct standby_state *a);
 void standby_read(const struct config *c, struct standby_state *ret);
 
-/* What the agent says of a master (NULL: this one) in "members"; NULL: nothing. Borrowed. */
+/* Returns the agent's entry in "members" for a master (`name` NULL: this one), or NULL. Borrowed. */
 const json_t *standby_member(const struct standby_state *a, const char *name);
-/* The other masters are told by the agent whether a step is under way here; again when it has forgotten. */
+/* Tells the agent whether a step is in progress here, so that it informs the other masters. Repeats this
+ * if the agent has lost the value. */
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy);
 
-/* Returns when others have the addresses. 1: done; 0: not now, *e says why (no other node is fit to take
- * one), and nothing has changed. Where no agent runs there is nothing to give: 1. Negative errno with *e.
- * shared: all have the same fault, which only the owner keeps to itself: a degraded node will do. */
+/* Enters standby and waits until other nodes hold the VIPs. Returns 1 on success, and also if no agent is
+ * running. Returns 0 with the reason in *e if no other node is eligible; nothing has changed then. Returns
+ * a negative errno with *e on other errors.
+ * `shared` means that all nodes have the same fault, which only the VIP owner does not report. A degraded
+ * node is then acceptable. */
 int standby_enter(const struct config *c, bool shared, struct error *e);
-/* This machine may have them again. Where no agent runs that is so by itself. */
+/* Leaves standby, so that this machine may hold VIPs again. Succeeds if no agent is running. */
 int standby_leave(const struct config *c, struct error *e);
 
-/* The addresses that another master has go elsewhere, as far as somebody can take them. */
+/* Moves the VIPs that the named master holds to other nodes, as far as any node can take them. */
 void standby_move_vips_from(const struct config *c, const char *name);
 
 #endif

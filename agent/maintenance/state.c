@@ -13,11 +13,12 @@ int upkeep_lock(int *ret_fd, struct error *e) {
         int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), r;
 
         if (fd < 0)
-                return error_errno(e, -errno, LOCK_FILE, "cannot be opened");
+                return error_errno(e, -errno, LOCK_FILE, "failed to open");
         if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
                 r = errno == EWOULDBLOCK ? -EBUSY : -errno;
                 close(fd);
-                return error_errno(e, r, LOCK_FILE, "another triarch has the upkeep of this machine");
+                return error_errno(e, r, LOCK_FILE,
+                                   "another triarch process is running maintenance on this machine");
         }
         *ret_fd = fd;
         return 0;
@@ -28,10 +29,10 @@ static int store(const char *file, const char *text, struct error *e) {
 
         if (r == 0)
                 r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, file, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
 }
 
-/* 0 with *ret NULL: there is no such file. */
+/* Returns 0 and sets *ret to NULL if the file does not exist. */
 static int load(const char *file, size_t max, char **ret, size_t *ret_size, struct error *e) {
         int r = file_read(file, max, ret, ret_size);
 
@@ -40,7 +41,7 @@ static int load(const char *file, size_t max, char **ret, size_t *ret_size, stru
                 *ret_size = 0;
                 return 0;
         }
-        return r < 0 ? error_errno(e, r, file, "cannot be read") : 0;
+        return r < 0 ? error_errno(e, r, file, "failed to read") : 0;
 }
 
 int upkeep_journal_load(struct lock_journal *ret, struct error *e) {
@@ -58,7 +59,7 @@ int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
         char text[LOCK_JOURNAL_MAX];
         int n = lock_journal_render(j, text, sizeof text);
 
-        return n < 0 ? error_errno(e, n, LOCK_JOURNAL, "cannot be written") : store(LOCK_JOURNAL, text, e);
+        return n < 0 ? error_errno(e, n, LOCK_JOURNAL, "failed to write") : store(LOCK_JOURNAL, text, e);
 }
 
 /* ---- the note ---- */
@@ -85,7 +86,8 @@ int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
         o = jread_parse(text, size);
         if ((r = jread_object(o, fields, NULL)) < 0) {
                 *ret = (struct upkeep_note){ 0 };
-                return error_file(e, r, UPKEEP_NOTE, "is not understood by this version");
+                return error_file(e, r, UPKEEP_NOTE,
+                                  "this triarch release does not recognize the file's format");
         }
         for (size_t i = 0; i < sizeof id; i++)
                 ret->id = ret->id << 8 | id[i];
@@ -106,8 +108,8 @@ int upkeep_note_store(const struct upkeep_note *n, struct error *e) {
         return text ? store(UPKEEP_NOTE, text, e) : error_memory(e);
 }
 
-/* Field 22 of /proc/PID/stat; before it stands a name in brackets, with any character in it. 0: no such
- * process, or it has ended and nobody has asked for its status. */
+/* Returns the process's start time, field 22 of /proc/PID/stat. That field follows a name in parentheses,
+ * which may contain any character. Returns 0 if the process does not exist or is a zombie. */
 static uint64_t start_of(pid_t pid) {
         char path[64], text[1024], *at;
         unsigned long long started = 0;

@@ -1,6 +1,6 @@
-/* What upkeep has on this machine's disk, below UPKEEP_DIR (root's alone): the journal of the step
- * (lock_journal.h), and beside it what became of a step that only this machine can tell. Whoever goes by them
- * has the lock. */
+/* The maintenance state on this machine's disk, in UPKEEP_DIR (accessible only to root): the step's
+ * journal (lock_journal.h), and a note with the outcome of a step that only this machine can know. A
+ * process must hold the file lock to act on them. */
 #ifndef AGENT_MAINTENANCE_STATE_H
 #define AGENT_MAINTENANCE_STATE_H
 
@@ -11,26 +11,28 @@
 
 #define UPKEEP_NOTE UPKEEP_DIR "/step.json"
 
-/* An flock, held until the descriptor is closed. -EBUSY: another process goes by the journal now. */
+/* Takes an flock, which is held until the descriptor is closed. Returns -EBUSY if another process is using
+ * the journal. */
 int upkeep_lock(int *ret_fd, struct error *e);
 
-/* What is not understood is in *ret (LOCK_UNRECOGNIZED). Negative errno with *e: the disk does not tell. */
+/* Loads the journal. Unrecognized content is reported in *ret as LOCK_UNRECOGNIZED. Returns a negative
+ * errno with *e if the file cannot be read. */
 int upkeep_journal_load(struct lock_journal *ret, struct error *e);
 int upkeep_journal_store(const struct lock_journal *j, struct error *e);
 
-/* Of a command, or of a maintenance that has a begin and an end. */
+/* The note about a command, or about a maintenance period with a begin and an end. */
 struct upkeep_note {
-        uint64_t id;          /* of the turn it belongs to; 0: there is none */
-        char boot[LOCK_BOOT]; /* when it was started */
-        pid_t pid;            /* of a command, 0 otherwise */
-        uint64_t started;     /* its start, as /proc tells it: with that the number is never another's */
-        bool ended;           /* `maintenance end` was said */
+        uint64_t id;          /* the ID of its lock; 0: there is no note */
+        char boot[LOCK_BOOT]; /* the boot ID when it started */
+        pid_t pid;            /* the command's process, or 0 */
+        uint64_t started;     /* its start time from /proc, which guards against PID reuse */
+        bool ended;           /* the operator has run `maintenance end` */
 };
 int upkeep_note_load(struct upkeep_note *ret, struct error *e);
 int upkeep_note_store(const struct upkeep_note *n, struct error *e);
-/* Fills in pid and started. -ESRCH. */
+/* Fills in pid and started. Returns -ESRCH if the process does not exist. */
 int upkeep_note_process(struct upkeep_note *n, pid_t pid);
-/* Does that process live? */
+/* Returns true if that process is still running. */
 bool upkeep_note_runs(const struct upkeep_note *n, const char *boot);
 
 #endif

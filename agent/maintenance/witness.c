@@ -25,7 +25,7 @@ static bool leads(const struct upkeep_etcd *x) {
         return etcd_status(&x->client, &s, &unused) == 0 && s.leader == s.id;
 }
 
-static bool turn_is_free(struct upkeep_etcd *x) {
+static bool is_lock_free(struct upkeep_etcd *x) {
         struct lock_record record;
         uint64_t revision;
 
@@ -41,12 +41,14 @@ void witness_yield(const struct config *c) {
         if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
                 return;
         if (probe_masters(c, &cluster_probe, &e) < 0 || !(to = witness_successor(&cluster_probe)) ||
-            !turn_is_free(&x))
+            !is_lock_free(&x))
                 return;
         if (etcd_move_leader(&x.client, to->id, &e) < 0)
-                clean_line(stderr, "triarch: warning: this witness leads etcd, and %s does not take over: %s",
+                clean_line(stderr,
+                           "triarch: warning: this witness is the etcd leader, and failed to transfer the "
+                           "leadership to %s: %s",
                            to->name, e.message);
         else
-                clean_line(stdout, "this witness led etcd: %s leads now", to->name);
+                clean_line(stdout, "transferred the etcd leadership from this witness to %s", to->name);
         fflush(stdout);
 }

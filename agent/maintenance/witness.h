@@ -1,5 +1,6 @@
-/* etcd elects its leader by chance, and every write waits for the leader's processor and disk. A witness is
- * the weakest machine, so it hands the lead to a master. */
+/* Transfer of the etcd leadership away from a witness. etcd elects its leader at random, and every write
+ * waits for the leader's CPU and disk. A witness is the weakest machine, so it hands the leadership to a
+ * master. */
 #ifndef AGENT_MAINTENANCE_WITNESS_H
 #define AGENT_MAINTENANCE_WITNESS_H
 
@@ -7,12 +8,13 @@ struct config;
 struct cluster_probe;
 struct master_probe;
 
-/* Pure. NULL while the masters in step are no majority by themselves: writes wait for a witness anyway then.
- */
+/* Chooses the new leader. Returns NULL while the masters that are in sync do not form a majority by
+ * themselves, because writes then wait for a witness anyway. Pure. */
 const struct master_probe *witness_successor(const struct cluster_probe *l);
 
-/* Where this machine is a witness and leads; says so on stdout, or why not on stderr. Not while somebody has
- * the turn: that master may be about to stop. Blocking. */
+/* Transfers the leadership if this machine is a witness and the leader. Reports success on stdout and
+ * failure on stderr. Does nothing while a master holds the maintenance lock, because that master may be
+ * about to stop. Blocking. */
 void witness_yield(const struct config *c);
 
 #endif

@@ -15,7 +15,8 @@ int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint6
         *ret_revision = v.revision;
         if (r < 0 || v.revision == 0 || lock_record_parse(v.data, v.size, ret) == 0)
                 return r;
-        error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version: update triarch", LOCK_KEY);
+        error_set(e, EXIT_FAILED,
+                  "etcd key %s has a format that this release does not recognize. Update triarch", LOCK_KEY);
         return -EPROTO;
 }
 
@@ -26,7 +27,7 @@ int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct e
         return r < 0 ? r : *ret->node != '\0';
 }
 
-static int forget_turn(const struct etcd_client *c, const char *node, struct error *e) {
+static int drop_from_lock(const struct etcd_client *c, const char *node, struct error *e) {
         for (unsigned i = 0; i < TRIES; i++) {
                 char text[LOCK_RECORD_MAX];
                 struct lock_record record;
@@ -41,7 +42,8 @@ static int forget_turn(const struct etcd_client *c, const char *node, struct err
                 if ((r = etcd_put_if(c, LOCK_KEY, revision, text, (size_t)r, e)) != 0)
                         return r < 0 ? r : had;
         }
-        error_set(e, EXIT_FAILED, "the turn changes all the time; try again");
+        error_set(e, EXIT_FAILED,
+                  "failed to update the maintenance lock, because it keeps changing. Try again");
         return -EAGAIN;
 }
 
@@ -54,5 +56,5 @@ int upkeep_forget(const struct etcd_client *c, const char *node, struct error *e
                 snprintf(key, sizeof key, "%s%s", prefixes[i], node);
                 r = etcd_delete(c, key, e);
         }
-        return r < 0 ? r : forget_turn(c, node, e);
+        return r < 0 ? r : drop_from_lock(c, node, e);
 }

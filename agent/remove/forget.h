@@ -1,19 +1,20 @@
-/* What etcd has of the upkeep of another master, for whoever removes that master. Blocking. Errors as in
- * agent/clients/etcd.h, with *e; -EPROTO: a later release wrote the turn. */
+/* Another master's maintenance state in etcd, for the code that removes that master. Blocking. Errors are
+ * as in agent/clients/etcd.h, with *e; -EPROTO means that a newer release wrote the lock record. */
 #ifndef AGENT_REMOVE_FORGET_H
 #define AGENT_REMOVE_FORGET_H
 
 #include "agent/clients/etcd.h"
 #include "agent/maintenance/lock_record.h"
 
-/* The record and its revision; zeros where there is none. */
+/* Reads the lock record and its revision. Both are zero if there is no record. */
 int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
                      struct error *e);
-/* Who has the turn, and what it may stop. 1: ret->node has it; 0: nobody. */
+/* Reads who holds the lock and what it may stop. Returns 1 if ret->node holds it, or 0 if it is free. */
 int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e);
 
-/* Of a master that is no member any more: its turn, what it has refuted, its state and its news. The turn of
- * another stays. May be repeated. 1: it had the turn; 0: it had not. */
+/* Deletes the state of a master that is no longer a member: its lock, its failed changes, its maintenance
+ * status and its certificate status. Another master's lock is kept. Idempotent. Returns 1 if that master
+ * held the lock, or 0. */
 int upkeep_forget(const struct etcd_client *c, const char *node, struct error *e);
 
 #endif

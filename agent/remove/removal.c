@@ -34,7 +34,7 @@ static int note_open(void *userdata, const struct etcd_value *v) {
         return 0;
 }
 
-/* The turn comes before the look: if it is still the same when it is taken, nothing has begun in between. */
+/* The lock is read before the probe: if it is unchanged when it is acquired, no step has begun in between. */
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e) {
         struct etcd_client hasty;
         int k, turn;
@@ -49,7 +49,7 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
         turn = upkeep_turn_read(&hasty, &r->turn, &r->lock_revision, e);
         if ((k = roster_read(c, &r->x.client, &r->roster, e)) < 0 || !r->roster.agreed)
                 return k;
-        if (turn < 0 && /* an election was under way */
+        if (turn < 0 && /* an election was in progress */
             ((k = upkeep_turn_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
              (k = roster_read(c, &r->x.client, &r->roster, e)) < 0))
                 return k;
@@ -59,8 +59,8 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
 static void print_count(FILE *to, const char *when, const char *name, struct roster_count n) {
         clean_line(to, "Quorum %s%s: %zu of %zu up, %zu needed; %s.", when, name, n.up, n.voters, n.needed,
                    n.up < n.needed    ? "LOST"
-                   : n.up == n.needed ? "no further master may fail"
-                                      : "another master may fail");
+                   : n.up == n.needed ? "cannot tolerate another master failure"
+                                      : "can tolerate another master failure");
 }
 
 void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to) {
@@ -77,16 +77,17 @@ int removal_check_turn(const struct removal *r, const struct leaver *old, struct
                 return 0;
         if (!strcmp(r->turn.step, STEP))
                 return error_file(e, -EBUSY, NULL,
-                                  "%s is on its way out; wait for that. If it was interrupted, `triarch "
-                                  "master remove %s` finishes it",
+                                  "%s is being removed. Wait for that to finish. If the removal was "
+                                  "interrupted, run `triarch master remove %s` to complete it",
                                   holder, holder);
         return error_file(e, -EBUSY, NULL,
-                          "%s has the turn (%s) and may stop something; wait for its end, see `triarch "
-                          "upkeep status`. If it does not come back: `triarch maintenance end --node %s`",
+                          "%s holds the maintenance lock (%s) and may stop a component. Wait until it "
+                          "finishes; see `triarch upkeep status`. If that master does not come back, run "
+                          "`triarch maintenance end --node %s`",
                           holder, r->turn.step, holder);
 }
 
-static int take_turn(struct removal *r, const struct leaver *old, struct error *e) {
+static int acquire_lock(struct removal *r, const struct leaver *old, struct error *e) {
         struct lock_record t = r->turn;
         char text[LOCK_RECORD_MAX];
         int k = removal_check_turn(r, old, e);
@@ -104,11 +105,13 @@ static int take_turn(struct removal *r, const struct leaver *old, struct error *
         if ((k = lock_record_render(&t, text, sizeof text)) < 0)
                 return error_memory(e);
         if ((k = etcd_put_if(&r->x.client, LOCK_KEY, r->lock_revision, text, (size_t)k, e)) == 0)
-                return error_file(e, -EBUSY, NULL, "another master has taken the turn just now; try again");
+                return error_file(e, -EBUSY, NULL,
+                                  "another master has just acquired the maintenance lock. Try again");
         return k;
 }
 
-/* Before the list: a living master that is not marked takes its place again. */
+/* Marks the master as removed. This precedes the change of the member list, because a running master that
+ * is not marked adds itself again. */
 static int mark(struct removal *r, const struct leaver *old, struct error *e) {
         CLEANUP(freep) char *text = leaver_render(old);
         char key[KEY_SIZE];
@@ -118,8 +121,9 @@ static int mark(struct removal *r, const struct leaver *old, struct error *e) {
         return k < 0 ? k : etcd_put_own(&r->x.client, key_of(GONE_REMOVED_PREFIX, old, key), text, e);
 }
 
-/* Where this fails, clients feel an election in the place of a planned move. */
-static void relieve(const struct removal *r, const struct roster_master *old) {
+/* Moves the VIP and the etcd leadership away. If this fails, clients see an election instead of a planned
+ * handover. */
+static void hand_over(const struct removal *r, const struct roster_master *old) {
         struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, PROBE_TIMEOUT_MS);
         struct error unused;
 
@@ -130,8 +134,8 @@ static void relieve(const struct removal *r, const struct roster_master *old) {
                         return;
 }
 
-/* 1 done, 0 not yet. */
-static int try_out(struct removal *r, const struct leaver *old, struct error *e) {
+/* Returns 1 when done, or 0 if it must be retried. */
+static int try_remove(struct removal *r, const struct leaver *old, struct error *e) {
         int k = reconcile_expel(&r->x, old->id, e);
 
         if (k > 0 && (k = masters_remove(r->x.config, &r->x.client, old->id, e)) == 0)
@@ -146,20 +150,20 @@ int removal_take_out(struct removal *r, const struct leaver *old, struct error *
 
         if (!m)
                 return 0;
-        if ((k = take_turn(r, old, e)) < 0 || (k = mark(r, old, e)) < 0)
+        if ((k = acquire_lock(r, old, e)) < 0 || (k = mark(r, old, e)) < 0)
                 return k;
-        say("%s is on its way out; no other master stops anything meanwhile", old->name);
+        say("removing %s; maintenance on the other masters is blocked until this finishes", old->name);
         if (m->answers && !r->x.config->dns_disabled)
                 dns_evacuate_leaver(old->name, "[remove]");
-        relieve(r, m);
+        hand_over(r, m);
         w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         w.told_us = w.begun_us;
-        while ((k = try_out(r, old, e)) == 0 && wait_more(&w))
+        while ((k = try_remove(r, old, e)) == 0 && wait_more(&w))
                 if (wait_tells(&w))
-                        say("waiting, %u s more at most: %s", wait_left_s(&w), e->message);
+                        say("waiting up to %u s more: %s", wait_left_s(&w), e->message);
         if (k <= 0)
                 return k < 0 ? k : -ETIMEDOUT;
-        say("%s is no member any more", old->name);
+        say("%s is no longer a member", old->name);
         return 0;
 }
 
@@ -181,7 +185,7 @@ int removal_clean(struct removal *r, const struct leaver *old, struct error *e) 
         if ((k = kube_open(KUBE_ADMIN_CONF, NULL, &api, e)) < 0 ||
             (k = traces_remove_node(api, old->name, e)) < 0)
                 return k;
-        say("Kubernetes has no Node, Lease, endpoint or pending request of %s", old->name);
+        say("no Node, Lease, endpoint or pending request of %s remains in Kubernetes", old->name);
         return 0;
 }
 
@@ -194,36 +198,35 @@ static bool is_rotating(void) {
         return several;
 }
 
-static int change_key(struct removal *r, const struct leaver *old, struct error *e) {
+static int rotate_key(struct removal *r, const struct leaver *old, struct error *e) {
         const struct roster_master *down = roster_count(&r->roster, roster_by_id(&r->roster, old->id)).down;
         int k;
 
         if (!config_by_majority(r->x.config)) {
                 if (config_vip(r->x.config))
-                        say("warning: no majority elects the virtual address, so %s can still take it; keep "
-                            "that machine off",
+                        say("warning: the VIP owner is not elected by a majority, so %s can still claim the "
+                            "VIP. Keep that machine powered off",
                             old->name);
                 return 0;
         }
         if (down) {
-                say("warning: the key of the virtual address stays, for %s is down; when it is back: triarch "
-                    "vip rotate-key",
+                say("warning: the VIP key was not rotated, because %s is down. When it is back, run `triarch "
+                    "vip rotate-key`",
                     down->who.name);
                 return 0;
         }
-        /* The leaver may know the key that an interrupted rotation has made. */
+        /* The leaving master may know the key that an interrupted rotation created. */
         if ((k = is_rotating() ? reconcile_rotate_keys(&r->x, e) : 0) == 0)
                 k = reconcile_rotate_keys(&r->x, e);
         if (k == -EBUSY)
-                say("the key of the virtual address changes when `triarch master list` shows no lost "
-                    "machine");
+                say("the VIP key will be rotated once `triarch master list` shows no lost machine");
         else if (k == 0)
-                say("the virtual address has a new key");
+                say("rotated the VIP key");
         return k == -EBUSY ? 0 : k;
 }
 
-/* A successor of its name may have a turn of its own by now. */
-static int free_turn(struct removal *r, const struct leaver *old, struct error *e) {
+/* Releases the lock, unless a successor with the same name now holds it for its own step. */
+static int release_lock(struct removal *r, const struct leaver *old, struct error *e) {
         struct lock_record t;
         int k = upkeep_holder(&r->x.client, &t, e);
 
@@ -236,13 +239,13 @@ int removal_finish(struct removal *r, const struct leaver *old, struct error *e)
         char key[KEY_SIZE];
         int k;
 
-        if ((k = change_key(r, old, e)) < 0 || (k = removal_clean(r, old, e)) < 0 ||
-            (k = free_turn(r, old, e)) < 0 ||
+        if ((k = rotate_key(r, old, e)) < 0 || (k = removal_clean(r, old, e)) < 0 ||
+            (k = release_lock(r, old, e)) < 0 ||
             (k = etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e)) < 0)
                 return k;
         if (!old->destroyed)
-                say("the disk of %s still has the keys of the CAs and every Secret: wipe it, or `triarch "
-                    "reset` there",
+                say("the disk of %s still contains the CA keys and all Secrets. Wipe it, or run `triarch "
+                    "reset` on that machine",
                     old->name);
         return 0;
 }

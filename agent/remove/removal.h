@@ -1,9 +1,11 @@
-/* Taking another master out of the cluster, by an operator's command only. Blocking; says what it does on
- * standard output. Each call may be repeated after an interruption, on any master.
+/* The removal of another master from the cluster, which happens only on an operator's command. Blocking;
+ * it prints its progress to standard output. Each call may be repeated after an interruption, on any
+ * master.
  *
- * The removal has the turn (agent/maintenance/lock_rules.h) in the leaver's name, from removal_take_out() to
- * removal_finish(). So nothing else stops a master while the cluster is one short, and of two removals one
- * waits. For that time REMOVAL_PREFIX has the leaver, whom etcd's members no longer tell. */
+ * The removal holds the maintenance lock (agent/maintenance/lock_rules.h) in the name of the leaving
+ * master, from removal_take_out() to removal_finish(). Nothing else can therefore stop a master while the
+ * cluster is one member short, and a second removal waits. During that time REMOVAL_PREFIX identifies the
+ * leaving master, which is no longer in etcd's member list. */
 #ifndef AGENT_REMOVE_REMOVAL_H
 #define AGENT_REMOVE_REMOVAL_H
 
@@ -16,25 +18,26 @@
 struct removal {
         struct reconcile x;
         struct roster roster;
-        struct lock_record turn; /* as it was before the look */
+        struct lock_record turn; /* as it was before the probe */
         uint64_t lock_revision;
-        struct leaver open[ETCD_MAX_MEMBERS]; /* whose removal was begun and not finished */
+        struct leaver open[ETCD_MAX_MEMBERS]; /* unfinished removals */
         size_t n_open;
 };
 
-/* Changes nothing. endpoint: as of reconcile_init(). Without a quorum only the roster is filled. */
+/* Reads the state without changing anything. `endpoint` is as in reconcile_init(). Without a quorum, only
+ * the roster is filled. */
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
-/* The quorum as it is, and without `old` (may be NULL). */
+/* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to);
-/* -EBUSY with *e: another master has the turn. */
+/* Returns -EBUSY with *e if another master holds the lock. */
 int removal_check_turn(const struct removal *r, const struct leaver *old, struct error *e);
 
-/* Out of the address's list, then out of etcd; the caller has judged the roster. -EBUSY: nothing was changed,
- * for another has the turn, or had it since the look. */
+/* Removes the master from the VIP's member list, then from etcd. The caller has checked the roster. -EBUSY
+ * means that nothing was changed, because another master holds the lock or has held it since the probe. */
 int removal_take_out(struct removal *r, const struct leaver *old, struct error *e);
-/* What Kubernetes keeps of it, unless a successor has its name or address. */
+/* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
 int removal_clean(struct removal *r, const struct leaver *old, struct error *e);
-/* That, a new key for the address, and the turn is free. */
+/* Calls removal_clean(), rotates the VIP key, and releases the lock. */
 int removal_finish(struct removal *r, const struct leaver *old, struct error *e);
 
 #endif

@@ -1,8 +1,8 @@
-/* What a join does about the master that its token replaces: `replace` of struct join.
+/* The removal of the master that a join token replaces (`replace` in struct join).
  *
- * A dead one is taken out just before the new member is added. Earlier, it could not come back if the new
- * machine turned out unfit; later, etcd would refuse the new member. A living one goes when the new one
- * serves. */
+ * A dead master is removed just before the new member is added. If it were removed earlier, it could not
+ * return should the new machine prove unsuitable; if later, etcd would reject the new member. A running
+ * master is removed once the new one is serving. */
 #ifndef AGENT_REMOVE_REPLACE_H
 #define AGENT_REMOVE_REPLACE_H
 

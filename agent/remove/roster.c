@@ -5,7 +5,7 @@
 #include "agent/members/vip_record.h"
 #include <errno.h>
 
-/* Twice, as a read fails that an election falls into. */
+/* Reads the member list. It tries twice, because a read fails if it coincides with an election. */
 static int read_members(const struct config *c, struct etcd_client client, struct etcd_members *m,
                         struct roster *ret, struct error *e) {
         int r;
@@ -17,7 +17,7 @@ static int read_members(const struct config *c, struct etcd_client client, struc
         return r == -EAGAIN && !ret->external ? etcd_member_list_local(&client, m, e) : r;
 }
 
-/* etcd's list of the address's members, for a machine that joins has none of its own yet. */
+/* Uses the VIP's member list in etcd, because a joining machine has no local copy yet. */
 static int find_witnesses(const struct etcd_client *client, struct roster *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct vip_record record;
@@ -32,21 +32,21 @@ static int find_witnesses(const struct etcd_client *client, struct roster *ret, 
         return 0;
 }
 
-static void fill(const struct etcd_member *m, const struct master_probe *seen, const json_t *said,
+static void fill(const struct etcd_member *m, const struct master_probe *seen, const json_t *entry,
                  bool external, struct roster_master *ret) {
-        bool heard =
-                json_is_true(json_object_get(said, "self")) || json_is_true(json_object_get(said, "session"));
+        bool heard = json_is_true(json_object_get(entry, "self")) ||
+                     json_is_true(json_object_get(entry, "session"));
 
         *ret = (struct roster_master){ .who = { .id = m->id,
-                                                .witness = json_is_true(json_object_get(said, "witness")) },
+                                                .witness = json_is_true(json_object_get(entry, "witness")) },
                                        .self = seen->self,
                                        .learner = m->learner,
                                        .leads = seen->leads,
                                        .up = external ? seen->serves || heard : seen->in_sync,
                                        .answers = seen->runs || seen->serves,
                                        .serves = seen->serves,
-                                       .unheard = said && !heard,
-                                       .owner = json_array_size(json_object_get(said, "owns")) > 0 };
+                                       .unheard = entry && !heard,
+                                       .owner = json_array_size(json_object_get(entry, "owns")) > 0 };
         snprintf(ret->who.name, sizeof ret->who.name, "%s", *m->name ? m->name : seen->address);
         snprintf(ret->who.address, sizeof ret->who.address, "%.45s", seen->address);
         memcpy(ret->client_url, m->client_url, sizeof ret->client_url);

@@ -39,8 +39,9 @@ struct roster_count roster_count(const struct roster *r, const struct roster_mas
 
 static int check_agreed(const struct roster *r, struct error *e) {
         return r->agreed ? 0
-                         : refuse(e, "etcd has no quorum here, so its members cannot change; bring another "
-                                     "master back. If most of them are lost for good: `triarch recover`");
+                         : refuse(e,
+                                  "etcd has no quorum, so its membership cannot change. Bring another master "
+                                  "back. If most masters are permanently lost, use `triarch recover`");
 }
 
 static int check_rest(const struct roster *r, const struct roster_master *old, struct error *e) {
@@ -48,19 +49,19 @@ static int check_rest(const struct roster *r, const struct roster_master *old, s
 
         if (rest.up < rest.needed && rest.down)
                 return refuse(e,
-                              "without %s the quorum would be lost: %zu of %zu would be up, and %zu are "
-                              "needed. %s is down (%s): bring it back%s",
+                              "etcd would lose quorum without %s: %zu of %zu members would be up, and %zu "
+                              "are needed. %s is down (%s). Bring it back%s",
                               old->who.name, rest.up, rest.voters, rest.needed, rest.down->who.name,
                               rest.down->why, old->up ? ", or remove it first" : "");
         if (rest.heard < rest.needed && rest.unheard)
                 return refuse(e,
-                              "without %s the virtual address would have no majority: the agent of %s is not "
-                              "heard; `systemctl status triarch-agent` there says why",
+                              "the VIP would lose its majority without %s, because the agent on %s is "
+                              "unreachable. Check `systemctl status triarch-agent` on that master",
                               old->who.name, rest.unheard->who.name);
         if (old->serves && rest.serving == 0)
                 return refuse(e,
-                              "%s has the only API server that answers; mend another one first, `triarch "
-                              "master list` says what is wrong",
+                              "%s has the only API server that responds. Repair another one first; `triarch "
+                              "master list` shows what is wrong",
                               old->who.name);
         return 0;
 }
@@ -72,8 +73,8 @@ int roster_may_remove(const struct roster *r, const struct roster_master *old, s
                 return k;
         if (roster_count(r, old).full == 0)
                 return refuse(e,
-                              "%s is the last master with an API server; `triarch master replace %s` puts "
-                              "another in its place",
+                              "%s is the last master with an API server. Use `triarch master replace %s` to "
+                              "replace it",
                               old->who.name, old->who.name);
         return check_rest(r, old, e);
 }
@@ -87,13 +88,13 @@ int roster_may_replace(const struct roster *r, const struct roster_master *old, 
                 return k;
         if (old && destroyed && old->answers)
                 return refuse(e,
-                              "%s is not destroyed: it answers at %s; switch it off and wipe it, or replace "
+                              "%s is not destroyed: it responds at %s. Power it off and wipe it, or replace "
                               "it without --old-machine-destroyed",
                               old->who.name, old->who.address);
         if (down && !r->external)
                 return refuse(e,
-                              "%s is down (%s), and etcd takes no new member meanwhile; bring it back, or "
-                              "`triarch master %s %s` first",
+                              "%s is down (%s), and etcd accepts no new member until that is resolved. Bring "
+                              "it back, or run `triarch master %s %s` first",
                               down->who.name, down->why, old && old->up ? "replace" : "remove",
                               down->who.name);
         return !old || old->up || old->learner ? 0 : check_rest(r, old, e);

@@ -6,13 +6,14 @@
 #include "agent/runtime/containerd_config.h"
 #include <errno.h>
 
-/* ---- three values ---- */
+/* ---- three-way merge ---- */
 
 static bool same(const json_t *a, const json_t *b) {
         return a == b || json_equal(a, b);
 }
 
-/* The API server fills defaults into what it was given. */
+/* Returns true if `live` contains everything in `given`. The API server adds defaults to the objects it
+ * receives. */
 static bool covers(const json_t *live, const json_t *given) {
         const char *key;
         json_t *value;
@@ -32,7 +33,7 @@ static bool covers(const json_t *live, const json_t *given) {
         return true;
 }
 
-/* kubeadm writes kube-proxy's configuration file in other words than triarch. */
+/* kubeadm formats kube-proxy's configuration file differently from triarch. */
 static bool has_value(const json_t *live, const json_t *given, const char *path) {
         return covers(live, given) || (!strcmp(path, "data.config.conf") &&
                                        proxy_config_same(json_string_value(live), json_string_value(given)));
@@ -69,7 +70,7 @@ static int merge_objects(const json_t *old, const json_t *new, json_t *live, cha
         return r;
 }
 
-/* Containers and variables are known by their names: a sidecar may stand among them. */
+/* Finds containers and environment variables by name, because a sidecar may have been inserted among them. */
 static size_t place_in(const json_t *live, const json_t *item, size_t otherwise) {
         const json_t *name = json_object_get(item, "name");
 
@@ -117,10 +118,10 @@ struct run {
         FILE *shown;
         json_t *findings;
         const char *addon;
-        json_t *writes; /* [{"object", "patch"}], when all of the add-on is known */
-        bool conflict;  /* somebody has changed what would change */
-        bool own_files; /* the data of a ConfigMap is not ours */
-        bool new_files; /* it changes, and the pods read it when they start */
+        json_t *writes; /* [{"object", "patch"}], written once the whole add-on is planned */
+        bool conflict;  /* a value that would change was modified externally */
+        bool own_files; /* a ConfigMap's data was customized */
+        bool new_files; /* a ConfigMap's data changes, and the pods read it at startup */
 };
 
 static int objects_of(const struct addon_source *s, const struct addon_part *part, char **text, json_t **ret,
@@ -131,7 +132,8 @@ static int objects_of(const struct addon_source *s, const struct addon_part *par
         return r < 0 ? r : kube_objects_parse(*text, size, part->name, ret, e);
 }
 
-/* Whole members, and only over the object as it was read. */
+/* Builds a patch that replaces whole top-level fields, and applies only if the object is unchanged since
+ * it was read. */
 static json_t *patch_to(const json_t *live, json_t *next) {
         json_t *patch = json_pack("[{s:s, s:s, s:s}]", "op", "replace", "path", "/metadata/resourceVersion",
                                   "value", json_text(json_object_get(live, "metadata"), "resourceVersion"));
@@ -146,7 +148,7 @@ static json_t *patch_to(const json_t *live, json_t *next) {
         return patch;
 }
 
-/* As `kubectl rollout restart`, but a second run changes nothing. */
+/* Restarts the pods like `kubectl rollout restart`, but idempotently. */
 static void roll(const struct run *x, json_t *next) {
         json_t *meta =
                 json_object_get(json_object_get(json_object_get(next, "spec"), "template"), "metadata");
@@ -171,7 +173,7 @@ static int plan_object(struct run *x, const json_t *old, json_t *new, struct err
         struct kube_ref ref;
         int r = kube_ref_of(new, &ref, e);
 
-        if (r < 0 || (r = kube_get(x->kube, &ref, &live, e)) < 0) /* what was left out stays so */
+        if (r < 0 || (r = kube_get(x->kube, &ref, &live, e)) < 0) /* a missing object stays missing */
                 return r == -ENOENT ? 0 : r;
         x->own_files |= files && !covers(json_object_get(live, "data"), files) &&
                         !covers(json_object_get(live, "data"), json_object_get(old, "data"));
@@ -179,8 +181,9 @@ static int plan_object(struct run *x, const json_t *old, json_t *new, struct err
         if (addons_merge(old, new, &next, path) < 0) {
                 kube_subject(&ref, subject);
                 finding_add(x->findings, FINDING_WARNING,
-                            "%s stays as it is, for somebody has changed %s; change it yourself, as `triarch "
-                            "init phase addon %s --config /etc/triarch/config.yaml --dry-run` prints it",
+                            "%s is left unchanged, because %s was modified externally. Update it manually to "
+                            "match the output of `triarch init phase addon %s --config "
+                            "/etc/triarch/config.yaml --dry-run`",
                             subject, path, x->addon);
                 x->conflict = true;
                 return 0;
@@ -229,7 +232,8 @@ static int write_all(const struct run *x, struct error *e) {
         return r;
 }
 
-/* Another CoreDNS may not know each plugin of a Corefile: both change together, or neither does. */
+/* A different CoreDNS version may not support every plugin in a Corefile, so either both change or neither
+ * does. */
 static bool coredns_stays(const struct run *x) {
         char old[512] = "", new[512] = "";
 
@@ -238,11 +242,11 @@ static bool coredns_stays(const struct run *x) {
         (void)tmpl_image_named(phase_values_get(x->from.values), "coredns", old, sizeof old);
         (void)tmpl_image_named(phase_values_get(x->to.values), "coredns", new, sizeof new);
         if (x->own_files && strcmp(old, new) != 0) {
-                finding_add(
-                        x->findings, FINDING_WARNING,
-                        "CoreDNS keeps its image, for the Corefile is your own. See that the new one knows "
-                        "its plugins, then: kubectl -n kube-system set image deployment/coredns coredns=%s",
-                        new);
+                finding_add(x->findings, FINDING_WARNING,
+                            "CoreDNS keeps its image, because the Corefile was customized. Check that the "
+                            "new version supports its plugins, then run: kubectl -n kube-system set image "
+                            "deployment/coredns coredns=%s",
+                            new);
                 return true;
         }
         return x->conflict;
@@ -270,7 +274,7 @@ static int make(const struct run *x, struct error *e) {
         int r = 0;
 
         if (x->shown) {
-                fprintf(x->shown, "%s is put into the cluster, as far as it is not there\n", x->addon);
+                fprintf(x->shown, "%s will be installed, except for objects that already exist\n", x->addon);
                 return 0;
         }
         for (size_t i = 0; r == 0 && (part = addon_part(x->addon, i)); i++) {
@@ -311,11 +315,10 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                 else if (!unwanted)
                         r = change(&x, e);
                 else
-                        finding_add(
-                                findings, FINDING_WARNING,
-                                "%s is not deleted, though %s: pods may still need it. Delete it when its "
-                                "successor runs",
-                                addons[i], unwanted);
+                        finding_add(findings, FINDING_WARNING,
+                                    "%s is not deleted although %s, because pods may still need it. Delete "
+                                    "it once its replacement is running",
+                                    addons[i], unwanted);
         }
         return r;
 }

@@ -1,19 +1,19 @@
-/* The add-ons from one generation to another. Only what differs between the two is changed, and only where
- * the cluster still has the old value: so an add-on that kubeadm made is upgraded, and what an operator has
- * adapted stays. */
+/* The update of the add-ons from one generation to another. Only values that differ between the two
+ * generations are changed, and only where the cluster still has the old value. An add-on that kubeadm
+ * created is therefore upgraded, and the operator's customizations are preserved. */
 #ifndef AGENT_ROLLOUT_ADDONS_H
 #define AGENT_ROLLOUT_ADDONS_H
 
 #include "agent/clients/kube.h"
 #include "agent/rollout/rendered.h"
 
-/* shown NULL: do it; else write there what would be done. What is left as it is becomes a warning. Can be
- * repeated. Errors as in agent/clients/kube.h. */
+/* Applies the changes if `shown` is NULL, and otherwise prints them there as a dry run. Anything that is
+ * left unchanged becomes a warning. Idempotent. Errors are as in agent/clients/kube.h. */
 int addons_change(struct kube *k, const struct config *from, const struct config *to, FILE *shown,
                   json_t *findings, struct error *e);
 
-/* Pure. What differs from `old` to `new` into *live, which may be NULL, as the others. 0; -EBUSY: somebody
- * has another value at `path`, and *live is of no further use. */
+/* Applies the differences between `old` and `new` to *live. Each of the three may be NULL. Returns 0, or
+ * -EBUSY if the live object has a different value at `path`; *live is then unusable. Pure. */
 enum { ADDON_PATH = 256 };
 int addons_merge(const json_t *old, const json_t *new, json_t **live, char path[ADDON_PATH]);
 

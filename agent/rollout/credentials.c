@@ -15,7 +15,7 @@ enum { ASK_MS = 3000 };
 
 static const struct certificate {
         const char *name;
-        size_t sans; /* in struct config */
+        size_t sans; /* offset in struct config */
         const char *fields[3];
 } certificates[] = {
         { "apiserver", offsetof(struct config, cert_sans), { "apiServer.certSANs", "controlPlaneEndpoint" } },
@@ -42,7 +42,7 @@ static bool is_listed(const json_t *part, const char *list, const char *name) {
 
 /* ---- certificates ---- */
 
-/* What `other` has asked for goes, unless c asks for it, too. Names from elsewhere stay. */
+/* Removes the SANs that `other` requested, unless `c` requests them too. SANs from other sources are kept. */
 static int rename_to(const struct certificate *x, const struct config *c, const struct config *other,
                      bool dry, struct error *e) {
         const struct str_list *sans = (const void *)((const char *)other + x->sans);
@@ -116,7 +116,7 @@ bool credentials_kubelet_is_local(const struct config *c) {
         return !c->witness && leads_to(KUBE_KUBELET_CONF, config_api_url(c, url));
 }
 
-/* Every other byte stays: people add contexts and comments. */
+/* Replaces the server URL and preserves every other byte, because operators add contexts and comments. */
 static int put_server(const char *path, const char *old, const char *new, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         size_t n = strlen(old);
@@ -129,7 +129,7 @@ static int put_server(const char *path, const char *old, const char *new, struct
                 char *next;
 
                 from = at + n;
-                if (text[from] >= '0' && text[from] <= '9') /* another port */
+                if (text[from] >= '0' && text[from] <= '9') /* a different port */
                         continue;
                 if (asprintf(&next, "%.*s%s%s", (int)at, text, new, text + from) < 0)
                         return error_memory(e);
@@ -167,7 +167,7 @@ void credentials_print(const json_t *plan, FILE *f) {
 
         for (size_t i = 0; i < ARRAY_SIZE(certificates); i++)
                 if (is_listed(part, "certificates", certificates[i].name))
-                        fprintf(f, "the certificate %s is signed anew, for its new names\n",
+                        fprintf(f, "certificate %s will be reissued with its new SANs\n",
                                 certificates[i].name);
         for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs); i++)
                 if (is_listed(part, "kubeconfigs", kubeconfigs[i]) ||
@@ -200,7 +200,7 @@ static bool is_served(const struct config *c, const char *name, struct error *e)
 
         if (pki_leaf_named(&p, name, &leaf) > 0 && served_port_of(c, name, &port))
                 served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
-        error_set(e, EXIT_FAILED, "the new certificate %s is not served yet", name);
+        error_set(e, EXIT_FAILED, "the new certificate %s is not being served yet", name);
         return served_is(&served, leaf.hash);
 }
 

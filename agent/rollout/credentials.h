@@ -1,5 +1,6 @@
-/* The names in this master's certificates, and the server in its kubeconfigs. They are not in the plan byte
- * by byte, for a renewal may write them at any time: each way makes them fit that side's configuration. */
+/* The SANs of this master's certificates, and the server URL in its kubeconfigs. The plan does not store
+ * these files byte for byte, because a renewal may rewrite them at any time. Instead, a rollout or
+ * rollback adjusts them to the target configuration. */
 #ifndef AGENT_ROLLOUT_CREDENTIALS_H
 #define AGENT_ROLLOUT_CREDENTIALS_H
 
@@ -8,12 +9,13 @@
 int credentials_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
                      json_t *plan, struct error *e);
 void credentials_print(const json_t *plan, FILE *f);
-/* Of PLAN_CREDENTIALS, and of PLAN_KUBELET, whose kubeconfig counts from its restart on. */
+/* Applies PLAN_CREDENTIALS, or PLAN_KUBELET, whose kubeconfig takes effect when the kubelet restarts. */
 int credentials_put(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e);
-/* The ports serve the certificates, and the endpoint answers. If not, *e says so. */
+/* Returns true if the ports serve the certificates and the endpoint responds. Otherwise *e gives the
+ * reason. */
 bool credentials_verified(const json_t *plan, enum plan_direction w, struct error *e);
 
-/* Does this master's kubelet ask its own API server? */
+/* Returns true if this master's kubelet connects to the local API server. */
 bool credentials_kubelet_is_local(const struct config *c);
 
 #endif

@@ -7,15 +7,15 @@
 #include "agent/util/file.h"
 #include <errno.h>
 
-#define SOME_NAME "endpoint.invalid" /* fits each address */
+#define SOME_NAME "endpoint.invalid" /* a placeholder that is valid with any VIP */
 
 struct reading {
         const char *name;
         const struct config *own;
         struct config *proven;
-        char *proven_text; /* in this release's words */
+        char *proven_text; /* as this release renders it */
         struct ydocs given;
-        char *text; /* with the documents that it lacks */
+        char *text; /* the input, plus the documents that it omits */
         struct error *e;
 };
 
@@ -58,16 +58,15 @@ static int check_generation(const char *text, const char *name, const json_t *pr
                 if (strncmp(s, DESIRED_GENERATION, strlen(DESIRED_GENERATION)) != 0 ||
                     (number = strtoll(s + strlen(DESIRED_GENERATION), NULL, 10)) == generation_number(proven))
                         continue;
-                return error_at(
-                        e, name, line, 0,
-                        "this was made from generation %lld, and the cluster has %lld by now; make your "
-                        "change again in what `triarch config show` prints",
-                        number, (long long)generation_number(proven));
+                return error_at(e, name, line, 0,
+                                "this file is based on generation %lld, but the cluster is now at generation "
+                                "%lld. Make your change again in the output of `triarch config show`",
+                                number, (long long)generation_number(proven));
         }
         return 0;
 }
 
-/* The file comes first, so that messages have its lines. */
+/* Appends the omitted documents. The file comes first, so that messages have its line numbers. */
 static int complete(struct reading *x, const char *text) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         bool any = false;
@@ -79,7 +78,8 @@ static int complete(struct reading *x, const char *text) {
                 any |= !ynode_is_null(x->given.items[i]);
         if (r == 0 && !any)
                 r = error_at(x->e, x->name, 0, 0,
-                             "there is no document in it; `triarch config show` prints them");
+                             "the file contains no YAML documents. Run `triarch config show` to print the "
+                             "current ones");
         if (r < 0)
                 return r;
         if (!(f = open_memstream(&x->text, &size)))
@@ -96,7 +96,7 @@ static int complete(struct reading *x, const char *text) {
         return fclose(f) != 0 || r < 0 ? error_memory(x->e) : 0;
 }
 
-/* ---- reading it ---- */
+/* ---- parsing ---- */
 
 static int parse(const struct reading *x, const char *endpoint, struct config **ret) {
         struct config_flags flags = { .node_name = x->own->node_name,
@@ -108,12 +108,12 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
         struct vrrp_ip_text address;
         int r;
 
-        /* What stays when it is left out has a say in the checks of the rest. */
+        /* Omitted fields that keep their values affect the validation of the other fields. */
         snprintf(port, sizeof port, "%u", x->proven->bind_port);
         if (!given(x, "InitConfiguration", "localAPIEndpoint.bindPort"))
                 flags.bind_port = port;
         if (!given(x, "AgentConfiguration", "cni") && x->proven->cni == CNI_NONE)
-                flags.cni = "none"; /* flannel would come beside the operator's network */
+                flags.cni = "none"; /* otherwise flannel would be added to the operator's network */
         if (!given(x, "AgentConfiguration", "allowNetworkOverlap") && x->proven->allow_network_overlap)
                 flags.allow_network_overlap = "true";
         if (vip && !given(x, "AgentConfiguration", "vip")) {
@@ -122,10 +122,10 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
         }
         if (!given(x, "ClusterConfiguration", "kubernetesVersion"))
                 flags.kubernetes_version = x->proven->kubernetes_version;
-        if (!given(x, "InitConfiguration", "patches.directory")) /* they may make good what arguments break */
+        if (!given(x, "InitConfiguration", "patches.directory")) /* patches may fix what arguments break */
                 flags.patches = x->own->patches_dir;
         r = config_parse(x->text, strlen(x->text), x->name, &flags, ret, x->e);
-        if (r < 0) /* no person has given these flags */
+        if (r < 0) /* blame the file, because the operator did not give these flags */
                 snprintf(x->e->file, sizeof x->e->file, "%s", x->name);
         return r;
 }
@@ -139,7 +139,7 @@ static bool keeps_endpoint(const struct reading *x) {
                !strcmp(field_text(n), config_host_port(p->endpoint_host, p->endpoint_port, at));
 }
 
-/* An endpoint that is the virtual address follows it: nobody has to say the new one twice. */
+/* An endpoint that is the VIP follows the VIP, so that the operator need not give the new address twice. */
 static int parse_with_endpoint(const struct reading *x, struct config **ret) {
         CLEANUP(config_freep) struct config *first = NULL;
         const struct config *p = x->proven;
@@ -153,7 +153,7 @@ static int parse_with_endpoint(const struct reading *x, struct config **ret) {
                 if ((r = parse(x, SOME_NAME, &first)) < 0)
                         return r;
                 if (first->vips.n &&
-                    first->bind_port != p->bind_port) { /* which is refused by its own name */
+                    first->bind_port != p->bind_port) { /* rejected later, under its own field name */
                         *ret = TAKE_PTR(first);
                         return 0;
                 }
@@ -166,7 +166,8 @@ static int parse_with_endpoint(const struct reading *x, struct config **ret) {
         return parse(x, config_host_port(p->endpoint_host, p->endpoint_port, at), ret);
 }
 
-/* `init --vip` is the usual way to give it, and an address without a length has that of its network. */
+/* Keeps the VIPs if the file omits them, because they are usually given with `init --vip`. An address
+ * without a prefix length gets that of its network. */
 static void keep_addresses(struct reading *x, struct config *c) {
         const struct vip_list *old = &x->proven->vips;
 
@@ -187,11 +188,11 @@ static void keep_addresses(struct reading *x, struct config *c) {
         }
 }
 
-/* ---- what a living cluster cannot change ---- */
+/* ---- what is immutable in a running cluster ---- */
 
 static int refuse(const struct reading *x, const struct ynode *at, const char *path, const char *why) {
-        return error_at(x->e, x->name, at ? at->line : 0, at ? at->column : 0, "%s cannot change: %s", path,
-                        why);
+        return error_at(x->e, x->name, at ? at->line : 0, at ? at->column : 0, "%s cannot be changed: %s",
+                        path, why);
 }
 
 static int check_field(void *userdata, const struct field_difference *d) {
@@ -227,28 +228,30 @@ static int check_whole(const struct reading *x, const struct config *c) {
         char old[RENDERED_TAG], new[RENDERED_TAG];
 
         if (c->dry_run)
-                return error_at(
-                        x->e, x->name, dry ? dry->line : 0, dry ? dry->column : 0,
-                        "dryRun: true is for init and join; leave it out, and look by `triarch config diff`");
+                return error_at(x->e, x->name, dry ? dry->line : 0, dry ? dry->column : 0,
+                                "dryRun: true applies only to init and join. Remove it, and use `triarch "
+                                "config diff` to preview the change");
         if (!endpoints->n != !x->proven->etcd_external.endpoints.n)
                 return refuse(x, given(x, "ClusterConfiguration", "etcd"),
-                              "etcd, between local and external,", "the data stays where it is");
+                              "the choice between local and external etcd",
+                              "triarch does not migrate the data");
         if (endpoints->n && !have_one_in_common(endpoints, &x->proven->etcd_external.endpoints))
-                return refuse(
-                        x, given(x, "ClusterConfiguration", "etcd.external.endpoints"),
-                        "the whole of etcd.external.endpoints",
-                        "that might be another etcd; add the new ones first, then take the old ones out");
+                return refuse(x, given(x, "ClusterConfiguration", "etcd.external.endpoints"),
+                              "the entire list in etcd.external.endpoints",
+                              "the new endpoints might belong to a different etcd cluster. Add them first, "
+                              "then remove the old ones");
         if (rendered_minor(rendered_etcd_tag(x->proven, old)) != rendered_minor(rendered_etcd_tag(c, new)))
                 return refuse(x, given(x, "ClusterConfiguration", "etcd.local.imageTag"),
                               "the minor version of etcd.local.imageTag",
-                              "`triarch upgrade apply` does that, over its bridges");
+                              "only `triarch upgrade apply` changes it, through the required intermediate "
+                              "versions");
         if (runtime_systemd_cgroup(c) != runtime_systemd_cgroup(x->proven))
                 return refuse(x, given(x, "KubeletConfiguration", "cgroupDriver"), "cgroupDriver",
-                              "each pod that runs has its cgroup from the old one");
+                              "every running pod has a cgroup from the current driver");
         return 0;
 }
 
-/* What is fixed and was left out has got its default: it gets the cluster's value. */
+/* Gives the cluster's values to immutable fields that were omitted and so received their defaults. */
 static int keep_fixed(const struct reading *x, const struct config *c, const char *text,
                       struct config **ret) {
         const struct config_flags flags = { .node_name = c->node_name,
@@ -262,19 +265,21 @@ static int keep_fixed(const struct reading *x, const struct config *c, const cha
         if (merge_texts(&(struct merge){ .mode = MERGE_ALLOWED }, x->proven_text, x->proven_text, text,
                         &kept) < 0)
                 return error_memory(x->e);
-        if ((r = config_parse(kept, strlen(kept), "the file, with what it leaves out", &flags, ret, x->e)) <
-            0)
+        if ((r = config_parse(kept, strlen(kept), "the file merged with the current values", &flags, ret,
+                              x->e)) < 0)
                 return r;
         if (config_render(*ret, true, &result, &size) < 0)
                 return error_memory(x->e);
         if (fields_fixed_differ(x->proven_text, result,
-                                refusal)) /* a default that follows from another field */
-                return error_at(x->e, x->name, 0, 0, "with this file %s", refusal);
+                                refusal)) /* a default that depends on another field */
+                return error_at(x->e, x->name, 0, 0, "this file indirectly changes an immutable field: %s",
+                                refusal);
         return 0;
 }
 
-/* A generation has no place for them, and nobody shall believe that they have changed. */
-static void tell_own(const struct reading *x, json_t *findings) {
+/* Warns about node-specific fields. A generation cannot store them, and the operator must not assume that
+ * they changed. */
+static void warn_node_specific(const struct reading *x, json_t *findings) {
         static const char *const fields[][2] = {
                 { "AgentConfiguration", "nodeName" },
                 { "AgentConfiguration", "vip.interface" },
@@ -296,10 +301,10 @@ static void tell_own(const struct reading *x, json_t *findings) {
                 const struct ynode *n = given(x, fields[i][0], fields[i][1]);
 
                 if (n && !field_equal(n, fields_value(fields_document(&own, fields[i][0]), fields[i][1])))
-                        finding_add(
-                                findings, FINDING_WARNING,
-                                "%s:%u: %s is passed over: each master has its own, in " TRIARCH_CONFIG_FILE,
-                                x->name, n->line, fields[i][1]);
+                        finding_add(findings, FINDING_WARNING,
+                                    "%s:%u: %s is ignored, because each master has its own value "
+                                    "in " TRIARCH_CONFIG_FILE,
+                                    x->name, n->line, fields[i][1]);
         }
 }
 
@@ -313,7 +318,7 @@ static int read_config(struct reading *x, struct config **ret) {
                 return r;
         keep_addresses(x, c);
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
-                   "/v1beta3")) /* it has no word for it */
+                   "/v1beta3")) /* which lacks this field */
                 c->certificate_validity_s = x->proven->certificate_validity_s;
         if (config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);
@@ -354,12 +359,12 @@ int desired_parse(const char *text, const char *name, const json_t *proven, cons
         if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0 ||
             (r = read_files(&x, ret, e)) < 0)
                 return r;
-        tell_own(&x, findings);
+        warn_node_specific(&x, findings);
         if (!given(&x, "InitConfiguration", "patches.directory")) {
                 ret->patches = json_incref(generation_patches(proven));
                 return 0;
         }
-        /* Here, where messages can name the files as the operator knows them. */
+        /* Validate here, where messages can name the files as the operator knows them. */
         r = phase_validate(&(struct phase_ctx){ .config = ret->config, .root = "", .guess = true }, e);
         return r < 0 ? r : generation_patches_read(ret->config->patches_dir, &ret->patches, e);
 }

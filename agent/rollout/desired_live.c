@@ -1,4 +1,4 @@
-/* `config adopt`: what kubeadm or a person has changed becomes a generation. */
+/* `config adopt`: turns the changes made by kubeadm or the operator into a generation. */
 #include "agent/generation/merge.h"
 #include "agent/render/live_config.h"
 #include "agent/rollout/desired.h"
@@ -33,7 +33,7 @@ static int add_argument(struct name_values *args, const char *name, const char *
         return grown->name && grown->value ? 0 : -ENOMEM;
 }
 
-/* The n-th value of a flag that may be given more than once; NULL past the last. */
+/* Returns the n-th value of a flag that may be repeated, or NULL past the last one. */
 static const char *nth_value(const struct static_pod *pod, const char *name, size_t n) {
         const char *value;
         char flag[64];
@@ -53,9 +53,10 @@ static bool same_values(const struct static_pod *a, const struct static_pod *b, 
         }
 }
 
-/* Of the flags that `of` names. How this member came into etcd is this master's alone. */
-static int take_arguments(const struct static_pod *of, const struct static_pod *runs,
-                          const struct static_pod *made, bool only_new, struct name_values *args) {
+/* Adopts the running values of the flags that `of` names. The flags that say how this member joined etcd
+ * are node-specific, and are skipped. */
+static int adopt_arguments(const struct static_pod *of, const struct static_pod *runs,
+                           const struct static_pod *made, bool only_new, struct name_values *args) {
         char name[64];
         int r = 0;
 
@@ -96,8 +97,8 @@ static int add_volume(struct extra_volumes *list, const struct ynode *mount, con
         return v->name && v->host_path && v->mount_path && v->path_type ? 0 : -ENOMEM;
 }
 
-static int take_volumes(const struct static_pod *runs, const struct static_pod *made,
-                        struct extra_volumes *list) {
+static int adopt_volumes(const struct static_pod *runs, const struct static_pod *made,
+                         struct extra_volumes *list) {
         const struct ynode *mounts = ynode_get(runs->container, "volumeMounts");
         const struct ynode *volumes = ynode_get(ynode_get(runs->docs.items[0], "spec"), "volumes");
         int r = 0;
@@ -112,9 +113,9 @@ static int take_volumes(const struct static_pod *runs, const struct static_pod *
         return r;
 }
 
-/* ---- all of it ---- */
+/* ---- the whole configuration ---- */
 
-static int take_manifest(struct config *c, enum plan_part p, bool only_new, struct error *e) {
+static int adopt_manifest(struct config *c, enum plan_part p, bool only_new, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod runs = { 0 }, made = { 0 };
         struct component *x = component_of(c, p);
         CLEANUP(freep) char *text = NULL;
@@ -125,14 +126,15 @@ static int take_manifest(struct config *c, enum plan_part p, bool only_new, stru
         if ((r = static_pod_load("", plan_part_name(p), &runs, e)) < 0 ||
             (r = static_pod_parse(text, strlen(text), plan_part_name(p), &made, e)) < 0)
                 return r == -ENOENT ? 0 : r;
-        if (take_arguments(&runs, &runs, &made, only_new, &x->extra_args) < 0 ||
-            take_arguments(&made, &runs, &made, only_new, &x->extra_args) < 0 ||
-            (p != PLAN_ETCD && take_volumes(&runs, &made, &x->extra_volumes) < 0))
+        if (adopt_arguments(&runs, &runs, &made, only_new, &x->extra_args) < 0 ||
+            adopt_arguments(&made, &runs, &made, only_new, &x->extra_args) < 0 ||
+            (p != PLAN_ETCD && adopt_volumes(&runs, &made, &x->extra_volumes) < 0))
                 return error_memory(e);
         return 0;
 }
 
-/* Three hands may have changed the proven generation: in this master's file, and in two ConfigMaps. */
+/* Merges the three places where the current generation may have been edited: this master's file and two
+ * ConfigMaps. */
 static int gather(const json_t *proven, const struct config *own, struct config **ret, struct error *e) {
         const struct config_flags flags = { .node_name = own->node_name,
                                             .advertise_address = own->advertise_address,
@@ -151,7 +153,7 @@ static int gather(const json_t *proven, const struct config *own, struct config 
             merge_texts(&(struct merge){ .mode = MERGE_COMMON }, base, base, mine, &edited) < 0 ||
             merge_texts(&(struct merge){ 0 }, edited, base, cluster, &both) < 0)
                 return error_memory(e);
-        return config_parse(both, strlen(both), "what runs", &flags, ret, e);
+        return config_parse(both, strlen(both), "the running configuration", &flags, ret, e);
 }
 
 int desired_from_live(const struct declared *d, const struct config *own, struct desired *ret,
@@ -171,22 +173,23 @@ int desired_from_live(const struct declared *d, const struct config *own, struct
         *ret = (struct desired){ .patches = json_incref(generation_patches(proven)) };
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
-                                 "a witness has no control plane to take in; run this on a master");
+                                 "a witness has no control plane to adopt. Run this command on a master");
         if ((r = gather(proven, own, &ret->config, e)) < 0)
                 return r;
         if (config_render(ret->config, true, &text, &size) < 0)
                 return error_memory(e);
-        /* Arguments out of the manifests would hide that such a field is in the ConfigMap alone. */
+        /* Adopting arguments from the manifests would hide that an immutable field changed only in the
+         * ConfigMap. */
         if (fields_fixed_differ(generation_text(proven), text, unused))
                 return 0;
-        /* Where a configuration says something new, the manifest may just not have it yet. Before the first
-         * change nothing tells whether this master's file or the ConfigMap was edited: no flag that runs is
-         * dropped then. */
+        /* If the configuration has a new value, the manifest may simply not have it yet. Before the first
+         * change it is unknown whether this master's file or the ConfigMap was edited, so no running flag
+         * is dropped then. */
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++) {
-                bool said = fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]);
+                bool changed = fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]);
 
-                if (!said || d->revision == 0)
-                        r = take_manifest(ret->config, p, said, e);
+                if (!changed || d->revision == 0)
+                        r = adopt_manifest(ret->config, p, changed, e);
         }
         return r;
 }

@@ -8,8 +8,8 @@ static const char *mark_of(const json_t *object, const char *name) {
         return kube_string(object, "metadata", "annotations", name, NULL);
 }
 
-/* Only over the node as it was read: a person may cordon it at the same time. since: NULL takes all away.
- * reason: NULL if the cordon is the operator's. */
+/* Updates the node only if it is unchanged since it was read, because the operator may cordon it at the
+ * same time. `since` NULL removes all marks. `reason` is NULL if the cordon is the operator's. */
 static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t *node, const char *reason,
                        const char *since, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = NULL;
@@ -49,7 +49,7 @@ int drain_cordon(struct kube *k, const struct drain *d, struct error *e) {
         return cordon(k, d, since, e);
 }
 
-/* The kind of what makes it again; "": nothing does. */
+/* Returns the kind of the controller that recreates the pod, or "" if there is none. */
 static const char *controller_of(const json_t *pod) {
         const json_t *owner;
         size_t i;
@@ -61,7 +61,7 @@ static const char *controller_of(const json_t *pod) {
         return "";
 }
 
-/* A pod that came after the cordon tolerates it, and so would each of its successors. */
+/* A pod that was created after the cordon tolerates it, and so would each of its replacements. */
 static bool stays(const json_t *pod, const char *since) {
         const char *made = json_text(json_object_get(pod, "metadata"), "creationTimestamp");
         const char *phase = json_text(json_object_get(pod, "status"), "phase");
@@ -71,30 +71,29 @@ static bool stays(const json_t *pod, const char *since) {
                !strcmp(phase, "Succeeded") || !strcmp(phase, "Failed");
 }
 
-/* True: it is on its way, or gone. Else *e says what holds it. */
-static bool send_away(struct kube *k, const json_t *pod, bool no_eviction, struct error *e) {
+/* Evicts or deletes a pod. Returns true if it is terminating or gone. Otherwise *e says what blocks it. */
+static bool evict(struct kube *k, const json_t *pod, bool no_eviction, struct error *e) {
         const json_t *meta = json_object_get(pod, "metadata");
         const struct kube_ref ref = { "v1", "Pod", json_text(meta, "namespace"), json_text(meta, "name") };
         const char *budget;
         struct error why;
         int r;
 
-        error_set(e, EXIT_FAILED, "pod %s/%s has not ended yet", ref.namespace, ref.name);
+        error_set(e, EXIT_FAILED, "pod %s/%s has not terminated yet", ref.namespace, ref.name);
         if (json_is_string(json_object_get(meta, "deletionTimestamp")))
                 return true;
         if (!no_eviction && !*controller_of(pod)) {
-                error_set(
-                        e, EXIT_FAILED,
-                        "nothing would make pod %s/%s again: delete it yourself, or repeat the command with "
-                        "--disable-eviction",
-                        ref.namespace, ref.name);
+                error_set(e, EXIT_FAILED,
+                          "pod %s/%s has no controller to recreate it. Delete it manually, or repeat the "
+                          "command with --disable-eviction",
+                          ref.namespace, ref.name);
                 return false;
         }
         r = no_eviction ? kube_delete(k, &ref, &why) : kube_evict(k, &ref, &why);
         if (r == 0 || r == -ENOENT)
                 return true;
         if ((budget = strstr(why.message, "The disruption budget")))
-                error_set(e, EXIT_FAILED, "pod %s/%s may not go: %.*s", ref.namespace, ref.name,
+                error_set(e, EXIT_FAILED, "cannot evict pod %s/%s: %.*s", ref.namespace, ref.name,
                           (int)strcspn(budget, ";"), budget);
         else
                 *e = why;
@@ -134,7 +133,7 @@ int drain_node(struct kube *k, const struct drain *d, struct error *e) {
 
                 if (stays(pod, since) || (d->moves_dns && is_movable_dns(pod)))
                         continue;
-                goes = send_away(k, pod, d->no_eviction, &why);
+                goes = evict(k, pod, d->no_eviction, &why);
                 if (!held)
                         *e = why;
                 held |= !goes;

@@ -40,7 +40,8 @@ void host_plan(const struct hop *l, const struct rendered *before, const struct 
         static const char *const time[] = { "timeSync.servers", NULL };
         static const char *const registries[] = { "registryMirrors", "registries", NULL };
         const struct config *c = after->config;
-        /* The runtime of an adopted master is the operator's, until a registry is configured here. */
+        /* The operator manages the runtime of an adopted master, until a registry is configured in
+         * triarch. */
         bool sandbox = l->kind != DECLARED_ADOPT && sandbox_differs(before->config, c) &&
                        managed_noted("", "file", RUNTIME_CONFIG);
         bool mirrors = fields_differ_in(before->text, after->text, registries);
@@ -53,7 +54,8 @@ void host_plan(const struct hop *l, const struct rendered *before, const struct 
                 json_object_set_new(plan_part_add(plan, PLAN_HOST), "runtime", json_true());
         else if (mirrors)
                 finding_add(l->findings, FINDING_WARNING,
-                            "triarch does not configure the runtime at %s: give it the registries yourself",
+                            "triarch does not configure the container runtime at %s. Configure its "
+                            "registries manually",
                             c->cri_socket);
 }
 
@@ -77,7 +79,7 @@ static int run(const json_t *plan, enum plan_direction w, bool dry, struct error
         return r < 0 ? r : 0;
 }
 
-/* The phases tell a dry run on standard output. */
+/* The phases print a dry run to standard output, so that output is captured. */
 void host_print(const json_t *plan, FILE *f) {
         CLEANUP(closep) int usual = -1, told = -1;
         char block[4096];
@@ -105,8 +107,8 @@ int host_put(const json_t *plan, enum plan_direction w, struct error *e) {
         return r < 0 ? r : run(plan, w, false, e);
 }
 
-/* containerd has answered already, or its files were put back. A clock that was wrong before is not the old
- * generation's fault. */
+/* containerd needs no check: it has already responded, or its files were restored. A rollback skips the
+ * clock check, because a clock that was already wrong is not the old generation's fault. */
 bool host_verified(const json_t *plan, enum plan_direction w, struct error *e) {
         CLEANUP(rendered_done) struct rendered s = { 0 };
         struct clock_state clock;

@@ -1,5 +1,6 @@
-/* What a generation changes in other programs' files: chrony's servers, containerd's registries and sandbox
- * image, the endpoint's name in /etc/hosts. The phases of init do it, and note it for `reset`. */
+/* The changes that a generation makes in other programs' files: chrony's servers, containerd's registries
+ * and sandbox image, and the endpoint's name in /etc/hosts. The phases of init make the changes and record
+ * them for `reset`. */
 #ifndef AGENT_ROLLOUT_HOST_H
 #define AGENT_ROLLOUT_HOST_H
 
@@ -8,9 +9,9 @@
 void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
                json_t *plan);
 void host_print(const json_t *plan, FILE *f);
-/* -EBUSY: another triarch is at work on these files. */
+/* Applies the changes. Returns -EBUSY if another triarch process is changing these files. */
 int host_put(const json_t *plan, enum plan_direction w, struct error *e);
-/* If not, *e says why. */
+/* Returns true if the changes are verified. Otherwise *e gives the reason. */
 bool host_verified(const json_t *plan, enum plan_direction w, struct error *e);
 
 #endif

@@ -9,7 +9,7 @@ static bool has(const struct str_list *l, const char *image) {
         return false;
 }
 
-/* Only those stay that `known` has not, nor the runtime. */
+/* Keeps only the images that are neither in `known` nor in the runtime. */
 static int keep_missing(struct cri *cri, const struct str_list *known, struct str_list *l, struct error *e) {
         for (size_t i = l->n; i-- > 0;) {
                 struct cri_image unused;
@@ -25,19 +25,20 @@ static int keep_missing(struct cri *cri, const struct str_list *known, struct st
         return 0;
 }
 
-static void name_missing(const struct hop *l, const struct config *c, const struct str_list *missing,
-                         const char *archive) {
+static void report_missing(const struct hop *l, const struct config *c, const struct str_list *missing,
+                           const char *archive) {
         char places[IMAGES_PLACES];
 
         for (size_t i = 0; i < missing->n; i++) {
                 images_places(c, missing->items[i], places);
                 if (!*archive && c->image_pull_policy == IMAGE_PULL_NEVER)
                         finding_add(l->findings, FINDING_ERROR,
-                                    "image %s is not here, and imagePullPolicy is Never; load it by `triarch "
-                                    "config images load FILE`",
+                                    "image %s is not present, and imagePullPolicy is Never. Load it with "
+                                    "`triarch config images load FILE`",
                                     missing->items[i]);
                 else
-                        finding_add(l->findings, FINDING_NOTE, "image %s is not here yet, and comes from %s",
+                        finding_add(l->findings, FINDING_NOTE,
+                                    "image %s is not present yet and will be fetched from %s",
                                     missing->items[i], *archive ? archive : places);
         }
 }
@@ -56,8 +57,8 @@ static int pull(const struct hop *l, const struct config *c, const struct str_li
         return r == -ENOENT && finding_first_error(l->findings) ? 0 : r;
 }
 
-/* The whole archive: it may well lack the one that is missing. The current configuration is passed, so
- * that its images stay pinned for a rollback. */
+/* Loads the whole archive, which may not contain the missing image. The current configuration is passed,
+ * so that its images stay pinned for a rollback. */
 static int load(const struct hop *l, const char *archive) {
         struct error why;
         int r = images_load(l->own, &(struct str_list){ 0 }, archive, &why);
@@ -80,13 +81,13 @@ static int of_generation(const struct hop *l, struct cri *cri, const struct str_
                 return r;
         if (*archive && access(archive, R_OK) < 0) {
                 finding_add(l->findings, FINDING_ERROR,
-                            "%s cannot be read: %s; copy it to the same place on each master, outside /tmp "
-                            "and /var/tmp",
+                            "failed to read %s: %s. Copy the archive to the same path on every master, "
+                            "outside /tmp and /var/tmp",
                             archive, strerror(errno));
                 return 0;
         }
         if (!fetch) {
-                name_missing(l, s.config, &missing, archive);
+                report_missing(l, s.config, &missing, archive);
                 return 0;
         }
         if (*archive && load(l, archive) < 0)
@@ -102,7 +103,7 @@ int change_images(const struct hop *l, const json_t *route, const char *archive,
         struct hop each = *l;
         int r;
 
-        if (l->kind == DECLARED_ADOPT && !l->own->witness) /* they run */
+        if (l->kind == DECLARED_ADOPT && !l->own->witness) /* the images are already running */
                 return 0;
         if ((r = images_list(l->own, &known, e)) < 0 || (r = cri_new(l->own->cri_socket, &cri, e)) < 0)
                 return r;

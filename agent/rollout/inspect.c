@@ -39,11 +39,11 @@ json_t *inspect_versions(const struct config *own) {
                          finding_string(runtime));
 }
 
-/* ---- what the new version has no more ---- */
+/* ---- what the new version has removed ---- */
 
-#define BY_APPLY ", by `triarch config apply` before the upgrade"
+#define BY_APPLY ". Make this change with `triarch config apply` before the upgrade"
 
-/* Each of a list of gates, not only the first. */
+/* Checks every entry in a list of feature gates, not only the first. */
 static void check_argument(const char *where, const char *component, const char *version, const char *name,
                            const char *value, const char *how, json_t *findings) {
         const char *s = value;
@@ -95,7 +95,7 @@ static void check_pod(const struct config *next, const char *name, const char *t
         if (static_pod_parse(text, strlen(text), name, &pod, &unused) < 0)
                 return;
         for (size_t i = 0; (value = static_pod_nth(&pod, i, flag)); i++) {
-                if (!*flag && !strncmp(value, "--", 2)) /* a patch may give one without a value */
+                if (!*flag && !strncmp(value, "--", 2)) /* a patch may add a flag without a value */
                         snprintf(flag, sizeof flag, "%s", value + 2);
                 if (strcmp(name, "etcd") != 0)
                         check_argument(name, name, next->kubernetes_version, flag, value, BY_APPLY, findings);
@@ -118,9 +118,8 @@ void inspect_gates(const char *where, const char *text, const char *version, con
                         finding_add(findings, FINDING_ERROR, "%sfeatureGates: %s%s", where, why, how);
 }
 
-/* Of the files as they would be: so arguments and patches count alike, and what triarch gives itself does
- * not.
- */
+/* Checks the files as they would be rendered. This covers extra arguments and patches alike, and excludes
+ * flags that triarch itself no longer sets. */
 static void check_removed(const struct config *now, const struct config *next, json_t *findings) {
         static const char *const files[] = { "/etc/default/kubelet", "/etc/sysconfig/kubelet" };
         CLEANUP(freep) char *kubelet = NULL;
@@ -159,30 +158,29 @@ static void check_machine(const struct config *now, const struct config *next, j
         if (tmpl_version_has(version, NULL, 0, TMPL_CGROUP_V2) && statfs("/sys/fs/cgroup", &fs) == 0 &&
             fs.f_type != CGROUP2_SUPER_MAGIC && !preflight_takes_cgroup_v1(next->kubelet_config_text))
                 finding_add(findings, FINDING_ERROR,
-                            "it has cgroup v1, with which the kubelet %s does not start: boot it with "
+                            "the machine uses cgroup v1, on which kubelet %s does not start. Boot it with "
                             "systemd.unified_cgroup_hierarchy=1, or apply a KubeletConfiguration with "
                             "failCgroupV1: false",
                             version);
         if (rendered_minor(version) >= CONTAINERD_2_FROM && ask_runtime(now, &runtime, &unused) == 0 &&
             !strcmp(runtime.name, "containerd") &&
             !strncmp(runtime.version + (*runtime.version == 'v'), "1.", 2))
-                finding_add(
-                        findings, FINDING_WARNING,
-                        "containerd %s is too old: Kubernetes 1.35 is the last that supports 1.x. Install "
-                        "containerd 2, by `triarch maintenance run`",
-                        runtime.version);
+                finding_add(findings, FINDING_WARNING,
+                            "containerd %s is too old: Kubernetes 1.35 is the last release that supports "
+                            "1.x. Install containerd 2 using `triarch maintenance run`",
+                            runtime.version);
         if (rendered_minor(kubelet_installed(installed)) > rendered_minor(now->kubernetes_version))
                 finding_add(findings, FINDING_WARNING,
-                            "the kubelet %s is installed already: it may not start before the API server has "
-                            "its version, so do not reboot until then",
+                            "kubelet %s is already installed, and must not start before the API server has "
+                            "that version. Do not reboot until then",
                             installed);
         if (kubelet_is_held(""))
                 finding_add(findings, FINDING_WARNING,
-                            "the package kubelet is held. When the upgrade asks: %s",
+                            "the kubelet package is held. When the upgrade asks for it, run: %s",
                             kubelet_command("", version, false, command));
 }
 
-/* The new side may not even be a configuration: so it is the old one, with the new versions. */
+/* The new configuration may not even be valid, so the checks use the old one with the new versions. */
 void inspect_upgrade(const struct hop *l) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         CLEANUP(rendered_done) struct rendered now = { 0 };
@@ -199,7 +197,8 @@ void inspect_upgrade(const struct hop *l) {
         version = fields_value(cluster, "kubernetesVersion");
         tag = fields_value(cluster, "etcd.local.imageTag");
         if (!tmpl_version_find(field_text(version))) {
-                finding_add(l->findings, FINDING_ERROR, "its triarch does not know Kubernetes %s; update it",
+                finding_add(l->findings, FINDING_ERROR,
+                            "the installed triarch release does not support Kubernetes %s. Update triarch",
                             field_text(version));
                 return;
         }
@@ -212,7 +211,7 @@ void inspect_upgrade(const struct hop *l) {
 
 /* ---- the plan ---- */
 
-/* As /proc/net/tcp and tcp6 have it: words of 32 bits in the machine's order. */
+/* Parses an address from /proc/net/tcp or tcp6, which consists of 32-bit words in host byte order. */
 static bool parse_address(const char *hex, struct vrrp_ip *ret) {
         size_t words = strlen(hex) / 8;
         uint32_t v[4] = { 0 };
@@ -227,7 +226,7 @@ static bool parse_address(const char *hex, struct vrrp_ip *ret) {
         return true;
 }
 
-static void name_clients(const char *table, const struct vrrp_ip *address, json_t *findings) {
+static void report_clients(const char *table, const struct vrrp_ip *address, json_t *findings) {
         CLEANUP(fclosep) FILE *f = fopen(table, "re");
         size_t limit = json_array_size(findings) + CLIENTS;
         char line[512], local[33], remote[33];
@@ -240,7 +239,8 @@ static void name_clients(const char *table, const struct vrrp_ip *address, json_
                     parse_address(remote, &from) && vrrp_ip_equal(&to, address) &&
                     !vrrp_ip_equal(&from, address))
                         finding_add(findings, FINDING_WARNING,
-                                    "%s is still connected to %s, which goes: give it the new address first",
+                                    "%s is still connected to %s, which will be removed. Switch that client "
+                                    "to the new VIP first",
                                     vrrp_ip_text(&from).v, vrrp_ip_text(address).v);
 }
 
@@ -257,8 +257,8 @@ static void check_addresses(const struct hop *l, const json_t *plan) {
 
                         if (config_is_vip(&after.config->vips.items[g], ip))
                                 continue;
-                        name_clients("/proc/net/tcp", ip, l->findings);
-                        name_clients("/proc/net/tcp6", ip, l->findings);
+                        report_clients("/proc/net/tcp", ip, l->findings);
+                        report_clients("/proc/net/tcp6", ip, l->findings);
                 }
 }
 
@@ -270,6 +270,7 @@ void inspect_plan(const struct hop *l, const json_t *plan) {
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 pods |= plan_part(plan, p) != NULL;
         if (pods && ask_runtime(l->own, &unused, &e) < 0)
-                finding_add(l->findings, FINDING_ERROR, "no new pod could be proven: %s", e.message);
+                finding_add(l->findings, FINDING_ERROR,
+                            "new pods cannot be verified without the container runtime: %s", e.message);
         check_addresses(l, plan);
 }

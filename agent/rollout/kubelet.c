@@ -19,7 +19,8 @@ const char *kubelet_installed(char out[KUBELET_VERSION]) {
         return out;
 }
 
-/* Going back, only the skew counts. Of a new minor, package sources have the newest patch release alone. */
+/* For a downgrade, only the version skew matters. For a new minor version any patch release is accepted,
+ * because package repositories may offer only the newest. */
 bool kubelet_will_do(const char *installed, const char *other, const char *goal) {
         char upstream[TMPL_VERSION_SIZE];
 
@@ -32,7 +33,8 @@ bool kubelet_will_do(const char *installed, const char *other, const char *goal)
                 live_config_compare(installed, tmpl_version_upstream(goal, upstream)) >= 0);
 }
 
-/* A line that begins so and has the word; `after`: directly behind that line. */
+/* Returns true if the file has a line that starts with `begin` and contains `word`. If `after` is given,
+ * the line must directly follow that line. */
 static bool has_line(const char *root, const char *file, const char *after, const char *begin,
                      const char *word) {
         char path[PATH_MAX];
@@ -68,8 +70,7 @@ const char *kubelet_command(const char *root, const char *version, bool down, ch
         else if (has_line(root, "/etc/dnf/plugins/versionlock.list", NULL, "kubelet-", ""))
                 snprintf(out, KUBELET_TEXT,
                          "dnf versionlock delete kubelet && dnf install 'kubelet-%.32s-*' && dnf versionlock "
-                         "add "
-                         "kubelet",
+                         "add kubelet",
                          version);
         else
                 snprintf(out, KUBELET_TEXT, "dnf install 'kubelet-%.32s-*'%s", version,
@@ -86,8 +87,8 @@ bool kubelet_is_there(const json_t *plan, enum plan_direction w, struct error *e
         if (!versions || kubelet_will_do(kubelet_installed(installed), other, goal))
                 return true;
         error_set(e, EXIT_FAILED,
-                  "waits for the package kubelet %s, and has %s. With the package source of 1.%u, run there: "
-                  "%s",
+                  "waiting for kubelet package %s (installed: %s). Enable the package repository for 1.%u on "
+                  "that master, then run: %s",
                   goal, *installed ? installed : "none", rendered_minor(goal),
                   kubelet_command("", goal, live_config_compare(goal, other) < 0, command));
         return false;

@@ -1,5 +1,5 @@
-/* The kubelet's package, which is the system's package manager's business: what is installed, and what a
- * person has to run. */
+/* The kubelet package, which the system's package manager controls: the installed version, and the command
+ * that the operator has to run. */
 #ifndef AGENT_ROLLOUT_KUBELET_H
 #define AGENT_ROLLOUT_KUBELET_H
 
@@ -7,16 +7,18 @@
 
 enum { KUBELET_VERSION = 64, KUBELET_TEXT = 256 };
 
-/* "v1.34.2" by `kubelet --version`; "": it does not tell. */
+/* Returns the version from `kubelet --version`, such as "v1.34.2", or "" if it is unknown. */
 const char *kubelet_installed(char out[KUBELET_VERSION]);
-/* Pure. Will `installed` do, on the way from `other` to `goal`? */
+/* Returns true if `installed` is acceptable for a change from `other` to `goal`. Pure. */
 bool kubelet_will_do(const char *installed, const char *other, const char *goal);
 
-/* Does the package manager below `root` keep the package at its version? */
+/* Returns true if the package manager below `root` holds the package at its version. */
 bool kubelet_is_held(const char *root);
-/* The command that installs that version there, held or not. A hold stays. */
+/* Returns the command that installs that version, even if the package is held. The command preserves a
+ * hold. */
 const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]);
-/* Is a package installed that will do for that side of the plan? If not, *e has the command. */
+/* Returns true if the installed package is acceptable for that direction of the plan. Otherwise *e has the
+ * command to run. */
 bool kubelet_is_there(const json_t *plan, enum plan_direction w, struct error *e);
 
 #endif

@@ -1,6 +1,6 @@
 #include "agent/rollout/no_return.h"
 
-enum { OTHER_MS = 500 }; /* a member that is off must not make the turn's look stale */
+enum { OTHER_MS = 500 }; /* a member that is down must not make the lock's probe expire */
 
 int no_return_prepare(json_t *plan, const struct etcd_client *etcd, struct error *e) {
         struct etcd_members m;
@@ -26,8 +26,8 @@ static int ask(const struct etcd_client *etcd, const char *url, struct etcd_vers
         return etcd_version(&other, ret, e);
 }
 
-/* The leader raises the cluster's version at a moment of its own: minutes later, while it waits for a lost
- * member. */
+/* Checks that every member runs the new minor version. The leader raises the cluster version at a time of
+ * its own choosing, which can be minutes later if it is waiting for a lost member. */
 static bool all_run(const struct etcd_client *etcd, unsigned minor) {
         struct etcd_version v;
         struct etcd_members m;

@@ -1,4 +1,4 @@
-/* The plan on disk, and its files. plan_make.c makes it. */
+/* Storage of the plan, and access to its files. plan_make.c creates the plan. */
 #include "agent/rollout/plan.h"
 #include "agent/base/yaml.h"
 #include "agent/util/file.h"
@@ -72,7 +72,7 @@ int plan_store(const json_t *plan, struct error *e) {
 
         if (r == 0)
                 r = file_write(PLAN_FILE, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, PLAN_FILE, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, PLAN_FILE, "failed to write") : 0;
 }
 
 int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e) {
@@ -80,7 +80,7 @@ int plan_mark(json_t *plan, enum plan_part p, const char *at, struct error *e) {
         return plan_store(plan, e);
 }
 
-/* ---- its files ---- */
+/* ---- the plan's files ---- */
 
 int plan_read_file(const char *path, char **ret, struct error *e) {
         size_t size;
@@ -88,7 +88,7 @@ int plan_read_file(const char *path, char **ret, struct error *e) {
 
         if (r < 0)
                 *ret = NULL;
-        return r < 0 && r != -ENOENT ? error_errno(e, r, path, "cannot be read") : 0;
+        return r < 0 && r != -ENOENT ? error_errno(e, r, path, "failed to read") : 0;
 }
 
 static const json_t *files_of(const json_t *plan, enum plan_part p) {
@@ -109,7 +109,7 @@ static bool file_is_at(const json_t *file, enum plan_direction w) {
         return now && text ? !strcmp(now, text) : now == text;
 }
 
-static bool is_foreign(const json_t *file) {
+static bool has_drifted(const json_t *file) {
         return !file_is_at(file, PLAN_OLD) && !file_is_at(file, PLAN_NEW);
 }
 
@@ -126,7 +126,7 @@ const char *plan_foreign(const json_t *plan, enum plan_part p) {
         size_t i;
 
         json_array_foreach(files_of(plan, p), i, file) {
-                if (is_foreign(file))
+                if (has_drifted(file))
                         return json_text(file, "path");
         }
         return NULL;
@@ -134,19 +134,19 @@ const char *plan_foreign(const json_t *plan, enum plan_part p) {
 
 int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e) {
         CLEANUP(file_part_done) struct file_part part = FILE_PART;
-        CLEANUP(freep) char *real = realpath(path, NULL); /* a link stays one */
+        CLEANUP(freep) char *real = realpath(path, NULL); /* preserve a symbolic link */
         struct stat st = { .st_mode = mode };
         int r;
 
         if (real && stat(real, &st) < 0)
-                return error_errno(e, -errno, path, "cannot be read");
+                return error_errno(e, -errno, path, "failed to read");
         if ((r = file_begin(&part, real ? real : path, 0600, 0)) == 0 &&
             (dprintf(part.fd, "%s", text) < 0 || fchown(part.fd, st.st_uid, st.st_gid) < 0 ||
              fchmod(part.fd, st.st_mode & 07777) < 0))
                 r = -errno;
         if (r == 0)
                 r = file_end(&part);
-        return r < 0 ? error_errno(e, r, path, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to write") : 0;
 }
 
 static int keep_overwritten(const json_t *plan, const char *path, struct error *e) {
@@ -162,7 +162,7 @@ static int keep_overwritten(const json_t *plan, const char *path, struct error *
                 *s = '-';
         if ((r = file_mkdir_p(PLAN_OVERWRITTEN, 0700)) < 0 ||
             (r = file_write(copy, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
-                return error_errno(e, r, copy, "cannot be written");
+                return error_errno(e, r, copy, "failed to write");
         return 0;
 }
 
@@ -172,14 +172,14 @@ static int put_file(const json_t *plan, const json_t *file, enum plan_direction 
 
         if (file_is_at(file, w))
                 return 0;
-        if (((w == PLAN_NEW && plan_flag(file, "others")) || is_foreign(file)) &&
+        if (((w == PLAN_NEW && plan_flag(file, "others")) || has_drifted(file)) &&
             (r = keep_overwritten(plan, path, e)) < 0)
                 return r;
         if (text)
                 return plan_replace_file(path, (mode_t)json_integer_value(json_object_get(file, "mode")),
                                          text, e);
         r = file_remove(path);
-        return r < 0 ? error_errno(e, r, path, "cannot be removed") : 0;
+        return r < 0 ? error_errno(e, r, path, "failed to remove") : 0;
 }
 
 int plan_put_files(const json_t *plan, enum plan_part p, enum plan_direction w, struct error *e) {

@@ -1,5 +1,6 @@
-/* Three texts decide about a file: what the old generation gives, what the new one gives, and what is there.
- * What is there and comes from neither is somebody's change (rule 9). */
+/* Creation of the plan. Three texts decide what happens to a file: the one rendered from the old
+ * generation, the one rendered from the new generation, and the one on disk. A file on disk that matches
+ * neither has drifted (rule 9). */
 #include "agent/base/diff.h"
 #include "agent/base/differences.h"
 #include "agent/base/paths.h"
@@ -13,11 +14,11 @@ enum { LINES = 1500 };
 
 struct making {
         const struct hop *hop;
-        struct config before; /* borrows all */
+        struct config before; /* all fields are borrowed */
         const struct rendered *after;
         json_t *plan;
 };
-struct texts { /* each may be NULL: no such file */
+struct texts { /* each text is NULL if there is no such file */
         const char *name, *path;
         unsigned mode;
         char *before, *after, *there;
@@ -41,18 +42,19 @@ static bool is_same(const struct texts *t, const char *a, const char *b) {
         return is_flags(t) ? !strcmp(a, b) : tmpl_equal(a, strlen(a), b, strlen(b), &unused) == 1;
 }
 
-/* As kubeadm, or another release of ours, would have written it. If not, `lines` has the differences. */
+/* Returns true if the file on disk is `text` as kubeadm or another triarch release would have written it.
+ * Otherwise `lines` has the differences. */
 static bool is_alike(const struct texts *t, const char *text, char lines[LINES]) {
-        static const char socket[] = "\n\t\tcontainerRuntimeEndpoint: not there"; /* kubeadm left the flag */
+        static const char socket[] = "\n\t\tcontainerRuntimeEndpoint: not there"; /* kubeadm kept the flag */
         int n;
 
-        snprintf(lines, LINES, " it is %s", t->there ? "not wanted" : "not there");
+        snprintf(lines, LINES, " the file %s", t->there ? "should not exist" : "is missing");
         if (!t->there || !text)
                 return t->there == text || !strcmp(t->name, "kubelet-instance-config");
         n = is_flags(t) ? flag_differences(t->there, text, lines, LINES)
                         : file_differences(t->there, strlen(t->there), text, strlen(text), lines, LINES);
         if (n < 0)
-                snprintf(lines, LINES, " it is no YAML");
+                snprintf(lines, LINES, " the file is not valid YAML");
         return n == 0 || (n == 1 && !strncmp(lines, socket, strlen(socket)));
 }
 
@@ -64,40 +66,44 @@ static bool tag_of(const char *text, struct static_pod_image *ret) {
                static_pod_image(&pod, ret) == 0;
 }
 
-/* False: it stays. */
-static bool gives_way(const struct making *m, const struct texts *t, bool changes, const char *lines) {
+/* Reports a drifted file. Returns true if it will be overwritten. */
+static bool report_drift(const struct making *m, const struct texts *t, bool changes, const char *lines) {
         struct static_pod_image there, after;
         const struct hop *l = m->hop;
 
         if ((changes || l->overwrite) && tag_of(t->there, &there) && tag_of(t->after, &after) &&
             live_config_compare(there.tag, after.tag) > 0) {
                 finding_add(l->findings, FINDING_ERROR,
-                            "%s runs %s, and would fall to %s; `triarch config adopt` takes in what runs",
+                            "%s runs %s and would be downgraded to %s. Run `triarch config adopt` to adopt "
+                            "the running version",
                             t->path, there.tag, after.tag);
                 return false;
         }
         if (l->overwrite)
                 finding_add(l->findings, FINDING_WARNING,
-                            "%s was changed by somebody, and gives way; a copy stays in " PLAN_OVERWRITTEN,
+                            "%s was changed externally and will be overwritten. A copy is kept "
+                            "in " PLAN_OVERWRITTEN,
                             t->path);
         else
                 finding_add(l->findings, changes ? FINDING_ERROR : FINDING_NOTE,
-                            "%s is from no generation, %s. `triarch config adopt` there takes in versions, "
-                            "arguments and volumes; --overwrite makes the file anew:%s",
-                            t->path, changes ? "and would change" : "and stays", lines);
+                            "%s matches no generation %s. Run `triarch config adopt` on that master to adopt "
+                            "its versions, arguments and volumes, or use --overwrite to regenerate the file. "
+                            "Differences:%s",
+                            t->path, changes ? "and would be changed" : "and is left unchanged", lines);
         return l->overwrite;
 }
 
 static int add_file(const struct making *m, enum plan_part p, const struct texts *t, bool others,
                     struct error *e) {
-        /* A manifest that was gone does not go again: nothing could prove that. */
+        /* A rollback does not delete a manifest that was missing before, because that state could not be
+         * verified. */
         const char *old = t->there || !plan_part_is_pod(p) ? t->there : t->before;
         json_t *file = json_pack("{s:s, s:i, s:s*, s:s*, s:b}", "path", t->path, "mode", (int)t->mode, "old",
                                  old, "new", t->after, "others", others);
 
         if (!file || (old && !json_object_get(file, "old"))) {
                 json_decref(file);
-                return error_at(e, t->path, 0, 0, "is no text in UTF-8; save it as one");
+                return error_at(e, t->path, 0, 0, "the file is not valid UTF-8 text. Save it as UTF-8");
         }
         plan_append(m->plan, p, "files", file);
         return 0;
@@ -121,11 +127,12 @@ static int plan_template(const struct making *m, enum plan_part p, const char *n
         if (ours && (!changes || m->hop->kind == DECLARED_ADOPT))
                 return 0;
         ours = ours || is_alike(&t, t.before, lines);
-        return ours || gives_way(m, &t, changes, lines) ? add_file(m, p, &t, !ours, e) : 0;
+        return ours || report_drift(m, &t, changes, lines) ? add_file(m, p, &t, !ours, e) : 0;
 }
 
 static int plan_templates(const struct making *m, struct error *e) {
-        /* The unit's drop-in is the same for all versions, and may be that of the kubelet's package. */
+        /* The unit's drop-in is omitted: it is the same for all versions, and may belong to the kubelet
+         * package. */
         static const char *const kubelet[] = { "kubelet-config", "kubelet-instance-config", "kubelet-flags" };
         int r = 0;
 
@@ -152,7 +159,8 @@ static int plan_settings(const struct making *m, struct error *e) {
                 return error_memory(e);
         if (!strcmp(now, t.after))
                 return 0;
-        /* Comments, or words of another release: nothing of the operator's is lost. */
+        /* If the file has comments, or another release's formatting, keep a copy so that nothing from the
+         * operator is lost. */
         if ((r = add_file(m, PLAN_AGENT, &t, !t.there || strcmp(now, t.there) != 0, e)) < 0)
                 return r;
         json_object_set_new(plan_part(m->plan, PLAN_AGENT), "restarts",
@@ -172,13 +180,13 @@ static void plan_versions(const struct making *m) {
         json_object_set_new(m->plan, "etcdTo", json_integer(rendered_minor(b)));
         if (!strcmp(old, new))
                 return;
-        plan_part_add(m->plan, PLAN_KUBELET); /* another program, also where its files stay */
+        plan_part_add(m->plan, PLAN_KUBELET); /* the binary changes even if its files do not */
         json_object_set_new(m->plan, "kubelet", json_pack("{s:s, s:s}", "old", old, "new", new));
         json_object_set_new(m->plan, "drains", json_boolean(rendered_minor(old) != rendered_minor(new)));
 }
 
-/* `adopt` and `undo` come by no file that could be refused. What a person has brought to each master is taken
- * in. */
+/* Rejects changes to immutable fields, because `adopt` and `undo` have no input file in which they could
+ * be rejected. A value that the operator has already applied on every master is adopted. */
 static void check_fixed(const struct making *m, const struct rendered *before) {
         char refusal[FIELD_REFUSAL];
         bool restarts = false;
@@ -188,7 +196,8 @@ static void check_fixed(const struct making *m, const struct rendered *before) {
         if (restarts && m->hop->kind < DECLARED_UPGRADE &&
             fields_fixed_differ(before->text, m->after->text, refusal))
                 finding_add(m->hop->findings, FINDING_ERROR,
-                            "%s. It is taken in only when each master runs with it already", refusal);
+                            "%s. The new value can be adopted only if every master already runs with it",
+                            refusal);
 }
 
 int plan_make(const struct hop *l, json_t **ret, struct error *e) {
@@ -204,7 +213,8 @@ int plan_make(const struct hop *l, json_t **ret, struct error *e) {
                                 e)) < 0)
                 return r;
         m.before = *before.config;
-        if (l->kind == DECLARED_ADOPT && !l->own->witness) { /* kubeadm has brought these to each master */
+        if (l->kind == DECLARED_ADOPT &&
+            !l->own->witness) { /* kubeadm has already applied these on every master */
                 m.before.kubernetes_version = after.config->kubernetes_version;
                 m.before.etcd_image_tag = after.config->etcd_image_tag;
         }
@@ -224,7 +234,7 @@ int plan_make(const struct hop *l, json_t **ret, struct error *e) {
         return 0;
 }
 
-/* ---- for people ---- */
+/* ---- output for the operator ---- */
 
 void plan_print(const json_t *plan, FILE *f) {
         host_print(plan, f);

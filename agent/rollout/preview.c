@@ -8,14 +8,14 @@
 #define QUESTIONS DECLARED_PREFIX "question/"
 #define ANSWERS   DECLARED_PREFIX "answer/"
 
-enum { ID_BYTES = 8, KEY = 512, PAUSE_MS = 100, HEARD_S = 20, ANSWER_S = 120, FETCH_S = 1800 };
+enum { ID_BYTES = 8, KEY = 512, PAUSE_MS = 100, ACK_S = 20, ANSWER_S = 120, FETCH_S = 1800 };
 
 static const char *answer_key(const char *id, const char *node, char out[KEY]) {
         snprintf(out, KEY, ANSWERS "%.32s/%.253s", id, node);
         return out;
 }
 
-/* NULL: there is none. */
+/* Sets *ret to NULL if the key does not exist. */
 static int get_json(const struct etcd_client *c, const char *key, json_t **ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(c, key, &v, e);
@@ -35,23 +35,25 @@ static int put_json(const struct etcd_client *c, const char *key, uint64_t lease
         return r < 0 ? r : 0;
 }
 
-/* ---- who asks ---- */
+/* ---- asking ---- */
 
-static json_t *silence(const char *node, bool heard) {
+static json_t *no_answer(const char *node, bool ack) {
         json_t *findings = json_array();
 
-        if (heard)
+        if (ack)
                 finding_add(findings, FINDING_ERROR,
-                            "began to answer, and did not end; see journalctl -u triarch-watch there");
+                            "the master started to answer but did not finish. Check `journalctl -u "
+                            "triarch-watch` on it");
         else
                 finding_add(findings, FINDING_ERROR,
-                            "does not answer, and each master has to follow. Switch it on, or update triarch "
-                            "there, or see to triarch-watch.service. If it is lost: triarch master remove %s",
+                            "the master did not respond, and a change needs every master. Power it on, "
+                            "update triarch on it, or check triarch-watch.service. If it is permanently "
+                            "lost, run `triarch master remove %s`",
                             node);
         return json_pack("{s:s, s:o}", "node", node, "findings", findings);
 }
 
-static int await(const struct etcd_client *c, const char *id, const char *node, struct waiting *heard,
+static int await(const struct etcd_client *c, const char *id, const char *node, struct waiting *ack,
                  struct waiting *whole, json_t *answers, struct error *e) {
         char key[KEY];
 
@@ -63,12 +65,13 @@ static int await(const struct etcd_client *c, const char *id, const char *node, 
                         return r;
                 if (json_is_true(json_object_get(o, "done")))
                         return json_array_append(answers, o) < 0 ? error_memory(e) : 0;
-                if (!wait_more(o ? whole : heard))
-                        return json_array_append_new(answers, silence(node, o != NULL)) < 0 ? error_memory(e)
-                                                                                            : 0;
+                if (!wait_more(o ? whole : ack))
+                        return json_array_append_new(answers, no_answer(node, o != NULL)) < 0
+                                       ? error_memory(e)
+                                       : 0;
                 if (wait_seconds(whole) > 5 && wait_tells(whole))
-                        fprintf(stderr, "triarch: waiting for the answer of %s, %u s at most\n", node,
-                                wait_left_s(o ? whole : heard));
+                        fprintf(stderr, "triarch: waiting for %s to respond (up to %u s)\n", node,
+                                wait_left_s(o ? whole : ack));
         }
 }
 
@@ -76,7 +79,7 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
                 json_t **ret, struct error *e) {
         unsigned limit_s = q->fetch ? FETCH_S : ANSWER_S;
         CLEANUP(jread_decref) json_t *o = NULL, *answers = json_array();
-        struct waiting heard, whole;
+        struct waiting ack, whole;
         char id[2 * ID_BYTES + 1], key[KEY];
         uint8_t bytes[ID_BYTES];
         struct error unused;
@@ -84,7 +87,7 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
         int r;
 
         if (getrandom(bytes, sizeof bytes, 0) != sizeof bytes)
-                return error_errno(e, -errno, NULL, "there is no randomness");
+                return error_errno(e, -errno, NULL, "failed to get random bytes");
         hex_encode(bytes, sizeof bytes, id);
         snprintf(key, sizeof key, QUESTIONS "%s", id);
         o = json_pack("{s:i, s:s, s:s, s:b, s:b, s:s, s:O, s:O}", "format", 1, "id", id, "kind",
@@ -92,10 +95,10 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
                       q->archive, "from", q->from, "route", q->route);
         if ((r = etcd_lease_grant(c, limit_s, &lease, e)) < 0 || (r = put_json(c, key, lease, o, e)) < 0)
                 return r;
-        heard = wait_begin(HEARD_S * UINT64_C(1000000), PAUSE_MS);
+        ack = wait_begin(ACK_S * UINT64_C(1000000), PAUSE_MS);
         whole = wait_begin(limit_s * UINT64_C(1000000), PAUSE_MS);
         for (size_t i = 0; i < json_array_size(listed) && r == 0; i++)
-                r = await(c, id, json_string_value(json_array_get(listed, i)), &heard, &whole, answers, e);
+                r = await(c, id, json_string_value(json_array_get(listed, i)), &ack, &whole, answers, e);
         (void)etcd_delete(c, key, &unused);
         (void)etcd_delete_prefix(c, answer_key(id, "", key), &unused);
         if (r == 0)
@@ -103,7 +106,7 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
         return r;
 }
 
-/* ---- who answers ---- */
+/* ---- answering ---- */
 
 int preview_request_read(const json_t *o, struct preview_request *ret) {
         uint8_t id[ID_BYTES];
@@ -137,10 +140,10 @@ struct answering {
         struct error *e;
 };
 
-/* Silence is the answer to what is not understood. */
+/* Answers one question. A question that is not understood gets no answer. */
 static int answer_one(void *userdata, const struct etcd_value *v) {
         CLEANUP(jread_decref)
-        json_t *o = jread_parse(v->data, v->size), *before = NULL, *heard = NULL, *all = NULL;
+        json_t *o = jread_parse(v->data, v->size), *before = NULL, *ack = NULL, *all = NULL;
         const struct answering *x = userdata;
         struct preview_request q;
         char key[KEY];
@@ -152,8 +155,8 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
         if ((r = get_json(x->client, key, &before, x->e)) < 0 ||
             json_is_true(json_object_get(before, "done")))
                 return r;
-        heard = json_pack("{s:i, s:s, s:b}", "format", 1, "node", x->own->node_name, "done", false);
-        if ((r = put_json(x->client, key, v->lease, heard, x->e)) < 0)
+        ack = json_pack("{s:i, s:s, s:b}", "format", 1, "node", x->own->node_name, "done", false);
+        if ((r = put_json(x->client, key, v->lease, ack, x->e)) < 0)
                 return r;
         all = answer_make(x->own, &q);
         return put_json(x->client, key, v->lease, all, x->e);

@@ -19,17 +19,17 @@ static void add_plan(json_t *answer, const struct hop *l, const json_t *plan) {
         if (fclose(f) != 0)
                 return;
         if (size > DIFFERENCES_MAX)
-                snprintf(text + DIFFERENCES_MAX - 32, 32, "\n(the rest is left out)\n");
+                snprintf(text + DIFFERENCES_MAX - 32, 32, "\n(output truncated)\n");
         json_object_set_new(answer, "differences", finding_string(text));
 }
 
-static void look(const struct hop *l, const struct preview_request *q, json_t *answer) {
+static void run_checks(const struct hop *l, const struct preview_request *q, json_t *answer) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         struct error e;
 
         if (q->kind == DECLARED_UPGRADE)
                 inspect_upgrade(l);
-        if (finding_first_error(l->findings)) /* the plan would only tell the first of them again */
+        if (finding_first_error(l->findings)) /* the plan would only repeat the first error */
                 return;
         if (plan_make(l, &plan, &e) < 0) {
                 finding_add_error(l->findings, &e);
@@ -50,8 +50,8 @@ json_t *answer_make(const struct config *own, const struct preview_request *q) {
                                    "findings", "runs", inspect_versions(own));
 
         if (answer)
-                look(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
-                                    json_object_get(answer, "findings") },
-                     q, answer);
+                run_checks(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
+                                          json_object_get(answer, "findings") },
+                           q, answer);
         return answer;
 }

@@ -37,8 +37,8 @@ static int set_patches_dir(struct config *c, const char *dir, struct error *e) {
         return 0;
 }
 
-/* They are rendered from a copy: who only looks writes nothing into /etc, and edits there count for nothing.
- */
+/* Copies the patches to a temporary directory for rendering. A preview then writes nothing to /etc, and
+ * edits in /etc have no effect. */
 static int copy_patches(struct rendered *s, const json_t *patches, struct error *e) {
         int r;
 
@@ -47,7 +47,8 @@ static int copy_patches(struct rendered *s, const json_t *patches, struct error 
         snprintf(s->scratch, sizeof s->scratch, "/tmp/triarch-patches-XXXXXX");
         if (!mkdtemp(s->scratch)) {
                 *s->scratch = '\0';
-                return error_errno(e, -errno, "/tmp", "cannot take a copy of the patches");
+                return error_errno(e, -errno, "/tmp",
+                                   "failed to create a temporary directory for the patches");
         }
         r = generation_patches_write(patches, s->scratch, e);
         return r < 0 ? r : set_patches_dir(s->config, s->scratch, e);
@@ -61,7 +62,7 @@ int rendered_remember_patches(const struct config *own, struct error *e) {
                 return 0;
         o = json_pack("{s:s}", "directory", own->patches_dir ? own->patches_dir : "");
         r = state_file_store("", OWN_PATCHES, o);
-        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" OWN_PATCHES, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" OWN_PATCHES, "failed to write") : 0;
 }
 
 static int choose_patches(const struct hop *l, const json_t *patches, struct config *c, struct error *e) {
@@ -82,18 +83,18 @@ static void on_deviation(void *userdata, const char *path, bool conflict) {
         const struct hop *l = userdata;
 
         if (l->overwrite)
-                finding_add(l->findings, FINDING_WARNING, TRIARCH_CONFIG_FILE ": %s of this master gives way",
-                            path);
+                finding_add(l->findings, FINDING_WARNING,
+                            TRIARCH_CONFIG_FILE ": this master's value of %s will be overwritten", path);
         else
-                finding_add(l->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
-                            TRIARCH_CONFIG_FILE
-                            ": this master has %s otherwise than the cluster, %s. `triarch "
-                            "config adopt` there makes it the cluster's; --overwrite "
-                            "takes it away",
-                            path, conflict ? "and the change meets it" : "which stays");
+                finding_add(
+                        l->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
+                        TRIARCH_CONFIG_FILE
+                        ": %s on this master differs from the cluster's value %s. Run `triarch config adopt` "
+                        "on that master to apply its value to the cluster, or use --overwrite to discard it",
+                        path, conflict ? "and conflicts with the change" : "and is left unchanged");
 }
 
-/* What is shared is merged first, so that nothing takes a master's name or address for a deviation. */
+/* Merges the shared fields first, so that a master's name or node IP is not mistaken for drift. */
 static int merged_text(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
                        char **ret) {
         CLEANUP(freep) char *all = NULL, *shared = NULL, *merged = NULL;
@@ -107,8 +108,8 @@ static int merged_text(const struct hop *l, const struct merge *m, const json_t 
         return merge_texts(&(struct merge){ 0 }, all, shared, merged, ret);
 }
 
-static int side_of(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
-                   struct rendered *ret, struct error *e) {
+static int render_generation(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
+                             struct rendered *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[48];
         size_t size;
@@ -117,7 +118,7 @@ static int side_of(const struct hop *l, const struct merge *m, const json_t *fro
         *ret = (struct rendered){ 0 };
         snprintf(name, sizeof name, "generation %lld", (long long)generation_number(to));
         if (r < 0)
-                return error_errno(e, r, name, "cannot be merged with " TRIARCH_CONFIG_FILE);
+                return error_errno(e, r, name, "failed to merge with " TRIARCH_CONFIG_FILE);
         if ((r = config_parse(text, strlen(text), name, NULL, &ret->config, e)) < 0 ||
             (r = choose_patches(l, generation_patches(to), ret->config, e)) < 0)
                 return r;
@@ -128,9 +129,9 @@ static int side_of(const struct hop *l, const struct merge *m, const json_t *fro
 }
 
 int rendered_before(const struct hop *l, struct rendered *ret, struct error *e) {
-        int r = side_of(l, &(struct merge){ 0 }, l->to, l->from, ret, e);
+        int r = render_generation(l, &(struct merge){ 0 }, l->to, l->from, ret, e);
 
-        /* A directory that has gone since init: the files here then count as somebody's change. */
+        /* If the directory was deleted after init, the patched files on this master count as drift. */
         if (r == 0 && ret->config->patches_dir && access(ret->config->patches_dir, F_OK) < 0)
                 r = set_patches_dir(ret->config, NULL, e);
         return r;
@@ -139,7 +140,7 @@ int rendered_before(const struct hop *l, struct rendered *ret, struct error *e) 
 int rendered_after(const struct hop *l, struct rendered *ret, struct error *e) {
         const struct merge m = { l->overwrite ? MERGE_EVEN : MERGE_KEEP, on_deviation, (void *)l };
 
-        return side_of(l, &m, l->from, l->to, ret, e);
+        return render_generation(l, &m, l->from, l->to, ret, e);
 }
 
 int rendered_open(const char *text, const json_t *patches, struct rendered *ret, struct error *e) {
@@ -179,7 +180,8 @@ int rendered_file(const struct config *c, const struct config *before, const cha
         values.proxy_envs = proxies;
         values.n_proxy_envs = phase_pod_proxies(&api, before, proxies, PROXIES);
         if ((r = tmpl_render(name, &values, ret, &size, &why)) < 0)
-                error_set(e, EXIT_INPUT, "%s cannot be made: %s", name, *why.what ? why.what : strerror(-r));
+                error_set(e, EXIT_INPUT, "failed to render %s: %s", name,
+                          *why.what ? why.what : strerror(-r));
         return r;
 }
 

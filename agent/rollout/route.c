@@ -9,13 +9,14 @@ static int add(const struct declared *d, json_t *route, const struct config *c, 
         int r;
 
         if (json_array_size(route) == DECLARED_ROUTE)
-                return error_set(e, EXIT_INPUT, "that takes more than %d steps; go a part of the way",
+                return error_set(e, EXIT_INPUT,
+                                 "this change needs more than %d generations. Split it into smaller changes",
                                  DECLARED_ROUTE);
         r = generation_new(d->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
         return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
 }
 
-/* ---- another address ---- */
+/* ---- changing the VIP or endpoint ---- */
 
 static int add_san(struct config *c, const char *name) {
         struct str_list *l = &c->cert_sans;
@@ -45,7 +46,8 @@ static int add_address(struct vip_config *v, const struct vip_address *a) {
         return 0;
 }
 
-/* *before becomes what is served on the way; *after keeps what clients of before need. */
+/* Makes both addresses valid. *before becomes the intermediate configuration, and *after keeps what
+ * existing clients need. */
 static int overlap(struct config *before, struct config *after) {
         int r = 0;
 
@@ -66,16 +68,17 @@ static bool first_moves(const struct config *a, const struct config *b) {
                !vrrp_ip_equal(&a->vips.items[0].addresses[0].ip, &b->vips.items[0].addresses[0].ip);
 }
 
-static void tell_both(const struct config *before, const struct config *after, json_t *findings) {
+static void report_overlap(const struct config *before, const struct config *after, json_t *findings) {
         if (first_moves(before, after))
-                finding_add(findings, FINDING_NOTE,
-                            "%s goes on serving beside %s. When no client needs it, take it out of "
-                            "vip.address%s in what `triarch config show` prints, and apply that",
-                            vrrp_ip_text(&before->vips.items[0].addresses[0].ip).v,
-                            vrrp_ip_text(&after->vips.items[0].addresses[0].ip).v,
-                            strcmp(before->endpoint_host, after->endpoint_host) ? " and certSANs" : "");
+                finding_add(
+                        findings, FINDING_NOTE,
+                        "%s will still be served in addition to %s. When no client needs it any more, remove "
+                        "it from vip.address%s in the output of `triarch config show`, and apply the result",
+                        vrrp_ip_text(&before->vips.items[0].addresses[0].ip).v,
+                        vrrp_ip_text(&after->vips.items[0].addresses[0].ip).v,
+                        strcmp(before->endpoint_host, after->endpoint_host) ? " and certSANs" : "");
         else
-                finding_add(findings, FINDING_NOTE, "%s stays in certSANs, for the clients that have it",
+                finding_add(findings, FINDING_NOTE, "%s stays in certSANs for clients that still use it",
                             before->endpoint_host);
 }
 
@@ -99,7 +102,7 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
         if (first_moves(now, w->config) || strcmp(now->endpoint_host, w->config->endpoint_host) != 0) {
                 if (overlap(between, w->config) < 0)
                         return error_memory(e);
-                tell_both(now, w->config, findings);
+                report_overlap(now, w->config, findings);
                 if (differs(now, patches, between, patches) && (r = add(d, route, between, patches, e)) < 0)
                         return r;
         }
@@ -109,7 +112,7 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
         return 0;
 }
 
-/* ---- another version ---- */
+/* ---- changing the version ---- */
 
 int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
         const char *s = given + strspn(given, " ");
@@ -129,22 +132,24 @@ int route_version(const char *given, char out[ROUTE_VERSION], struct error *e) {
 
 static int check_step(const char *now, const char *goal, struct error *e) {
         if (live_config_compare(goal, now) == 0)
-                return error_set(e, EXIT_INPUT, "the cluster has %s already", now);
+                return error_set(e, EXIT_INPUT, "the cluster already runs %s", now);
         if (live_config_compare(goal, now) < 0)
                 return error_set(e, EXIT_INPUT,
-                                 "%s is older than the cluster's %s; `triarch upgrade undo` takes the last "
-                                 "upgrade back",
+                                 "%s is older than the cluster's version %s. Run `triarch upgrade undo` to "
+                                 "roll back the last upgrade",
                                  goal, now);
         if (rendered_minor(goal) > rendered_minor(now) + 1)
-                return error_set(e, EXIT_INPUT,
-                                 "no minor version is skipped: from %s go to 1.%u first, not to %s", now,
-                                 rendered_minor(now) + 1, goal);
+                return error_set(
+                        e, EXIT_INPUT,
+                        "minor versions cannot be skipped. Upgrade from %s to 1.%u before upgrading to %s",
+                        now, rendered_minor(now) + 1, goal);
         return 0;
 }
 
-/* Each minor between two tags is left from its bridge. */
-static int add_bridges(const struct declared *d, struct config *c, const char *goal, const char *given,
-                       json_t *route, struct error *e) {
+/* Adds the intermediate etcd versions: each minor version can only be upgraded from a certain patch
+ * release. */
+static int add_intermediate_versions(const struct declared *d, struct config *c, const char *goal,
+                                     const char *given, json_t *route, struct error *e) {
         char now[RENDERED_TAG];
         int r = 0;
 
@@ -155,8 +160,9 @@ static int add_bridges(const struct declared *d, struct config *c, const char *g
                 if (given && rendered_minor(given) == minor && bridge &&
                     live_config_compare(given, bridge) < 0)
                         return error_set(e, EXIT_INPUT,
-                                         "--etcd-bridge: %s is older than %s, which etcd asks for", given,
-                                         bridge);
+                                         "--etcd-bridge: %s is older than %s, the intermediate version that "
+                                         "etcd requires",
+                                         given, bridge);
                 if (given && rendered_minor(given) == minor)
                         bridge = given;
                 if (!bridge || live_config_compare(now, bridge) >= 0)
@@ -183,23 +189,25 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                 finding_add(findings, FINDING_WARNING, "%s", untested);
         if (*rendered_etcd_tag(c, now) && rendered_minor(now) == 0)
                 return error_set(e, EXIT_INPUT,
-                                 "etcd.local.imageTag is \"%s\", which tells no version; apply one that does",
+                                 "etcd.local.imageTag \"%s\" does not contain a version. Apply a "
+                                 "configuration with a versioned tag first",
                                  now);
-        if (*now && live_config_compare(now, usual) > 0) /* no version falls */
+        if (*now && live_config_compare(now, usual) > 0) /* never downgrade etcd */
                 tag = now;
         else if (c->etcd_image_tag)
-                finding_add(findings, FINDING_NOTE, "etcd.local.imageTag %s goes: Kubernetes %s has etcd %s",
-                            now, version, usual);
+                finding_add(findings, FINDING_NOTE,
+                            "etcd.local.imageTag %s will be removed, because Kubernetes %s uses etcd %s", now,
+                            version, usual);
         if (c->dns_image_tag)
                 finding_add(findings, FINDING_NOTE, "CoreDNS stays at dns.imageTag %s", c->dns_image_tag);
-        /* The health check of 3.4 writes requests of the API v2 into the log, and 3.6 ends when it replays
+        /* The health check of etcd 3.4 writes v2 API requests to the WAL, and 3.6 exits when it replays
          * one. */
         if (*now && rendered_minor(now) < 5 && rendered_minor(usual) > 5)
                 finding_add(findings, FINDING_WARNING,
-                            "etcd 3.6 does not start on the recent log of 3.4, and is then taken back. "
-                            "Repeat the "
-                            "command when the bridge has had 10000 writes (its --snapshot-count)");
-        if (*now && !tag && (r = add_bridges(d, c, usual, bridge, route, e)) < 0)
+                            "etcd 3.6 does not start while its log has recent entries from 3.4, and is then "
+                            "rolled back. If that happens, repeat the command after the intermediate version "
+                            "has handled 10000 writes (its --snapshot-count)");
+        if (*now && !tag && (r = add_intermediate_versions(d, c, usual, bridge, route, e)) < 0)
                 return r;
         if (desired_set(&c->etcd_image_tag, tag) < 0 || desired_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);

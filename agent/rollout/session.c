@@ -51,6 +51,8 @@ int session_store(struct session *s, struct error *e) {
 
         if (r != 0)
                 return r < 0 ? r : 0;
-        error_set(e, EXIT_FAILED, "another change came meanwhile, and nothing was changed; look again");
+        error_set(e, EXIT_FAILED,
+                  "another change was made at the same time, so nothing was changed. Check the current state "
+                  "and try again");
         return -EAGAIN;
 }

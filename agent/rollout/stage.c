@@ -17,12 +17,12 @@ static enum stage_result done(const struct stage *x) {
         return STAGE_RECORD;
 }
 
-static enum stage_result refute(const struct stage *x, const char *why) {
+static enum stage_result fail(const struct stage *x, const char *why) {
         progress_refute(x->declared, x->listed, x->config->node_name, why);
         return STAGE_RECORD;
 }
 
-static enum plan_direction way_of(const struct stage *x) {
+static enum plan_direction direction_of(const struct stage *x) {
         return x->declared->back ? PLAN_OLD : PLAN_NEW;
 }
 
@@ -34,7 +34,8 @@ static bool has_plan(const struct stage *x) {
         return plan_is_of(*x->plan, x->declared);
 }
 
-/* Before `--again` a person has mended something, perhaps a file that the plan was made of. */
+/* Returns true if the plan must be made again. Before `--again` the operator has fixed something, possibly
+ * a file that the plan is based on. */
 static bool is_stale(const struct stage *x) {
         const struct declared *d = x->declared;
         bool open =
@@ -44,7 +45,8 @@ static bool is_stale(const struct stage *x) {
                json_integer_value(json_object_get(*x->plan, "round")) != d->round;
 }
 
-/* The plan comes last: with it on disk, all is ready. What stands against it is in l->findings. */
+/* Prepares this master. The plan is stored last, so its presence on disk means that everything is ready.
+ * Blocking problems go to l->findings. */
 static int get_ready(struct stage *x, const struct hop *l, const json_t *stale) {
         CLEANUP(jread_decref) json_t *plan = NULL;
         const struct declared *d = x->declared;
@@ -65,7 +67,7 @@ static int get_ready(struct stage *x, const struct hop *l, const json_t *stale) 
         return plan_store(plan, &x->why);
 }
 
-/* STAGE_NOTHING: the plan is there. */
+/* Returns STAGE_NOTHING once the plan exists. */
 static enum stage_result prepare(struct stage *x) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(config_freep) struct config *own = NULL;
@@ -74,7 +76,7 @@ static enum stage_result prepare(struct stage *x) {
 
         if (had && !is_stale(x))
                 return STAGE_NOTHING;
-        if (d->back) /* its disk was set back to before it began */
+        if (d->back) /* its disk was reverted to a state before the change began */
                 return done(x);
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
@@ -83,12 +85,12 @@ static enum stage_result prepare(struct stage *x) {
                       had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
         if (finding_first_error(findings))
-                return refute(x, finding_first_error(findings));
+                return fail(x, finding_first_error(findings));
         return has_plan(x) ? STAGE_NOTHING : STAGE_WAIT;
 }
 
 static void on_left_out(const char *path, const char *text) {
-        clean_line(stdout, "the snapshot: %s %s", path, text);
+        clean_line(stdout, "snapshot: %s %s", path, text);
 }
 
 static bool snapshot(struct stage *x, const char *of) {
@@ -99,7 +101,7 @@ static bool snapshot(struct stage *x, const char *of) {
                 return true;
         if (snapshot_extra("", x->config, on_left_out, &day, &x->why) < 0)
                 return false;
-        snprintf(text, sizeof text, "the snapshot of %s is %s on %s", of, day.file, x->config->node_name);
+        snprintf(text, sizeof text, "the snapshot taken %s is %s on %s", of, day.file, x->config->node_name);
         progress_note(x->declared, text);
         return true;
 }
@@ -111,13 +113,13 @@ static bool is_pending(const struct stage *x, enum plan_part p) {
         bool late =
                 p == PLAN_KUBELET && d->kind >= DECLARED_UPGRADE && names_have(d->late, x->config->node_name);
 
-        if (late != (d->stage == DECLARED_KUBELETS) || plan_is_at(*x->plan, p, way_of(x)))
+        if (late != (d->stage == DECLARED_KUBELETS) || plan_is_at(*x->plan, p, direction_of(x)))
                 return false;
-        /* The way back is always open: what somebody has changed since stays as it is. */
+        /* A rollback is never blocked: files that have drifted since the rollout are left as they are. */
         return !d->back || (!plan_foreign(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
 }
 
-/* PLAN_PARTS: none is left. */
+/* Returns PLAN_PARTS if no part is left. */
 static enum plan_part next_part(const struct stage *x) {
         for (unsigned i = 0; i < PLAN_PARTS; i++) {
                 enum plan_part p = (enum plan_part)(progress_descends(x->declared) ? PLAN_PARTS - 1 - i : i);
@@ -128,7 +130,7 @@ static enum plan_part next_part(const struct stage *x) {
         return PLAN_PARTS;
 }
 
-static bool ends_way_back(const struct stage *x) {
+static bool is_point_of_no_return(const struct stage *x) {
         const struct declared *d = x->declared;
 
         return !d->back && !d->passed && plan_flag(*x->plan, "etcdMinor") && is_pending(x, PLAN_ETCD) &&
@@ -155,11 +157,11 @@ static bool is_drained(struct stage *x) {
         return r > 0;
 }
 
-/* On the way down no API server gets older than the kubelet that would start here next. */
+/* During a downgrade, the API server must not become older than the kubelet that would start here next. */
 static bool has_package(struct stage *x, enum plan_part p) {
         bool needs = p == PLAN_KUBELET || (p == PLAN_APISERVER && progress_descends(x->declared));
 
-        return !needs || kubelet_is_there(*x->plan, way_of(x), &x->why);
+        return !needs || kubelet_is_there(*x->plan, direction_of(x), &x->why);
 }
 
 static enum stage_result finish(struct stage *x) {
@@ -169,11 +171,13 @@ static enum stage_result finish(struct stage *x) {
             (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
         if (x->declared->back && x->declared->passed)
-                progress_note(x->declared, "etcd keeps its new version: `triarch config adopt` takes it in");
+                progress_note(x->declared, "etcd keeps its new version. Run `triarch config adopt` to record "
+                                           "that version in the configuration");
         return done(x);
 }
 
-/* Each round has names of its own: what the turn has refuted does not begin again under the same. */
+/* Builds the step. Each round has its own change names, because the lock does not let a failed change
+ * begin again under the same name. */
 static enum stage_result step(struct stage *x, enum plan_part p) {
         const struct declared *d = x->declared;
         char round[32] = "";
@@ -194,35 +198,36 @@ static enum stage_result wait_for(struct stage *x, const char *file, const char 
 
 static enum stage_result move(struct stage *x) {
         struct declared *d = x->declared;
-        int risen = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
+        int passed = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
         enum plan_part p;
 
-        if (risen != 0) {
-                d->passed = risen > 0;
+        if (passed != 0) {
+                d->passed = passed > 0;
                 return d->passed ? STAGE_RECORD : STAGE_WAIT;
         }
         while ((p = next_part(x)) != PLAN_PARTS) {
-                if (ends_way_back(x) && d->options.hold && json_array_size(d->route) == 1)
+                if (is_point_of_no_return(x) && d->options.hold && json_array_size(d->route) == 1)
                         return wait_for(x, NULL,
                                         STAGE_HOLDS
-                                        "its etcd is the last, and the way back ends with it. The same "
-                                        "command without --hold goes on, `triarch upgrade undo` goes back");
+                                        "this master has the last etcd member to upgrade, and no rollback is "
+                                        "possible after that. Run the same command without --hold to "
+                                        "continue, or `triarch upgrade undo` to roll back");
                 if (!d->options.overwrite && plan_foreign(*x->plan, p))
                         return wait_for(x, plan_foreign(*x->plan, p),
-                                        "was changed by somebody since this began: put it back, repeat the "
-                                        "command with --overwrite, or undo");
+                                        "the file was changed externally after the rollout began. Restore "
+                                        "it, repeat the command with --overwrite, or undo the change");
                 if (!d->back && progress_touch(d, x->config->node_name))
                         return STAGE_RECORD;
                 if (!is_drained(x) || !has_package(x, p))
                         return STAGE_WAIT;
-                if (p == PLAN_ETCD && ends_way_back(x)) {
-                        /* The first may be days old by now. */
+                if (p == PLAN_ETCD && is_point_of_no_return(x)) {
+                        /* The first snapshot may be days old by now. */
                         d->passed = snapshot(x, "before the point of no return");
                         return d->passed ? STAGE_RECORD : STAGE_WAIT;
                 }
                 if (p != PLAN_AGENT || plan_flag(plan_part(*x->plan, p), "restarts"))
                         return step(x, p);
-                if (step_put(*x->plan, p, way_of(x), &x->why) < 0)
+                if (step_put(*x->plan, p, direction_of(x), &x->why) < 0)
                         return STAGE_WAIT;
         }
         return finish(x);
@@ -250,8 +255,8 @@ static enum stage_result publish(struct stage *x) {
 
         if (!x->declared->back && progress_touch(x->declared, x->config->node_name))
                 return STAGE_RECORD;
-        if (plan_side(*x->plan, way_of(x), &goal, &x->why) < 0 ||
-            plan_side(*x->plan, plan_other_direction(way_of(x)), &other, &x->why) < 0 ||
+        if (plan_side(*x->plan, direction_of(x), &goal, &x->why) < 0 ||
+            plan_side(*x->plan, plan_other_direction(direction_of(x)), &other, &x->why) < 0 ||
             put_objects(x, other.config, goal.config, findings) < 0)
                 return STAGE_WAIT;
         for (size_t i = 0; i < json_array_size(findings); i++)
@@ -262,17 +267,18 @@ static enum stage_result publish(struct stage *x) {
 enum stage_result stage_next(struct stage *x) {
         enum stage_result r;
 
-        if (!progress_whose(x->declared, x->listed)) { /* the one that was waited for is no master any more */
+        if (!progress_whose(x->declared, x->listed)) { /* the master it was waiting for was removed */
                 progress_advance(x->declared, x->listed);
                 return STAGE_RECORD;
         }
         if (x->paused && !x->declared->back)
-                return wait_for(x, NULL, "upkeep is paused; `triarch upkeep resume` ends that");
+                return wait_for(x, NULL,
+                                "automatic maintenance is paused. Run `triarch upkeep resume` to resume it");
         if ((r = prepare(x)) != STAGE_NOTHING)
                 return r;
         switch (x->declared->stage) {
         case DECLARED_SNAPSHOT:
-                return snapshot(x, "before") ? done(x) : STAGE_WAIT;
+                return snapshot(x, "before the version change") ? done(x) : STAGE_WAIT;
         case DECLARED_MASTERS:
         case DECLARED_KUBELETS:
                 return move(x);

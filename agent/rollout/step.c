@@ -20,7 +20,8 @@
 enum { RESTART_S = 90 };
 enum { STUCK_S = 60 };         /* a pod that the kubelet cannot set up for this long has failed */
 enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this long */
-/* After a boot the API server may end for want of its etcd, which says nothing of its manifest. */
+/* Shortly after a boot the API server may exit because etcd is not up yet, which says nothing about its
+ * manifest. */
 #define BOOT_US INT64_C(120000000)
 
 static enum plan_part part_of(const struct lock_journal *j) {
@@ -38,7 +39,7 @@ static int64_t wall_us(void) {
         return microseconds(t);
 }
 
-/* ---- the note ---- */
+/* ---- the state file ---- */
 
 void step_load(struct step *ret) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", STEP_FILE);
@@ -79,10 +80,10 @@ static int store(const struct step *s, struct error *e) {
                 s->failures, "risen", s->risen, "baseline", (int)s->baseline, "why", finding_string(s->why));
         int r = state_file_store("", STEP_FILE, o);
 
-        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "failed to write") : 0;
 }
 
-/* ---- doing it ---- */
+/* ---- performing the step ---- */
 
 static const char *unit_of(const json_t *plan, enum plan_part p) {
         if (p == PLAN_AGENT)
@@ -91,7 +92,7 @@ static const char *unit_of(const json_t *plan, enum plan_part p) {
 }
 
 /* Sets unit_us and failures. */
-static int look_at_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e) {
+static int read_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e) {
         uint64_t since_us;
         unsigned failures;
         int r;
@@ -109,10 +110,10 @@ static int restart(const char *unit, struct step *s, struct error *e) {
         char state[32] = "";
         int r;
 
-        /* The kubelet's package has brought another unit file, perhaps. */
+        /* The kubelet package may have installed a new unit file. */
         if ((r = unit_bus_open(&b, e)) < 0 ||
             (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0) ||
-            (r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = look_at_unit(b, unit, s, e)) < 0)
+            (r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = read_unit(b, unit, s, e)) < 0)
                 return r;
         if (!strcmp(unit, UNIT_AGENT) && unit_state(b, UNIT_RECONCILE, state, NULL) == 0 &&
             !strcmp(state, "active"))
@@ -120,8 +121,8 @@ static int restart(const char *unit, struct step *s, struct error *e) {
         return r;
 }
 
-/* Its socket starts it again, with the file as it is then. */
-static void end_enrolment(void) {
+/* Stops the enrollment service. Its socket starts it again, with the new configuration file. */
+static void stop_enrollment(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (unit_bus_open(&b, NULL) == 0)
@@ -135,7 +136,7 @@ static int put_settings(const json_t *plan, enum plan_direction w, struct error 
 
         if (r < 0 || (r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
                 return r;
-        end_enrolment();
+        stop_enrollment();
         return 0;
 }
 
@@ -150,7 +151,8 @@ static int put_contents(const json_t *plan, enum plan_part p, enum plan_directio
         return r < 0 ? r : credentials_put(plan, p, w, e);
 }
 
-/* Who is killed in the middle leaves a part that is neither old nor new: each way does it again. */
+/* Applies a part. A process that is killed midway leaves it marked as neither old nor new, so that both
+ * directions apply it again. */
 static int put(json_t *plan, enum plan_part p, enum plan_direction w, struct step *s, struct error *e) {
         const char *unit = unit_of(plan, p);
         int r;
@@ -169,13 +171,13 @@ int step_put(json_t *plan, enum plan_part p, enum plan_direction w, struct error
         return put(plan, p, w, &unused, e);
 }
 
-/* What says nothing about the generation. */
-static bool passes(int r) {
+/* Returns true for errors that say nothing about the generation. */
+static bool is_transient(int r) {
         return r == -EBUSY || r == -EAGAIN || r == -ENOSPC || r == -EDQUOT || r == -EROFS || r == -ENOMEM;
 }
 
 static bool in_time(uint64_t until_us, struct error *e) {
-        error_set(e, EXIT_FAILED, "it took too long to ask");
+        error_set(e, EXIT_FAILED, "the health probe expired before the step could start");
         return upkeep_now_us() < until_us;
 }
 
@@ -190,7 +192,7 @@ enum lock_result step_act(const struct config *c, json_t *plan, struct step *s, 
         if (store(s, e) < 0 || !in_time(until_us, e))
                 return LOCK_ERROR;
         r = put(plan, p, s->way, s, e);
-        if (plan_part_is_pod(p) || passes(r))
+        if (plan_part_is_pod(p) || is_transient(r))
                 return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         if (r < 0)
                 snprintf(s->why, sizeof s->why, "%.200s%s%.800s", e->file, *e->file ? ": " : "", e->message);
@@ -198,8 +200,9 @@ enum lock_result step_act(const struct config *c, json_t *plan, struct step *s, 
         return store(s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }
 
-/* Past the point of no return the new file stays, and is proven as the old one would be. */
-static enum plan_direction way_back(const struct step *s) {
+/* Returns the direction of a rollback. Past the point of no return the new file stays, and is verified as
+ * the old one would be. */
+static enum plan_direction rollback_direction(const struct step *s) {
         return s->risen ? PLAN_NEW : plan_other_direction(s->way);
 }
 
@@ -210,27 +213,28 @@ enum lock_result step_roll_back(json_t *plan, const struct lock_journal *j, uint
         step_load(&s);
         if (!in_time(until_us, e))
                 return LOCK_ERROR;
-        if (put(plan, part_of(j), way_back(&s), &s, e) < 0)
+        if (put(plan, part_of(j), rollback_direction(&s), &s, e) < 0)
                 return LOCK_IN_DOUBT;
         s.rolled_back = true;
         return store(&s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }
 
-/* ---- what became of it ---- */
+/* ---- verifying the step ---- */
 
-struct judging {
+struct verifying {
         const struct config *config;
         const json_t *plan;
         const struct lock_facts *facts;
         struct step step;
         enum plan_part part;
-        bool back, booted; /* it is being taken back; under another boot id */
+        bool back, booted; /* it is being rolled back; the boot ID has changed */
         struct step_watch *watch;
 };
 
-/* The first reason stays: it is on disk before the journal says so. */
-static enum lock_check refute(struct judging *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
-static enum lock_check refute(struct judging *x, const char *fmt, ...) {
+/* Fails the step. The reason is stored before the journal records the failure, so the first reason is
+ * kept. */
+static enum lock_check fail(struct verifying *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static enum lock_check fail(struct verifying *x, const char *fmt, ...) {
         va_list ap;
 
         va_start(ap, fmt);
@@ -240,13 +244,13 @@ static enum lock_check refute(struct judging *x, const char *fmt, ...) {
         return LOCK_CHECK_FAILED;
 }
 
-static enum lock_check not_yet(const struct judging *x, const char *what, const char *detail) {
+static enum lock_check pending(const struct verifying *x, const char *what, const char *detail) {
         error_set(&x->watch->lacks, EXIT_FAILED, "%s %s%s%s", plan_part_name(x->part), what,
                   *detail ? ": " : "", detail);
         return LOCK_CHECK_PENDING;
 }
 
-static int64_t written_us(const struct judging *x) {
+static int64_t written_us(const struct verifying *x) {
         const json_t *files = json_object_get(plan_part(x->plan, x->part), "files");
         struct stat st;
 
@@ -254,9 +258,10 @@ static int64_t written_us(const struct judging *x) {
                                                                            : INT64_MAX;
 }
 
-/* On the way back nothing is refuted: the container that has failed may start once more before the kubelet
- * has read the old file. Nor is it without an etcd, for want of which the others end. */
-static bool end_counts(const struct judging *x, const struct cri_exited *ended) {
+/* Returns true if a container's exit fails the step. It never does during a rollback, because the failed
+ * container may start once more before the kubelet has read the old file. Nor does it while etcd is
+ * unavailable, because the other components then exit. */
+static bool exit_counts(const struct verifying *x, const struct cri_exited *ended) {
         int64_t boot_us = wall_us() - (int64_t)upkeep_now_us();
 
         return !x->back && ended->created_us >= written_us(x) &&
@@ -264,39 +269,39 @@ static bool end_counts(const struct judging *x, const struct cri_exited *ended) 
                (!x->booted || ended->created_us > boot_us + BOOT_US);
 }
 
-static time_t written_s(const struct judging *x) {
+static time_t written_s(const struct verifying *x) {
         return (time_t)(written_us(x) / 1000000);
 }
 
 /* Fails the step if a container of the new manifest has exited. Returns whether it did. */
-static bool refute_if_exited(struct judging *x, struct cri *cri) {
+static bool fail_if_exited(struct verifying *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
-        char words[LOG_TAIL_SIZE];
+        char log_tail[LOG_TAIL_SIZE];
         struct cri_exited ended;
 
         if (cri_container_exited(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
-            !end_counts(x, &ended))
+            !exit_counts(x, &ended))
                 return false;
-        log_tail_of_pod("", name, written_s(x), words);
-        refute(x, "%s ends with status %d%s%s", name, ended.status, *words ? ": " : "", words);
+        log_tail_of_pod("", name, written_s(x), log_tail);
+        fail(x, "%s exited with status %d%s%s", name, ended.status, *log_tail ? ": " : "", log_tail);
         return true;
 }
 
-static enum lock_check judge_absent(struct judging *x, struct cri *cri) {
+static enum lock_check verify_absent(struct verifying *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
         char reason[LOG_TAIL_SIZE];
 
-        if (refute_if_exited(x, cri))
+        if (fail_if_exited(x, cri))
                 return LOCK_CHECK_FAILED;
         if (pod_reason_find(name, written_s(x), reason) == POD_REASON_PERMANENT && !x->back && !x->booted &&
             time(NULL) - STUCK_S > written_s(x))
-                return refute(x, "the kubelet cannot start %s: %s", name, reason);
-        return not_yet(x, "has not started with its file yet", reason);
+                return fail(x, "the kubelet cannot start %s: %s", name, reason);
+        return pending(x, "has not started with its updated manifest yet", reason);
 }
 
 /* The components delegate authorization to the API server, and it needs etcd. So a probe says nothing about
  * the manifest unless the API server is up, and a closed port only if the component answers elsewhere. */
-static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome outcome) {
+static bool is_misconfigured(const struct verifying *x, enum kubelet_probe_outcome outcome) {
         const struct lock_facts *f = x->facts;
 
         for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
@@ -306,7 +311,7 @@ static bool is_misconfigured(const struct judging *x, enum kubelet_probe_outcome
 }
 
 /* A rollback restores what ran before, whatever its probes say. */
-static enum lock_check judge_probes(struct judging *x, struct cri *cri) {
+static enum lock_check verify_probes(struct verifying *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
         struct step_watch *w = x->watch;
         uint64_t now_us = upkeep_now_us();
@@ -320,12 +325,12 @@ static enum lock_check judge_probes(struct judging *x, struct cri *cri) {
         else if (w->failing_us == 0)
                 w->failing_us = now_us;
         else if (now_us - w->failing_us > (MISCONFIGURED_S + r.delay_s) * UINT64_C(1000000))
-                return refute(x, "%s does not become ready: %s", name, r.probe.why);
+                return fail(x, "%s does not become ready: %s", name, r.probe.why);
         return r.probe.outcome == KUBELET_PROBE_OK ? LOCK_CHECK_PASSED
-                                                   : not_yet(x, "is not ready", r.probe.why);
+                                                   : pending(x, "is not ready", r.probe.why);
 }
 
-static enum lock_check judge_pod(struct judging *x) {
+static enum lock_check verify_pod(struct verifying *x) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct step_watch *w = x->watch;
         struct cri_container runs;
@@ -336,54 +341,54 @@ static enum lock_check judge_pod(struct judging *x) {
             (r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs, &w->lacks)) <
                     0)
                 return LOCK_CHECK_PENDING;
-        /* The kubelet may never have seen the file that was taken back. */
+        /* The kubelet may never have seen the manifest that was rolled back. */
         if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
-                return judge_absent(x, cri);
+                return verify_absent(x, cri);
         same = !*w->container || !strcmp(w->container, runs.id);
         if (!*w->container || !same)
                 w->failing_us = 0;
         memcpy(w->container, runs.id, sizeof w->container);
         if (same)
-                return judge_probes(x, cri);
+                return verify_probes(x, cri);
         /* The kubelet's first restart has no back-off, so it can fall between two checks. */
-        return refute_if_exited(x, cri) ? LOCK_CHECK_FAILED : not_yet(x, "has started anew", "");
+        return fail_if_exited(x, cri) ? LOCK_CHECK_FAILED : pending(x, "has restarted", "");
 }
 
-/* The old flags may be too old for the program that was installed meanwhile. */
-static enum lock_check judge_stopped(const struct judging *x, const char *state) {
+/* The old flags may be too old for the kubelet that was installed in the meantime. */
+static enum lock_check verify_stopped(const struct verifying *x, const char *state) {
         if (x->back && x->part == PLAN_KUBELET &&
-            !kubelet_is_there(x->plan, way_back(&x->step), &x->watch->lacks))
+            !kubelet_is_there(x->plan, rollback_direction(&x->step), &x->watch->lacks))
                 return LOCK_CHECK_PENDING;
-        return not_yet(x, "does not run", state);
+        return pending(x, "is not running", state);
 }
 
-static enum lock_check judge_unit(struct judging *x, const char *unit) {
+static enum lock_check verify_unit(struct verifying *x, const char *unit) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error *e = &x->watch->lacks;
-        char state[32], words[LOG_TAIL_SIZE] = "";
+        char state[32], log_tail[LOG_TAIL_SIZE] = "";
         struct step now = x->step;
 
-        if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 ||
-            look_at_unit(b, unit, &now, e) < 0)
+        if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 || read_unit(b, unit, &now, e) < 0)
                 return LOCK_CHECK_PENDING;
         if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
                 if (x->part == PLAN_KUBELET)
-                        log_tail_of_kubelet((time_t)(x->step.began_us / 1000000), words);
-                return refute(x, "%s has ended; see journalctl -u %s%s%s", unit, unit, *words ? ": " : "",
-                              words);
+                        log_tail_of_kubelet((time_t)(x->step.began_us / 1000000), log_tail);
+                return fail(x, "%s has failed (see `journalctl -u %s`)%s%s", unit, unit,
+                            *log_tail ? ": " : "", log_tail);
         }
         if (strcmp(state, "active") != 0)
-                return judge_stopped(x, state);
+                return verify_stopped(x, state);
         if (now.unit_us == x->step.unit_us)
                 return LOCK_CHECK_PASSED;
-        /* People restart a kubelet after its package, out of habit: the proof begins anew. */
+        /* Operators often restart the kubelet after installing its package. The verification then starts
+         * over. */
         (void)store(&now, NULL);
-        return not_yet(x, "has started anew", "");
+        return pending(x, "has restarted", "");
 }
 
-static enum lock_check judge_agent(struct judging *x) {
+static enum lock_check verify_agent(struct verifying *x) {
         CLEANUP(jread_decref) json_t *report = NULL;
-        enum lock_check proof = judge_unit(x, UNIT_AGENT);
+        enum lock_check proof = verify_unit(x, UNIT_AGENT);
 
         if (proof != LOCK_CHECK_PASSED)
                 return proof;
@@ -391,10 +396,10 @@ static enum lock_check judge_agent(struct judging *x) {
                 return LOCK_CHECK_PENDING;
         if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
                 return LOCK_CHECK_PASSED;
-        return not_yet(x, "does not count this master as healthy", json_text(report, "reason"));
+        return pending(x, "does not report this master as healthy", json_text(report, "reason"));
 }
 
-static enum lock_check judge(struct judging *x, enum plan_direction way) {
+static enum lock_check verify_part(struct verifying *x, enum plan_direction way) {
         if (*x->step.why && !x->back)
                 return LOCK_CHECK_FAILED;
         switch (x->part) {
@@ -404,17 +409,18 @@ static enum lock_check judge(struct judging *x, enum plan_direction way) {
                 return credentials_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED
                                                                             : LOCK_CHECK_PENDING;
         case PLAN_KUBELET:
-                return judge_unit(x, UNIT_KUBELET);
+                return verify_unit(x, UNIT_KUBELET);
         case PLAN_AGENT:
-                return judge_agent(x);
+                return verify_agent(x);
         default:
-                return judge_pod(x);
+                return verify_pod(x);
         }
 }
 
-/* Of what is no pod, the plan is marked before the note is. After a loss of power nothing may run that could
- * be asked for the turn: what was begun counts as done then, so that it is proven or taken back. */
-static bool is_done(const struct judging *x, enum plan_direction way) {
+/* Returns true if the step or its rollback was performed. For parts other than pods, the plan is marked
+ * before the state file. After a power loss, the etcd that grants the lock may not be running, so a part
+ * that was begun counts as done, and is then verified or rolled back. */
+static bool is_done(const struct verifying *x, enum plan_direction way) {
         if (plan_part_is_pod(x->part))
                 return plan_is_at(x->plan, x->part, way);
         if (x->back)
@@ -423,7 +429,7 @@ static bool is_done(const struct judging *x, enum plan_direction way) {
                (x->booted && !plan_is_at(x->plan, x->part, plan_other_direction(way)));
 }
 
-static void note_risen(struct judging *x, const struct etcd_client *etcd) {
+static void record_no_return(struct verifying *x, const struct etcd_client *etcd) {
         struct error unused;
 
         if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.rolled_back ||
@@ -435,7 +441,7 @@ static void note_risen(struct judging *x, const struct etcd_client *etcd) {
 
 void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
                 const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
-        struct judging x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
+        struct verifying x = { .config = c, .plan = plan, .facts = f, .part = part_of(j), .watch = w };
         enum plan_direction way;
         bool done;
 
@@ -444,21 +450,21 @@ void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *
         step_load(&x.step);
         *w->lacks.message = '\0';
         if (x.step.lock_state != j->id ||
-            !plan_part(plan, x.part)) { /* not begun; else all that a master has counts */
+            !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
                 f->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
                 *w->container = '\0';
                 return;
         }
-        note_risen(&x, etcd);
-        way = x.back ? way_back(&x.step) : x.step.way;
+        record_no_return(&x, etcd);
+        way = x.back ? rollback_direction(&x.step) : x.step.way;
         done = is_done(&x, way);
         f->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
         f->foreign = plan_foreign(plan, x.part) != NULL;
         if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
                 (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
         f->settle_us = (uint64_t)x.step.settle_us;
-        f->proof =
-                done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? judge(&x, way) : LOCK_CHECK_PENDING;
+        f->proof = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
+                                                                           : LOCK_CHECK_PENDING;
         if (f->proof != LOCK_CHECK_PASSED)
                 return;
         *w->lacks.message = '\0';

@@ -3,17 +3,17 @@
 #include "agent/rollout/step.h"
 #include "agent/rollout/vacate.h"
 
-enum { MOVES = 16 }; /* of the record, in one look */
+enum { MOVES = 16 }; /* maximum record updates in one probe */
 
 struct ops {
-        struct step_ops base; /* first */
+        struct step_ops base; /* must be first */
         const struct config *config;
         json_t *plan;
-        struct step next; /* what the last look has found due */
+        struct step next; /* the step that the last probe found due */
         struct step_watch watch;
 };
 
-static void guest_free(struct step_ops *base) {
+static void ops_free(struct step_ops *base) {
         struct ops *g = (struct ops *)base;
 
         json_decref(g->plan);
@@ -24,7 +24,7 @@ static bool is_ours(const struct lock_journal *j) {
         return lock_step_is_new(j->due.step) && j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
 }
 
-/* The step has not touched anything yet, so the plan may still be another. */
+/* Returns true if no step has changed anything yet, so that the plan may still be replaced. */
 static bool is_open(const struct lock_journal *j, const struct lock_facts *f) {
         if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return true;
@@ -39,17 +39,18 @@ static json_t *listed_of(const struct lock_facts *f) {
         return names;
 }
 
-static bool is_of_this_way(const struct step *s, const struct lock_journal *j, const struct declared *d) {
+static bool is_of_this_round(const struct step *s, const struct lock_journal *j, const struct declared *d) {
         return s->lock_state == j->id && s->id == d->id && s->round == d->round;
 }
 
-/* True: the record has something to learn. A later round of it is not told again. */
-static bool tell_refuted(struct stage *x, const struct lock_journal *j) {
+/* Reports a failed step in the record, and returns true if the record changed. A failure is not reported
+ * again in a later round. */
+static bool report_failure(struct stage *x, const struct lock_journal *j) {
         struct step s;
 
         step_load(&s);
         if (!lock_step_is_new(j->due.step) || j->outcome != LOCK_FAILED_HERE ||
-            !is_of_this_way(&s, j, x->declared) ||
+            !is_of_this_round(&s, j, x->declared) ||
             !progress_concerns(x->declared, x->listed, x->config->node_name))
                 return false;
         if (j->due.step == LOCK_STEP_NEW_ETCD && !s.risen)
@@ -58,7 +59,8 @@ static bool tell_refuted(struct stage *x, const struct lock_journal *j) {
         return true;
 }
 
-/* A person has turned round: nobody waits a quarter of an hour for proof of the other way. */
+/* Returns true if the operator has reversed the direction. There is then no point in waiting 15 minutes to
+ * verify the previous direction. */
 static bool is_unwanted(const struct declared *d, const struct lock_journal *j, const struct lock_facts *f) {
         struct step s;
 
@@ -85,9 +87,10 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                 g->base.active = progress_concerns(&d, listed, g->config->node_name);
                 if (is_unwanted(&d, j, f))
                         f->proof = LOCK_CHECK_FAILED;
-                if (f->foreign && f->ended && d.options.overwrite) /* that was said of earlier edits */
+                if (f->foreign && f->ended &&
+                    d.options.overwrite) /* --overwrite applied only to earlier edits */
                         d.options.overwrite = false;
-                else if (!tell_refuted(&x, j))
+                else if (!report_failure(&x, j))
                         result = g->base.active && may_plan && is_open(j, f) ? stage_next(&x) : STAGE_NOTHING;
                 if (result == STAGE_RECORD && declared_store(&etcd->client, &d, &x.why) < 0)
                         result = STAGE_WAIT;
@@ -122,7 +125,8 @@ static void cluster_probe(struct step_ops *base, const struct upkeep_etcd *etcd,
                 follow(g, etcd, j, may_plan, f);
         base->active |= is_ours(j);
         base->active |= !vacate_release(g->config, j, f->well);
-        /* The list of masters is in the etcd that the step may have broken. This one is down, then. */
+        /* The member list is in the etcd that the step may have broken. In that case, report this master
+         * as down. */
         if (is_ours(j) && j->phase >= LOCK_VERIFYING && f->read == LOCK_RECORD_UNREAD && f->n_masters == 0)
                 f->masters[f->n_masters++] = (struct lock_master){ .self = true };
 }
@@ -142,7 +146,7 @@ struct step_ops *rollout_ops_new(const struct config *c) {
 
         if (!g)
                 return NULL;
-        g->base = (struct step_ops){ .cluster_probe = cluster_probe, .act = act, .free = guest_free };
+        g->base = (struct step_ops){ .cluster_probe = cluster_probe, .act = act, .free = ops_free };
         g->config = c;
         return &g->base;
 }

@@ -1,11 +1,12 @@
-/* This master's part in a change, for the runner of upkeep: it reads what is declared, and goes the next step
- * toward it. Whatever was interrupted, the next look finds from the record and the files. */
+/* This master's part in a rollout, as callbacks for the maintenance runner. They read the declared
+ * configuration and take the next step toward it. After an interruption, the next probe resumes from the
+ * record and the files. */
 #ifndef AGENT_ROLLOUT_STEPS_H
 #define AGENT_ROLLOUT_STEPS_H
 
 #include "agent/maintenance/runner.h"
 
-/* Borrows c. NULL: no memory. */
+/* Creates the callbacks, which borrow `c`. Returns NULL if out of memory. */
 struct step_ops *rollout_ops_new(const struct config *c);
 
 #endif

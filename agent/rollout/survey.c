@@ -30,7 +30,8 @@ static bool same_text(const char *a, const char *b) {
         return a && b ? !strcmp(a, b) : a == b;
 }
 
-/* The first virtual address, where the endpoint is a name; "". A join pins a name that does not resolve. */
+/* Returns the first VIP if the endpoint is a host name, or else "". A join pins a name that does not
+ * resolve in /etc/hosts. */
 static struct vrrp_ip_text behind_name(const struct config *c) {
         struct vrrp_ip unused;
 
@@ -67,8 +68,8 @@ static json_t *command_for(const char *name, const char *kubelet, const struct c
         if (strcmp(from->kubernetes_version, version) != 0 &&
             live_config_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
                 return json_sprintf(
-                        "kubectl drain %s --ignore-daemonsets; on it install kubeadm and kubelet %s, then "
-                        "kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
+                        "kubectl drain %s --ignore-daemonsets; on the node, install kubeadm and kubelet %s, "
+                        "then run kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
                         name, version, name);
         if (!(f = open_memstream(&settings, &size)))
                 return NULL;
@@ -94,7 +95,8 @@ json_t *survey_workers(const json_t *nodes, const struct config *from, const str
                         skew = preflight_kubelet_skew(rendered_minor(kubelet), version);
                 if (skew)
                         finding_add(findings, FINDING_ERROR,
-                                    "with %s the kubelet %s of %s %s: give it %s first, or delete the node",
+                                    "with Kubernetes %s, kubelet %s on node %s %s. Install kubelet %s there "
+                                    "first, or delete the node",
                                     version, kubelet, name, skew, older ? from->kubernetes_version : version);
                 if (!is_master(node))
                         json_array_append_new(workers,
@@ -119,12 +121,12 @@ json_t *survey_workers_due(const struct session *s) {
             generation_config(d->proven, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
             list_nodes(k, &nodes, &e) == 0)
                 return survey_workers(nodes, from, to, NULL);
-        clean_line(stdout, "warning: the workers were not looked at: %s", e.message);
+        clean_line(stdout, "warning: failed to check the workers: %s", e.message);
         return NULL;
 }
 
-/* Add-ons run there, too, and the archive is loaded on masters alone. */
-static void tell_images(const struct config *to, json_t *findings) {
+/* Warns about add-on images: add-ons also run on workers, but the archive is loaded only on masters. */
+static void warn_worker_images(const struct config *to, json_t *findings) {
         CLEANUP(images_list_done) struct str_list images = { 0 };
         struct error unused;
 
@@ -132,29 +134,27 @@ static void tell_images(const struct config *to, json_t *findings) {
         for (size_t i = 0; i < images.n; i++)
                 if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:"))
                         finding_add(findings, FINDING_WARNING,
-                                    "the workers will need %s. Without a registry, first run `triarch config "
-                                    "images "
-                                    "load FILE` on each",
+                                    "the workers will need image %s. If they cannot reach a registry, first "
+                                    "run `triarch config images load FILE` on each",
                                     images.items[i]);
 }
 
-static void tell_what_workers_keep(const struct preview_request *q, const struct rendered *from,
-                                   const struct rendered *to, json_t *findings) {
+static void warn_worker_settings(const struct preview_request *q, const struct rendered *from,
+                                 const struct rendered *to, json_t *findings) {
         static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
 
         if (fields_differ_in(from->text, to->text, of_join))
-                finding_add(
-                        findings, FINDING_WARNING,
-                        "workers keep the registries and time servers that they have: change those there, or "
-                        "join them anew");
+                finding_add(findings, FINDING_WARNING,
+                            "workers keep their current registries and time servers. Change these on each "
+                            "worker, or join the workers again");
         if (q->kind == DECLARED_UPGRADE && (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
-                tell_images(to->config, findings);
+                warn_worker_images(to->config, findings);
 }
 
 /* ---- webhooks ---- */
 
-/* What a drain, a kubelet and the new generation write. */
-static bool meets_upgrade(const json_t *webhook) {
+/* Returns true if the webhook matches resources that a drain, a kubelet or the new generation writes. */
+static bool affects_upgrade(const json_t *webhook) {
         static const char *const resources[] = { "*",          "*/*",           "pods",
                                                  "pods/*",     "pods/eviction", "nodes",
                                                  "leases",     "configmaps",    "daemonsets",
@@ -180,15 +180,13 @@ void survey_webhooks(const json_t *list, const char *kind, json_t *findings) {
         json_array_foreach(list, i, one) {
                 json_array_foreach(json_object_get(one, "webhooks"), k, webhook) {
                         if (strcmp(json_text(webhook, "failurePolicy"), "Ignore") != 0 &&
-                            meets_upgrade(webhook))
-                                finding_add(
-                                        findings, FINDING_WARNING,
-                                        "the webhook %s of %s %s fails closed: while it is down, drained "
-                                        "pods "
-                                        "do not come back. Run it on two nodes, or set failurePolicy: Ignore "
-                                        "for the time",
-                                        json_text(webhook, "name"), kind,
-                                        json_text(json_object_get(one, "metadata"), "name"));
+                            affects_upgrade(webhook))
+                                finding_add(findings, FINDING_WARNING,
+                                            "webhook %s in %s %s fails closed, so drained pods cannot be "
+                                            "recreated while it is down. Run it on two nodes, or set "
+                                            "failurePolicy: Ignore during the upgrade",
+                                            json_text(webhook, "name"), kind,
+                                            json_text(json_object_get(one, "metadata"), "name"));
                 }
         }
 }
@@ -205,21 +203,21 @@ static void check_webhooks(struct kube *k, json_t *findings) {
                               &(struct kube_ref){ .api_version = "admissionregistration.k8s.io/v1",
                                                   .kind = kinds[i] },
                               &list, &e) < 0)
-                        finding_add(findings, FINDING_WARNING, "webhooks were not looked at: %s", e.message);
+                        finding_add(findings, FINDING_WARNING, "failed to check the webhooks: %s", e.message);
                 survey_webhooks(list, kinds[i], findings);
         }
 }
 
-/* ---- the rest ---- */
+/* ---- other checks ---- */
 
 static int note_path(void *userdata, const struct field_difference *d) {
         snprintf(userdata, 2UL * FIELD_PATH, "%s: %s", d->kind, d->path);
         return 1;
 }
 
-/* Rule 9: the ConfigMaps are about to be written. */
-static void check_in_force(const struct session *s, const struct preview_request *q, struct kube *k,
-                           json_t *findings) {
+/* Checks the ConfigMaps for drift, because they are about to be overwritten (rule 9). */
+static void check_drift(const struct session *s, const struct preview_request *q, struct kube *k,
+                        json_t *findings) {
         CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
         CLEANUP(freep) char *ours = NULL, *theirs = NULL;
         char path[2 * FIELD_PATH];
@@ -236,17 +234,20 @@ static void check_in_force(const struct session *s, const struct preview_request
                 return;
         if (live_config_compare(now->kubernetes_version, c->kubernetes_version) > 0)
                 finding_add(findings, FINDING_ERROR,
-                            "somebody has upgraded the cluster to %s; `triarch config adopt` takes that in",
+                            "the cluster was upgraded to %s outside triarch. Run `triarch config adopt` to "
+                            "adopt that version",
                             now->kubernetes_version);
         else
                 finding_add(findings,
                             q->overwrite || !json_array_size(q->route) ? FINDING_WARNING : FINDING_ERROR,
-                            "what runs, or the ConfigMap kubeadm-config or kubelet-config, was changed by "
-                            "somebody (%s). `triarch config adopt` takes that in; with --overwrite it goes",
+                            "the running configuration, or the ConfigMap kubeadm-config or kubelet-config, "
+                            "was changed externally (%s). Run `triarch config adopt` to keep the change, or "
+                            "use --overwrite to discard it",
                             path);
 }
 
-/* `kubectl edit` is the usual way to configure it, and the new image would meet what is there. */
+/* Checks kube-proxy's live ConfigMap, because operators usually change it with `kubectl edit`, and the new
+ * image will read it. */
 static void check_proxy(struct kube *k, const struct config *to, json_t *findings) {
         const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kube-proxy" };
         CLEANUP(jread_decref) json_t *map = NULL;
@@ -271,12 +272,13 @@ static void check_external_etcd(const struct session *s, const struct config *to
                         finding_add(findings, FINDING_WARNING, "%s", e.message);
                 else if (!preflight_etcd_version(version.server, to->kubernetes_version, &least))
                         finding_add(findings, FINDING_ERROR,
-                                    "etcd at %s is %s; Kubernetes %s wants %s: upgrade it first",
+                                    "etcd at %s has version %s, but Kubernetes %s requires %s. Upgrade etcd "
+                                    "first",
                                     client.endpoint, version.server, to->kubernetes_version, least);
         }
         if (endpoints->n)
                 finding_add(findings, FINDING_WARNING,
-                            "etcd is external: have its administrator take a snapshot first");
+                            "etcd is external. Ask its administrator to take a snapshot first");
 }
 
 static void check_addresses(const struct config *from, const struct config *to, json_t *findings) {
@@ -290,7 +292,7 @@ static void check_addresses(const struct config *from, const struct config *to, 
                             (vrrp_address_is_here(ip) ||
                              vrrp_neighbour_probe(interface, ip, PROBE_MS, mac) > 0))
                                 finding_add(findings, FINDING_ERROR,
-                                            "vip.address: a machine has %s already; choose a free address",
+                                            "vip.address: %s is already in use. Choose a free address",
                                             vrrp_ip_text(ip).v);
                 }
 }
@@ -300,21 +302,20 @@ static bool flag_changes(const struct config *from, const struct config *to, con
                           config_argument(&to->api_server.extra_args, flag));
 }
 
-/* An API server that is well proves nothing of these. */
+/* Warns about storage flags, whose mistakes a healthy API server does not reveal. */
 static void check_storage(const struct config *from, const struct config *to, json_t *findings) {
         static const char flag[] = "encryption-provider-config";
 
         if (flag_changes(from, to, "etcd-servers"))
                 finding_add(findings, FINDING_WARNING,
-                            "--etcd-servers changes: see that each is a member of the same etcd, or the API "
-                            "server finds "
-                            "none of its objects");
+                            "--etcd-servers changes. Make sure that all servers are members of the same etcd "
+                            "cluster, or the API server will find none of its objects");
         if (flag_changes(from, to, flag))
-                finding_add(
-                        findings, FINDING_WARNING,
-                        "--%s changes: a master without the key cannot read what another has written with "
-                        "it, nor can any after `undo`. Give a new key first as the *second* provider",
-                        flag);
+                finding_add(findings, FINDING_WARNING,
+                            "--%s changes. A master without the key cannot read data that another master has "
+                            "encrypted with it, and after `undo` no master can. Add a new key as the "
+                            "*second* provider first",
+                            flag);
 }
 
 static int ask_cluster(const struct session *s, const struct preview_request *q, const struct config *from,
@@ -329,7 +330,7 @@ static int ask_cluster(const struct session *s, const struct preview_request *q,
                 return r;
         ret->workers = survey_workers(nodes, from, to, ret->findings);
         if (q->kind != DECLARED_ADOPT)
-                check_in_force(s, q, k, ret->findings);
+                check_drift(s, q, k, ret->findings);
         if (q->kind == DECLARED_UPGRADE) {
                 check_webhooks(k, ret->findings);
                 check_proxy(k, to, ret->findings);
@@ -341,9 +342,9 @@ static int ask_cluster(const struct session *s, const struct preview_request *q,
         return r;
 }
 
-/* Where the new side is no configuration the masters tell all reasons; the old one with its version will do.
- */
-static int new_side(const struct hop *l, struct rendered *ret, struct error *e) {
+/* Renders the new configuration. If it is invalid, the masters report all the reasons, and the old
+ * configuration with the new version is good enough here. */
+static int render_new(const struct hop *l, struct rendered *ret, struct error *e) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(l->to);
         int r = rendered_after(l, ret, e);
@@ -363,7 +364,7 @@ void survey_make(const struct session *s, const struct preview_request *q, struc
         CLEANUP(rendered_done) struct rendered from = { 0 }, to = { 0 };
         struct error e;
 
-        if (rendered_before(&l, &from, &e) < 0 || new_side(&l, &to, &e) < 0) {
+        if (rendered_before(&l, &from, &e) < 0 || render_new(&l, &to, &e) < 0) {
                 finding_add_error(ret->findings, &e);
                 return;
         }
@@ -371,10 +372,10 @@ void survey_make(const struct session *s, const struct preview_request *q, struc
         check_storage(from.config, to.config, ret->findings);
         if (q->kind == DECLARED_UPGRADE)
                 check_external_etcd(s, to.config, ret->findings);
-        /* A change of settings may be the very thing that mends an API server. */
+        /* A configuration change may be exactly what fixes a broken API server. */
         if (ask_cluster(s, q, from.config, to.config, ret, &e) < 0)
                 finding_add(ret->findings, q->kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
-                            "the cluster's objects were not looked at: %s", e.message);
+                            "failed to check the cluster's objects: %s", e.message);
         if (json_array_size(ret->workers) > 0)
-                tell_what_workers_keep(q, &from, &to, ret->findings);
+                warn_worker_settings(q, &from, &to, ret->findings);
 }

@@ -1,5 +1,5 @@
-/* What the cluster as a whole has that a change meets: its nodes, webhooks, add-ons and ConfigMaps, an
- * external etcd. Asked by the command itself; nothing changes. */
+/* The cluster-wide checks before a change: nodes, webhooks, add-ons, ConfigMaps and an external etcd. The
+ * command runs them itself, and they change nothing. */
 #ifndef AGENT_ROLLOUT_SURVEY_H
 #define AGENT_ROLLOUT_SURVEY_H
 
@@ -9,22 +9,23 @@
 
 struct survey {
         json_t *findings; /* borrowed */
-        char *addons;     /* their differences, for people; NULL */
-        json_t *workers;  /* [{"name", "kubelet", "command"}]; command "": nothing is due */
+        char *addons;     /* their diff for the operator, or NULL */
+        json_t *workers;  /* [{"name", "kubelet", "command"}]; command is "" if nothing is due */
 };
 void survey_done(struct survey *s);
 
-/* What stands against the change is in ret->findings, which is set before. */
+/* Runs the checks. Problems go to ret->findings, which the caller sets beforehand. */
 void survey_make(const struct session *s, const struct preview_request *q, struct survey *ret);
 
-/* As survey.workers, after a change is proven. NULL: they could not be asked for, and that was printed. */
+/* Returns a list like survey.workers after a change has completed. Returns NULL, after printing a warning,
+ * if the nodes could not be listed. */
 json_t *survey_workers_due(const struct session *s);
 
-/* Pure, both. The nodes that are no masters, each with what is due there when the cluster has gone from one
- * configuration to the other; a kubelet that would be beyond the skew is an error. */
+/* Returns the nodes that are not masters, each with the action it needs once the cluster has moved from
+ * one configuration to the other. A kubelet that would violate the version skew policy is an error. Pure. */
 json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,
                        json_t *findings);
-/* Of a list of Validating- or MutatingWebhookConfigurations. */
+/* Checks a list of Validating- or MutatingWebhookConfigurations. Pure. */
 void survey_webhooks(const json_t *list, const char *kind, json_t *findings);
 
 #endif

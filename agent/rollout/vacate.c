@@ -24,7 +24,7 @@ static int record_cordon(struct error *e) {
         CLEANUP(jread_decref) json_t *old = state_file_load("", CORDON_FILE), *empty = json_object();
         int r = old ? 0 : state_file_store("", CORDON_FILE, empty);
 
-        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" CORDON_FILE, "cannot be written") : 0;
+        return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" CORDON_FILE, "failed to write") : 0;
 }
 
 static struct drain drain_of(const struct vacate *v) {

@@ -10,7 +10,8 @@
 #include "agent/rollout/preview.h"
 #include "agent/rollout/session.h"
 
-/* The service may have been about to leave when it was started; who is waited for may have been removed. */
+/* The state is polled too: the service may have been about to exit when it was started, and the master
+ * that the rollout waits for may have been removed. */
 enum { OWN_MS = 2000, OTHERS_MS = 10000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
 
 enum { PROBE_MS = 10000 };
@@ -58,8 +59,8 @@ static int restore(struct session *s, struct error *e) {
         return r < 0 ? r : 0;
 }
 
-/* Until something may have changed. */
-static int cluster_probe(struct session *s, struct probing *probing, struct error *e) {
+/* Handles the current state, then waits until something may have changed. */
+static int watch_once(struct session *s, struct probing *probing, struct error *e) {
         const struct declared *d = &s->declared;
         unsigned rest_ms = IDLE_MS;
         int r;
@@ -78,7 +79,7 @@ static int cluster_probe(struct session *s, struct probing *probing, struct erro
         return rest(s, rest_ms, probing, e);
 }
 
-/* The configuration is read anew for each look: a change may have written it. */
+/* The configuration is read again in each iteration, because a rollout may have rewritten it. */
 int watch_run(struct error *e) {
         struct probing probing = { 0 };
 
@@ -91,7 +92,7 @@ int watch_run(struct error *e) {
                         return r;
                 probe_if_due(&probing);
                 if (config_resolve(s.own, e) < 0 ||
-                    cluster_probe(&s, &probing, e) < 0) /* `status` and other services tell why */
+                    watch_once(&s, &probing, e) < 0) /* `status` and other services report the reason */
                         wait_pause(RETRY_MS);
         }
 }

@@ -1,11 +1,11 @@
-/* triarch-watch.service: waits at etcd for what concerns this master. It answers questions itself, and starts
- * triarch-upkeep.service when it is this master's go. It changes no file. */
+/* triarch-watch.service: watches etcd for changes that concern this master. It answers preview questions
+ * itself, and starts triarch-upkeep.service when this master is next in a rollout. It changes no files. */
 #ifndef AGENT_ROLLOUT_WATCH_H
 #define AGENT_ROLLOUT_WATCH_H
 
 #include "agent/base/error.h"
 
-/* Returns only where there is no cluster (0), or no configuration that can be read. */
+/* Runs the service. Returns only if there is no cluster (0), or if the configuration cannot be read. */
 int watch_run(struct error *e);
 
 #endif

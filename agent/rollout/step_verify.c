@@ -1,0 +1,273 @@
+/* Verification of a step or of its rollback (rules 3 and 7 of agent/maintenance/lock_rules.h). */
+#include "agent/clients/agent.h"
+#include "agent/clients/unit.h"
+#include "agent/maintenance/facts.h"
+#include "agent/rollout/credentials.h"
+#include "agent/rollout/host.h"
+#include "agent/rollout/kubelet.h"
+#include "agent/rollout/no_return.h"
+#include "agent/rollout/readiness.h"
+#include "agent/rollout/step_priv.h"
+#include "agent/runtime/cri_container.h"
+#include "agent/runtime/log_tail.h"
+#include "agent/runtime/pod_reason.h"
+#include <sys/stat.h>
+#include <time.h>
+
+enum { STUCK_S = 60 };         /* a pod that the kubelet cannot set up for this long has failed */
+enum { MISCONFIGURED_S = 30 }; /* so has a pod whose probe is rejected for this long */
+/* Shortly after a boot the API server may exit because etcd is not up yet, which says nothing about its
+ * manifest. */
+#define BOOT_US INT64_C(120000000)
+
+struct verifying {
+        const struct config *config;
+        const json_t *plan;
+        const struct lock_facts *facts;
+        struct step step;
+        enum plan_part part;
+        bool back, booted; /* it is being rolled back; the boot ID has changed */
+        struct step_watch *watch;
+};
+
+/* Fails the step. The reason is stored before the journal records the failure, so the first reason is
+ * kept. */
+static enum lock_check fail(struct verifying *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static enum lock_check fail(struct verifying *x, const char *fmt, ...) {
+        va_list ap;
+
+        va_start(ap, fmt);
+        vsnprintf(x->step.why, sizeof x->step.why, fmt, ap);
+        va_end(ap);
+        (void)step_store(&x->step, NULL);
+        return LOCK_CHECK_FAILED;
+}
+
+static enum lock_check pending(const struct verifying *x, const char *what, const char *detail) {
+        error_set(&x->watch->lacks, EXIT_FAILED, "%s %s%s%s", plan_part_name(x->part), what,
+                  *detail ? ": " : "", detail);
+        return LOCK_CHECK_PENDING;
+}
+
+static int64_t written_us(const struct verifying *x) {
+        const json_t *files = json_object_get(plan_part(x->plan, x->part), "files");
+        struct stat st;
+
+        return stat(json_text(json_array_get(files, 0), "path"), &st) == 0 ? step_microseconds(st.st_mtim)
+                                                                           : INT64_MAX;
+}
+
+/* Returns true if a container's exit fails the step. It never does during a rollback, because the failed
+ * container may start once more before the kubelet has read the old file. Nor does it while etcd is
+ * unavailable, because the other components then exit. */
+static bool exit_counts(const struct verifying *x, const struct cri_exited *ended) {
+        int64_t boot_us = step_wall_us() - (int64_t)upkeep_now_us();
+
+        return !x->back && ended->created_us >= written_us(x) &&
+               (x->part == PLAN_ETCD || x->facts->read != LOCK_RECORD_UNREAD) &&
+               (!x->booted || ended->created_us > boot_us + BOOT_US);
+}
+
+static time_t written_s(const struct verifying *x) {
+        return (time_t)(written_us(x) / 1000000);
+}
+
+/* Fails the step if a container of the new manifest has exited. Returns whether it did. */
+static bool fail_if_exited(struct verifying *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        char log_tail[LOG_TAIL_SIZE];
+        struct cri_exited ended;
+
+        if (cri_container_exited(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
+            !exit_counts(x, &ended))
+                return false;
+        log_tail_of_pod("", name, written_s(x), log_tail);
+        fail(x, "%s exited with status %d%s%s", name, ended.status, *log_tail ? ": " : "", log_tail);
+        return true;
+}
+
+static enum lock_check verify_absent(struct verifying *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        char reason[LOG_TAIL_SIZE];
+
+        if (fail_if_exited(x, cri))
+                return LOCK_CHECK_FAILED;
+        if (pod_reason_find(name, written_s(x), reason) == POD_REASON_PERMANENT && !x->back && !x->booted &&
+            time(NULL) - STUCK_S > written_s(x))
+                return fail(x, "the kubelet cannot start %s: %s", name, reason);
+        return pending(x, "has not started with its updated manifest yet", reason);
+}
+
+/* The components delegate authorization to the API server, and it needs etcd. So a probe says nothing about
+ * the manifest unless the API server is up, and a closed port only if the component answers elsewhere. */
+static bool is_misconfigured(const struct verifying *x, enum kubelet_probe_outcome outcome) {
+        const struct lock_facts *f = x->facts;
+
+        for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
+                if (f->masters[i].self)
+                        return f->masters[i].answers || f->masters[i].witness;
+        return outcome == KUBELET_PROBE_UNREACHABLE && f->well;
+}
+
+/* A rollback restores what ran before, whatever its probes say. */
+static enum lock_check verify_probes(struct verifying *x, struct cri *cri) {
+        const char *name = plan_part_name(x->part);
+        struct step_watch *w = x->watch;
+        uint64_t now_us = upkeep_now_us();
+        struct readiness r;
+
+        if (x->back || x->step.way == PLAN_OLD)
+                return LOCK_CHECK_PASSED;
+        readiness_check(x->config, cri, name, x->step.baseline, &r);
+        if (!is_misconfigured(x, r.probe.outcome))
+                w->failing_us = 0;
+        else if (w->failing_us == 0)
+                w->failing_us = now_us;
+        else if (now_us - w->failing_us > (MISCONFIGURED_S + r.delay_s) * UINT64_C(1000000))
+                return fail(x, "%s does not become ready: %s", name, r.probe.why);
+        return r.probe.outcome == KUBELET_PROBE_OK ? LOCK_CHECK_PASSED
+                                                   : pending(x, "is not ready", r.probe.why);
+}
+
+static enum lock_check verify_pod(struct verifying *x) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct step_watch *w = x->watch;
+        struct cri_container runs;
+        bool same;
+        int r;
+
+        if (cri_new(x->config->cri_socket, &cri, &w->lacks) < 0 ||
+            (r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs, &w->lacks)) <
+                    0)
+                return LOCK_CHECK_PENDING;
+        /* The kubelet may never have seen the manifest that was rolled back. */
+        if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
+                return verify_absent(x, cri);
+        same = !*w->container || !strcmp(w->container, runs.id);
+        if (!*w->container || !same)
+                w->failing_us = 0;
+        memcpy(w->container, runs.id, sizeof w->container);
+        if (same)
+                return verify_probes(x, cri);
+        /* The kubelet's first restart has no back-off, so it can fall between two checks. */
+        return fail_if_exited(x, cri) ? LOCK_CHECK_FAILED : pending(x, "has restarted", "");
+}
+
+/* The old flags may be too old for the kubelet that was installed in the meantime. */
+static enum lock_check verify_stopped(const struct verifying *x, const char *state) {
+        if (x->back && x->part == PLAN_KUBELET &&
+            !kubelet_is_there(x->plan, step_rollback_direction(&x->step), &x->watch->lacks))
+                return LOCK_CHECK_PENDING;
+        return pending(x, "is not running", state);
+}
+
+static enum lock_check verify_unit(struct verifying *x, const char *unit) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct error *e = &x->watch->lacks;
+        char state[32], log_tail[LOG_TAIL_SIZE] = "";
+        struct step now = x->step;
+
+        if (unit_bus_open(&b, e) < 0 || unit_state(b, unit, state, e) < 0 ||
+            step_read_unit(b, unit, &now, e) < 0)
+                return LOCK_CHECK_PENDING;
+        if (!x->back && !x->booted && (now.failures > x->step.failures || !strcmp(state, "failed"))) {
+                if (x->part == PLAN_KUBELET)
+                        log_tail_of_kubelet((time_t)(x->step.began_us / 1000000), log_tail);
+                return fail(x, "%s has failed (see `journalctl -u %s`)%s%s", unit, unit,
+                            *log_tail ? ": " : "", log_tail);
+        }
+        if (strcmp(state, "active") != 0)
+                return verify_stopped(x, state);
+        if (now.unit_us == x->step.unit_us)
+                return LOCK_CHECK_PASSED;
+        /* Operators often restart the kubelet after installing its package. The verification then starts
+         * over. */
+        (void)step_store(&now, NULL);
+        return pending(x, "has restarted", "");
+}
+
+static enum lock_check verify_agent(struct verifying *x) {
+        CLEANUP(jread_decref) json_t *report = NULL;
+        enum lock_check proof = verify_unit(x, UNIT_AGENT);
+
+        if (proof != LOCK_CHECK_PASSED)
+                return proof;
+        if (agent_status(x->config->socket_path, &report, &x->watch->lacks) < 0)
+                return LOCK_CHECK_PENDING;
+        if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
+                return LOCK_CHECK_PASSED;
+        return pending(x, "does not report this master as healthy", json_text(report, "reason"));
+}
+
+static enum lock_check verify_part(struct verifying *x, enum plan_direction way) {
+        if (*x->step.why && !x->back)
+                return LOCK_CHECK_FAILED;
+        switch (x->part) {
+        case PLAN_HOST:
+                return host_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+        case PLAN_CREDENTIALS:
+                return credentials_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED
+                                                                            : LOCK_CHECK_PENDING;
+        case PLAN_KUBELET:
+                return verify_unit(x, UNIT_KUBELET);
+        case PLAN_AGENT:
+                return verify_agent(x);
+        default:
+                return verify_pod(x);
+        }
+}
+
+/* Returns true if the step or its rollback was performed. For parts other than pods, the plan is marked
+ * before the state file. After a power loss, the etcd that grants the lock may not be running, so a part
+ * that was begun counts as done, and is then verified or rolled back. */
+static bool is_done(const struct verifying *x, enum plan_direction way) {
+        if (plan_part_is_pod(x->part))
+                return plan_is_at(x->plan, x->part, way);
+        if (x->back)
+                return x->step.rolled_back;
+        return x->step.done || plan_is_at(x->plan, x->part, way) ||
+               (x->booted && !plan_is_at(x->plan, x->part, plan_other_direction(way)));
+}
+
+static void record_no_return(struct verifying *x, const struct etcd_client *etcd) {
+        struct error unused;
+
+        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.rolled_back ||
+            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
+                return;
+        x->step.risen = true;
+        (void)step_store(&x->step, NULL);
+}
+
+void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
+                const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
+        struct verifying x = { .config = c, .plan = plan, .facts = f, .part = step_part(j), .watch = w };
+        enum plan_direction way;
+        bool done;
+
+        x.back = j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED;
+        x.booted = strcmp(j->boot, f->boot) != 0;
+        step_load(&x.step);
+        *w->lacks.message = '\0';
+        if (x.step.lock_state != j->id ||
+            !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
+                f->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
+                *w->container = '\0';
+                return;
+        }
+        record_no_return(&x, etcd);
+        way = x.back ? step_rollback_direction(&x.step) : x.step.way;
+        done = is_done(&x, way);
+        f->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
+        f->foreign = plan_foreign(plan, x.part) != NULL;
+        if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
+                (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
+        f->settle_us = (uint64_t)x.step.settle_us;
+        f->proof = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
+                                                                           : LOCK_CHECK_PENDING;
+        if (f->proof != LOCK_CHECK_PASSED)
+                return;
+        *w->lacks.message = '\0';
+        if (!f->well)
+                f->proof = LOCK_CHECK_PENDING;
+}

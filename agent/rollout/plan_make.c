@@ -45,7 +45,8 @@ static bool is_same(const struct texts *t, const char *a, const char *b) {
 /* Returns true if the file on disk is `text` as kubeadm or another triarch release would have written it.
  * Otherwise `lines` has the differences. */
 static bool is_alike(const struct texts *t, const char *text, char lines[LINES]) {
-        static const char socket[] = "\n\t\tcontainerRuntimeEndpoint: not there"; /* kubeadm kept the flag */
+        /* kubeadm kept the flag. This text must match the wording in agent/base/differences.c. */
+        static const char socket[] = "\n\t\tcontainerRuntimeEndpoint: is not set";
         int n;
 
         snprintf(lines, LINES, " the file %s", t->there ? "should not exist" : "is missing");

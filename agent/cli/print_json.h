@@ -1,12 +1,12 @@
-/* What a command prints with -o json. */
+/* JSON output for commands that are run with -o json. */
 #ifndef AGENT_CLI_PRINT_JSON_H
 #define AGENT_CLI_PRINT_JSON_H
 
 #include "agent/base/error.h"
 #include <jansson.h>
 
-/* To standard output, indented, with a line break after it. Takes the reference; o is NULL where there was no
- * memory to make it. 0, or negative with *e. */
+/* Prints `o` to standard output, indented and followed by a newline. Takes ownership of the reference. `o`
+ * may be NULL after a failed allocation, which is an error. Returns 0, or a negative value with *e set. */
 int print_json(json_t *o, struct error *e);
 
 #endif

@@ -13,8 +13,8 @@
 
 static const char usage[] =
         "Usage: triarch reconcile [--follow | --time | --retire]\n\n"
-        "Brings the list of the virtual address's members in step with etcd's voting members. Run by\n"
-        "triarch-reconcile.service, which follows every change; by hand it looks once.";
+        "Synchronizes the VIP's member list with the voting members of etcd.\n"
+        "triarch-reconcile.service does this after every change. Without options, it runs once.";
 
 enum { PAUSE_MS = 500, RETRY_MS = 2000, PROBE_TIMEOUT_MS = 30000 };
 
@@ -24,25 +24,26 @@ static void say(void *userdata, const char *text) {
         fflush(stdout);
 }
 
-/* What cannot be done now is said once, and again when the reason is another. */
-static void complain(char last[sizeof((struct error *)0)->message], const struct error *e) {
+/* Prints an error unless it is the same as the previous one. */
+static void print_new_error(char last[sizeof((struct error *)0)->message], const struct error *e) {
         if (strcmp(last, e->message) != 0)
                 error_print(e);
         memcpy(last, e->message, sizeof e->message);
 }
 
-/* When the other masters are asked whether this one is still wanted. */
-struct asking {
+/* The schedule for asking the other masters whether this one is still a member of the cluster. */
+struct query_schedule {
         struct waiting next;
         unsigned every_ms;
 };
 
-/* Soon again after a start, until all have answered: the network may come later than this service. */
-static void ask_others(struct reconcile *x, struct asking *a) {
+/* Asks the other masters and schedules the next query. After a start, it retries with backoff until all
+ * have responded, because the network may come up later than this service. */
+static void ask_others(struct reconcile *x, struct query_schedule *a) {
         struct error e;
         int r = reconcile_ask_others(x, &e);
 
-        if (r < 0 && r != -EOWNERDEAD) /* which reconcile_once() says */
+        if (r < 0 && r != -EOWNERDEAD) /* reconcile_once() reports EOWNERDEAD */
                 error_print(&e);
         a->every_ms = r == 0 || 2 * a->every_ms > PROBE_TIMEOUT_MS ? PROBE_TIMEOUT_MS : 2 * a->every_ms;
         a->next = wait_begin(a->every_ms * UINT64_C(1000), 0);
@@ -50,24 +51,24 @@ static void ask_others(struct reconcile *x, struct asking *a) {
 
 static _Noreturn void follow(struct reconcile *x) {
         char last[sizeof((struct error *)0)->message] = "";
-        struct asking asking = { wait_begin(0, 0), PAUSE_MS };
+        struct query_schedule schedule = { wait_begin(0, 0), PAUSE_MS };
         uint64_t alarm_us = 0;
         struct error e;
 
         for (int r = 0;;) {
-                if (r < 0 || wait_is_over(&asking.next))
-                        ask_others(x, &asking);
+                if (r < 0 || wait_is_over(&schedule.next))
+                        ask_others(x, &schedule);
                 if ((r = reconcile_once(x, &e)) == 0)
                         r = reconcile_return(x, &e);
                 if (r == 0) {
                         last[0] = '\0';
                         witness_yield(x->config);
-                        r = reconcile_wait(x, (wait_left_s(&asking.next) + 1) * 1000, &e);
+                        r = reconcile_wait(x, (wait_left_s(&schedule.next) + 1) * 1000, &e);
                 } else if (r == 1) {
                         wait_pause(PAUSE_MS);
                 }
                 if (r < 0) {
-                        complain(last, &e);
+                        print_new_error(last, &e);
                         wait_pause(RETRY_MS);
                 }
                 if (!*x->root)
@@ -95,11 +96,12 @@ static int run(const struct common *common, bool forever, bool retire, struct er
         if ((r = reconcile_ask_others(&x, e)) >= 0 && (r = reconcile_once(&x, e)) == 0)
                 r = reconcile_return(&x, e);
         if (r == 1)
-                puts("a member is to come or go, when the others have the present list; run this again");
+                puts("a member is waiting to be added or removed until the other members have the current "
+                     "member list. Run this command again");
         return r;
 }
 
-/* Not while init, join or reset is at work, which keep the same journal. */
+/* Updates chrony's peers. Fails while init, join or reset is running, because they use the same journal. */
 static int run_time(const struct common *common, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(closep) int lock = -1;
@@ -116,11 +118,11 @@ static int run_time(const struct common *common, struct error *e) {
 int cmd_reconcile(int argc, char **argv) {
         bool forever = false, clocks = false, retire = false;
         const struct opt table[] = {
-                { "follow", 0, OPT_FLAG, &forever, NULL, "go on with every change, for ever" },
+                { "follow", 0, OPT_FLAG, &forever, NULL, "keep running and reconcile after every change" },
                 { "time", 0, OPT_FLAG, &clocks, NULL,
-                  "only tell chrony who the other masters are, by the list on this machine" },
+                  "only update chrony's peers from the local member list" },
                 { "retire", 0, OPT_FLAG, &retire, NULL,
-                  "only end the control plane here, if this machine was given up or removed" },
+                  "only stop the control plane here, if this master was removed" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

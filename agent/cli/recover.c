@@ -1,4 +1,4 @@
-/* triarch recover */
+/* The `triarch recover` command. */
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
 #include "agent/cli/command.h"
@@ -14,11 +14,11 @@ static const char usage[] =
         "Usage: triarch recover --lost NAME,NAME [--disk DIR]\n"
         "       triarch recover --lost NAME,NAME --from FILE [--key FILE]\n"
         "       triarch recover --check [--from FILE [--key FILE]] [-o json]\n\n"
-        "When most masters are lost for good, the cluster goes on with this machine alone: with the data of "
-        "its\n"
-        "own etcd, or with a snapshot. The old data is set aside. After an interruption run it again.";
+        "Recovers a cluster that has permanently lost a majority of its masters. This machine becomes\n"
+        "the only member, using its own etcd data or a snapshot. The old data is moved, not deleted.\n"
+        "If the recovery is interrupted, run the command again.";
 
-/* By these an operator knows the cluster again. */
+/* The kinds of objects that are counted, so that the operator can recognize the cluster. */
 static const struct kind {
         const char *name, *prefix;
 } kinds[] = {
@@ -53,10 +53,10 @@ static const char *member_name(const struct database *d, uint64_t id) {
 }
 
 static void describe_alarm(const struct source *s, uint64_t id, char *out, size_t size) {
-        bool innocent = s->member && id && id != s->member;
+        bool other_member = s->member && id && id != s->member;
 
         snprintf(out, size, "etcd raised a CORRUPT alarm for %s. %s", member_name(&s->db, id),
-                 innocent                ? "This data comes from another member. A recovery clears the alarm"
+                 other_member            ? "This data comes from another member. A recovery clears the alarm"
                  : id && id == s->member ? "This data comes from that member, so keys may be missing or "
                                            "wrong. A recovery clears the alarm but "
                                            "repairs nothing. Prefer another member's data (--disk) or an "
@@ -105,7 +105,7 @@ static void print_source(const struct recover *x, const struct counts *counts) {
                 snapshot_print_verdict(s->name, &s->verdict);
         else
                 clean_line(stdout, "%s: %s, last written %s ago", s->name,
-                           s->kind == SOURCE_MEMBER ? "the data of a member"
+                           s->kind == SOURCE_MEMBER ? "etcd member data"
                                                     : "an etcd backup without certificates or configuration",
                            snapshot_age_text(s->time_s, age));
         printf("  restores  %zu keys as of revision %" PRIu64 ", index %" PRIu64 "\n  objects  ",
@@ -135,9 +135,11 @@ static int check(struct recover *x, bool json, struct error *e) {
                 snapshot_print_remarks(x->source->name, &x->source->verdict);
         }
         if (x->source->verdict.missing.n)
-                return error_file(e, -ENODATA, x->from, "is of use only on a master that has what it lacks");
+                return error_file(e, -ENODATA, x->from,
+                                  "the snapshot is incomplete. It can only be restored on a master that has "
+                                  "the missing files");
         if (!json)
-                puts("It was restored into a scratch file and read back. Nothing was changed.");
+                puts("The data was restored to a temporary file and verified. Nothing was changed.");
         return 0;
 }
 
@@ -147,27 +149,29 @@ static void print_loss(const struct recover *x) {
         if (x->source->kind == SOURCE_BACKUP)
                 puts("Everything written after this backup was taken will be missing.");
         else if (x->from)
-                printf("What was written in the %s since the snapshot will be missing.\n",
+                printf("Everything written in the %s since the snapshot was taken will be missing.\n",
                        snapshot_age_text(x->source->time_s, age));
         else
-                puts("The last writes may be missing: the lost masters may have confirmed more than this "
-                     "data has.");
+                puts("The most recent writes may be missing: the lost masters may have committed writes that "
+                     "are not in this data.");
         if (x->own_revision > x->source->db.revision)
-                printf("This machine's own data is newer (revision %" PRIu64 "). It is set aside.\n",
+                printf("This machine's own etcd data is newer (revision %" PRIu64
+                       "). It will be moved, not deleted.\n",
                        x->own_revision);
         if (x->config->witness && encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
                 clean_line(stdout,
-                           "The data is encrypted with the key %s. A witness has none: the next master needs "
-                           "it.",
+                           "The data is encrypted with the key %s, which a witness does not have. The next "
+                           "master that joins needs this key.",
                            key);
 }
 
-static void print_rest(const struct config *c) {
-        clean_line(stdout, "The cluster is recovered. %s is its only %s. What is left to do:", c->node_name,
-                   c->witness ? "member, and a witness: there is no API until a master joins" : "master");
+static void print_next_steps(const struct config *c) {
+        clean_line(stdout, "The cluster is recovered. %s is its only %s. Next steps:", c->node_name,
+                   c->witness ? "member. It is a witness, so there is no API server until a master joins"
+                              : "master");
         puts("  1. Join new masters:                   triarch token create --print-join-command\n"
-             "  2. Restart the kubelet of each worker: systemctl restart kubelet\n"
-             "  3. End the pause of upkeep:            triarch upkeep resume");
+             "  2. Restart the kubelet on each worker: systemctl restart kubelet\n"
+             "  3. Resume automatic maintenance:       triarch upkeep resume");
 }
 
 static int recover(struct recover *x, struct error *e) {
@@ -186,7 +190,7 @@ static int recover(struct recover *x, struct error *e) {
         }
         if ((r = recover_run(x, e)) < 0)
                 return r;
-        print_rest(x->config);
+        print_next_steps(x->config);
         if (recover_in_standby(x))
                 clean_line(stderr, "triarch: warning: this master is in standby, so no node holds the VIP. "
                                    "Run `triarch vip standby off`");
@@ -196,11 +200,12 @@ static int recover(struct recover *x, struct error *e) {
 static int refuse_options(const struct recover *x, const struct common *common, bool only_check,
                           struct error *e) {
         if (!x->from && (x->key || x->go_back))
-                return error_set(e, EXIT_INPUT, "--%s needs a snapshot: --from FILE",
+                return error_set(e, EXIT_INPUT, "--%s requires a snapshot. Specify one with --from FILE",
                                  x->key ? "key" : "go-back");
         if (x->from && x->disks)
                 return error_set(e, EXIT_INPUT,
-                                 "give --from or --disk, not both; --check tells how new each is");
+                                 "--from and --disk cannot be used together. Use --check to see how recent "
+                                 "each source is");
         return only_check ? 0 : opt_refuse(common, OPT_NO_JSON, "recover without --check", e);
 }
 
@@ -210,16 +215,18 @@ int cmd_recover(int argc, char **argv) {
         const char *key_file = NULL;
         bool only_check = false;
         const struct opt table[] = {
-                { "lost", 0, OPT_LIST, &x.lost, "NAMES", "all other masters: each is wiped or unplugged" },
+                { "lost", 0, OPT_LIST, &x.lost, "NAMES",
+                  "all other masters; each must be wiped or disconnected" },
                 { "from", 0, OPT_STRING, &x.from, "FILE",
                   "a triarch or etcdctl snapshot, or a copy of member/snap/db" },
-                { "key", 0, OPT_STRING, &key_file, "FILE", "opens a sealed one; - is standard input" },
+                { "key", 0, OPT_STRING, &key_file, "FILE",
+                  "private key of an encrypted snapshot; - is standard input" },
                 { "disk", 0, OPT_LIST, &x.disks, "DIRS",
-                  "data directories of lost masters: the newest is used" },
+                  "etcd data directories of lost masters; the newest data is used" },
                 { "go-back", 0, OPT_FLAG, &x.go_back, NULL,
-                  "to the snapshot, though this only master works" },
+                  "restore the snapshot even though this single-master cluster is healthy" },
                 { "check", 0, OPT_FLAG, &only_check, NULL,
-                  "restore into a scratch file, and say what is in it" },
+                  "only restore to a temporary file and show the contents" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

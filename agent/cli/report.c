@@ -6,19 +6,17 @@
 #include <time.h>
 
 static const char usage[] =
-        "Usage: triarch report [--output FILE] [--journal-lines N] [--socket PATH] [--config FILE] [--root "
-        "DIR]\n\n"
-        "One archive for support: the agent's status and history, etcd's members, configuration, static "
-        "pods, what\n"
-        "the journal says of triarch, kubelet, containerd and chrony, network and kernel as they are, and a "
-        "list\n"
-        "of files. Private keys and tokens are not read, and what looks like a secret in any text is "
-        "replaced by\n"
-        "\"[removed]\". Look through it before you hand it on: it has host names, addresses and log lines.";
+        "Usage: triarch report [--output FILE] [--journal-lines N] [--socket PATH] [--config FILE]\n"
+        "                      [--root DIR]\n\n"
+        "Creates a support archive. It contains the agent's status and history, the etcd members, the\n"
+        "configuration, the static pods, the logs of triarch, the kubelet, containerd and chrony, the\n"
+        "network and kernel state, and a list of files. Private keys and tokens are not read, and any\n"
+        "text that looks like a secret is replaced with \"[removed]\". Review the archive before you\n"
+        "share it: it contains host names, IP addresses and log lines.";
 
 enum { LINES = 2000, MAX_LINES = 100000 };
 
-/* triarch-report-HOST-20261123T110551Z */
+/* Formats the default archive name, such as triarch-report-HOST-20261123T110551Z. */
 static void default_name(char out[300]) {
         char host[200] = "host", when[32];
         struct tm tm;
@@ -42,10 +40,12 @@ static int report(struct report_writer *s, const char *output, struct error *e) 
         s->archive = archive;
         if ((r = report_collect(s, e)) < 0 || (r = archive_file_write(archive, path, &size, e)) < 0)
                 return r;
-        printf("%s: %u pieces, %zu bytes", path, s->n_pieces, size);
-        printf(s->n_missing ? "; %u could not be had, errors.txt in it says why\n" : "\n", s->n_missing);
+        printf("%s: %u items, %zu bytes", path, s->n_pieces, size);
+        printf(s->n_missing ? "; failed to collect %u. See errors.txt in the archive for the reasons\n"
+                            : "\n",
+               s->n_missing);
         if (s->n_missing && geteuid() != 0)
-                fputs("triarch: most of it only root can read; run this as root\n", stderr);
+                fputs("triarch: only root can read most of the data. Run this command as root\n", stderr);
         return 0;
 }
 
@@ -57,11 +57,14 @@ int cmd_report(int argc, char **argv) {
         struct error e;
         int r;
         const struct opt table[] = {
-                { "output", 0, OPT_STRING, &output, "FILE", "default triarch-report-HOST-TIME.tar.gz, here" },
-                { "journal-lines", 0, OPT_STRING, &lines_text, "N", "the last of each unit; default 2000" },
-                { "socket", 0, OPT_STRING, &socket_path, "PATH", "the agent's; default " TRIARCH_SOCKET },
+                { "output", 0, OPT_STRING, &output, "FILE",
+                  "archive to write; default ./triarch-report-HOST-TIME.tar.gz" },
+                { "journal-lines", 0, OPT_STRING, &lines_text, "N",
+                  "number of recent log lines per unit; default 2000" },
+                { "socket", 0, OPT_STRING, &socket_path, "PATH",
+                  "the agent's socket; default " TRIARCH_SOCKET },
                 { "config", 0, OPT_STRING, &config_file, "FILE",
-                  "which says where etcd is; default " TRIARCH_CONFIG_FILE },
+                  "configuration file, used to find etcd; default " TRIARCH_CONFIG_FILE },
                 { 0 },
         };
 
@@ -71,7 +74,8 @@ int cmd_report(int argc, char **argv) {
         if (common.n_args > 0)
                 r = error_set(&e, EXIT_INPUT, "report: unexpected argument \"%s\"", common.args[0]);
         else if (lines_text && !decimal_parse(lines_text, 1, MAX_LINES, &lines))
-                r = error_set(&e, EXIT_INPUT, "--journal-lines: \"%s\" must be a number, 1 to %d", lines_text,
+                r = error_set(&e, EXIT_INPUT,
+                              "invalid --journal-lines \"%s\": expected a number from 1 to %d", lines_text,
                               MAX_LINES);
         else {
                 struct report_writer s = { .root = common.root,

@@ -12,36 +12,43 @@
 
 #define USAGE                                                                                                \
         "Usage: triarch reset [--force] [OPTIONS]\n\n"                                                       \
-        "Takes this machine back to before init or join: its etcd member and a master's Node are removed\n"  \
-        "from the cluster, its services are stopped, and everything that triarch made here, keys and data "  \
-        "included, is deleted."
+        "Reverts the changes that init or join made to this machine. Removes its etcd member and, on a\n"    \
+        "master, its Node from the cluster. Stops its services and deletes everything that triarch\n"        \
+        "created here, including keys and data."
 
-/* 0 go on; else the exit status. Who cannot be asked must say --force. */
+/* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
+ * --force is required. */
 static int confirm(const struct reset *r, struct error *e) {
         char answer[16] = "";
 
         if (!isatty(STDIN_FILENO))
                 return error_set(e, EXIT_INPUT,
-                                 "reset deletes keys and data: without a terminal to ask on, give --force");
+                                 "reset deletes keys and data, and there is no terminal to ask for "
+                                 "confirmation. Use --force to continue");
         if (r->worker)
-                printf("This takes this worker%s%s out of service: its kubelet, and its key.\n",
+                printf("This takes this worker%s%s out of service: it stops the kubelet and deletes its "
+                       "key.\n",
                        *r->root ? " under " : "", r->root);
         else
-                printf("This deletes the control plane on this machine%s%s: its keys, etcd data in %s, and "
-                       "its membership.\n",
+                printf("This deletes the control plane on this machine%s%s: its keys, its etcd data in %s, "
+                       "and its cluster membership.\n",
                        *r->root ? " under " : "", r->root, r->etcd_dir);
         if (r->last_master)
-                puts("Only witnesses stay: the cluster has no API server until a master joins.");
-        fputs("Go on? [y/N] ", stdout);
+                puts("Only witnesses will remain, so the cluster will have no API server until a master "
+                     "joins.");
+        fputs("Continue? [y/N] ", stdout);
         fflush(stdout);
         if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))
-                return error_set(e, EXIT_FAILED, "nothing was changed");
+                return error_set(e, EXIT_FAILED, "reset canceled; nothing was changed");
         return 0;
 }
 
-/* The address moves to another master first, while this one still serves; the API server ends before its
- * etcd, without which it takes half a minute for it; the manifests go while the kubelet still runs, for it
- * ends their pods; the data goes when etcd has ended. */
+/* Resets the running machine. The order matters:
+ *
+ *  1. The VIP moves to another master while this one is still serving.
+ *  2. The API server stops before its etcd member. Without etcd, its shutdown takes half a minute.
+ *  3. The manifests are removed while the kubelet is still running, because the kubelet stops their pods.
+ *  4. The data is deleted after etcd has exited. */
 static int reset_live(struct reset *r, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         const struct config *c = r->config;
@@ -82,26 +89,25 @@ static int reset_run(const struct common *common, const char *cert_dir, bool for
         if ((k = *common->root ? reset_tree(&r, e) : reset_live(&r, e)) < 0)
                 return k;
         if (!r.removed)
-                puts("There was nothing of triarch's here.");
+                puts("Nothing to reset: no files created by triarch were found.");
         else
-                printf("%u files were deleted: this machine is as it was before%s. Not touched: container "
-                       "images, CNI, the kubelet's own state in /var/lib/kubelet, your own "
-                       "kubeconfig.\n",
-                       r.removed, r.warnings ? ", apart from the warnings above" : "");
+                printf("Deleted %u files. This machine has been reset%s. Not changed: container images, CNI, "
+                       "the kubelet's state in /var/lib/kubelet, and your own kubeconfig.\n",
+                       r.removed, r.warnings ? ", except as noted in the warnings above" : "");
         if (root_has(common->root, TRIARCH_SNAPSHOT_DIR))
                 clean_line(stdout,
-                           "The cluster's snapshots stay in %s" TRIARCH_SNAPSHOT_DIR
-                           ", as no other master is known to have any. They hold all its keys: when you need "
-                           "them no more, delete that directory.",
+                           "The cluster's snapshots were kept in %s" TRIARCH_SNAPSHOT_DIR
+                           " because no other master is known to have any. They contain all of the cluster's "
+                           "keys. Delete that directory when you no longer need them.",
                            common->root);
         if (r.removed && *r.node_name && !*common->root)
-                printf("The cluster still lists the node; on a master: kubectl delete node %s\n",
+                printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
+                       "node %s\n",
                        r.node_name);
         if (r.removed && !r.worker && r.left)
-                puts("Who has copies of this master's keys can still open the cluster: if it is not trusted "
-                     "any "
-                     "more, run `triarch vip rotate-key` on another master, and know that its access to etcd "
-                     "and the CAs' keys end only with new CAs.");
+                puts("Anyone with a copy of this master's keys can still access the cluster. If you no "
+                     "longer trust this machine, run `triarch vip rotate-key` on another master. Its etcd "
+                     "credentials and CA keys remain valid until you replace the CAs.");
         return 0;
 }
 
@@ -110,9 +116,9 @@ int cmd_reset(int argc, char **argv) {
         struct common common = { .without = OPT_NO_JSON };
         bool force = false;
         const struct opt table[] = {
-                { "force", 'f', OPT_FLAG, &force, NULL, "do not ask" },
+                { "force", 'f', OPT_FLAG, &force, NULL, "do not ask for confirmation" },
                 { "cert-dir", 0, OPT_STRING, &cert_dir, "DIR",
-                  "where the certificates are, if nothing else tells" },
+                  "certificate directory, if it cannot be detected" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

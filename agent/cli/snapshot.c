@@ -1,4 +1,4 @@
-/* triarch snapshot save | list | check | unseal | new-key */
+/* The `triarch snapshot` command: save, list, check, unseal and new-key. */
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/base/opt.h"
@@ -12,19 +12,18 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-static const char usage[] = "Usage: triarch snapshot save FILE [--seal-to KEY] [--force]\n"
-                            "       triarch snapshot save --daily\n"
-                            "       triarch snapshot list [-o json]\n"
-                            "       triarch snapshot check FILE [--key FILE] [-o json]\n"
-                            "       triarch snapshot unseal FILE NEW-FILE --key FILE [--force]\n"
-                            "       triarch snapshot new-key\n\n"
-                            "A snapshot has the data of etcd, as this master's member has it, and what "
-                            "that is of no use "
-                            "without:\n"
-                            "the cluster's keys and certificates, and its configuration. FILE may be - "
-                            "(standard output).";
+static const char usage[] =
+        "Usage: triarch snapshot save FILE [--seal-to KEY] [--force]\n"
+        "       triarch snapshot save --daily\n"
+        "       triarch snapshot list [-o json]\n"
+        "       triarch snapshot check FILE [--key FILE] [-o json]\n"
+        "       triarch snapshot unseal FILE NEW-FILE --key FILE [--force]\n"
+        "       triarch snapshot new-key\n\n"
+        "A snapshot contains the database of this master's etcd member and the files needed to restore\n"
+        "it: the cluster's keys, certificates and configuration. Use - as the output file to write to\n"
+        "standard output.";
 
-enum { FORGOTTEN = 16 };
+enum { MAX_KUBEADM_COPIES = 16 };
 
 struct args {
         struct common common;
@@ -40,12 +39,13 @@ static int load_config(const struct args *a, struct config **ret, struct error *
         if (a->config_file)
                 snprintf(file, sizeof file, "%s", a->config_file);
         else if (access(file, F_OK) < 0 && errno == ENOENT)
-                return error_file(e, -ENOENT, file,
-                                  "is not there: this machine is no master. Take the snapshot on one");
+                return error_file(
+                        e, -ENOENT, file,
+                        "file not found, so this machine is not a master. Take the snapshot on a master");
         return config_load(file, NULL, ret, e);
 }
 
-static void on_left_out(const char *path, const char *text) {
+static void on_warning(const char *path, const char *text) {
         clean_line(stderr, "triarch: note: %s %s", path, text);
 }
 
@@ -55,7 +55,7 @@ static void print_saved(const char *file, const struct snapshot_verdict *v) {
         char size[SNAPSHOT_TEXT];
 
         clean_line(strcmp(file, "-") != 0 ? stdout : stderr,
-                   "%s: %s of etcd's data with %lld keys, and %zu files", file,
+                   "%s: saved %s of etcd data (%lld keys) and %zu files", file,
                    snapshot_size_text(v->database, size), (long long)v->about.keys, v->files);
         snapshot_print_remarks(file, v);
 }
@@ -67,7 +67,7 @@ static int save(const struct args *a, struct error *e) {
         struct snapshot_job job = {
                 .root = a->common.root,
                 .to = { a->common.args[1], a->seal_to ? key : NULL, a->force, 0 },
-                .warn = on_left_out,
+                .warn = on_warning,
         };
         int r;
 
@@ -75,13 +75,13 @@ static int save(const struct args *a, struct error *e) {
                 return error_memory(e);
         if (a->seal_to && snapshot_key_find(a->seal_to, true, key) < 0)
                 return error_set(e, EXIT_INPUT,
-                                 "--seal-to: \"%s\" is no public key, or mistyped: it is "
-                                 "the line seal-... that "
-                                 "`triarch snapshot new-key` prints",
+                                 "invalid --seal-to \"%s\": not a public key, or mistyped. Use the key "
+                                 "seal-... printed by `triarch snapshot new-key`",
                                  a->seal_to);
         if (!strcmp(job.to.path, "-") && isatty(STDOUT_FILENO))
                 return error_set(e, EXIT_INPUT,
-                                 "save -: a terminal is no place for keys; redirect the output");
+                                 "save: the snapshot contains keys and is not written to a terminal. "
+                                 "Redirect the output");
         if ((r = load_config(a, &c, e)) < 0)
                 return r;
         job.config = c;
@@ -99,13 +99,13 @@ static int save_daily(const struct args *a, struct error *e) {
 
         if (r < 0)
                 return r;
-        r = snapshot_daily(a->common.root, c, on_left_out, day, &why, e);
+        r = snapshot_daily(a->common.root, c, on_warning, day, &why, e);
         if (why)
-                clean_line(stdout, "No snapshot is made: %s.", why);
+                clean_line(stdout, "Skipped the snapshot: %s.", why);
         if (*day->file)
                 print_saved(day->file, &day->verdict);
         if (*day->copy)
-                clean_line(stdout, "%s: the same, sealed", day->copy);
+                clean_line(stdout, "%s: saved an encrypted copy", day->copy);
         return r < 0 ? r : 0;
 }
 
@@ -132,7 +132,8 @@ static int check(const struct args *a, struct error *e) {
         }
         return r < 0 || !v->missing.n
                        ? r
-                       : error_file(e, -ENODATA, file, "cannot make the cluster again: %s", v->missing.v[0]);
+                       : error_file(e, -ENODATA, file,
+                                    "the cluster cannot be restored from this snapshot: %s", v->missing.v[0]);
 }
 
 static int unseal(const struct args *a, struct error *e) {
@@ -142,7 +143,8 @@ static int unseal(const struct args *a, struct error *e) {
         int r;
 
         if (!a->key_file)
-                return error_set(e, EXIT_INPUT, "unseal: --key FILE is missing, with the private half");
+                return error_set(e, EXIT_INPUT,
+                                 "unseal: --key is required. Specify the file that contains the private key");
         if (!strcmp(to.path, "-") && isatty(STDOUT_FILENO))
                 return error_set(e, EXIT_INPUT,
                                  "unseal: the snapshot contains keys and is not written to a terminal. "
@@ -175,8 +177,8 @@ static int list_one(const struct snapshot_store *s, const struct snapshot_entry 
         }
         clean_line(stdout, "%s  %s, %s old, %s%s", path, snapshot_size_text(one->size, size),
                    snapshot_age_text(one->time_s, age),
-                   !*why.message             ? "whole"
-                   : r == 0 || r == -EBADMSG ? "NOT WHOLE: "
+                   !*why.message             ? "complete"
+                   : r == 0 || r == -EBADMSG ? "DAMAGED OR INCOMPLETE: "
                                              : "not checked: ",
                    why.message);
         return 0;
@@ -193,7 +195,7 @@ static int print_list_json(json_t *list, const struct snapshot_forgotten *f, siz
 }
 
 static int list(const struct args *a, struct error *e) {
-        CLEANUP(freep) struct snapshot_forgotten *f = calloc(FORGOTTEN, sizeof *f);
+        CLEANUP(freep) struct snapshot_forgotten *f = calloc(MAX_KUBEADM_COPIES, sizeof *f);
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         CLEANUP(jread_decref) json_t *json = a->common.json ? json_array() : NULL;
         char dir[PATH_MAX];
@@ -207,8 +209,8 @@ static int list(const struct args *a, struct error *e) {
                 return r;
         for (size_t i = 0; i < l.n; i++)
                 list_one(&s, &l.v[i], json);
-        n = snapshot_forgotten(a->common.root, f, FORGOTTEN);
-        shown = n < FORGOTTEN ? n : FORGOTTEN;
+        n = snapshot_forgotten(a->common.root, f, MAX_KUBEADM_COPIES);
+        shown = n < MAX_KUBEADM_COPIES ? n : MAX_KUBEADM_COPIES;
         if (json)
                 return print_list_json(json, f, shown, e);
         if (!l.n)
@@ -219,26 +221,28 @@ static int list(const struct args *a, struct error *e) {
 
 /* ---- new-key ---- */
 
-/* A file that the output was led into is for its owner alone before the key is
- * in it. */
+/* Returns whether standard output is redirected to a regular file. If so, restricts the file to its owner
+ * before the private key is written. */
 static bool is_file(void) {
         struct stat st;
 
         if (fstat(STDOUT_FILENO, &st) < 0 || !S_ISREG(st.st_mode))
                 return false;
         if ((st.st_mode & 077) && fchmod(STDOUT_FILENO, 0600) < 0)
-                fputs("triarch: warning: others may read the file with the private key\n", stderr);
+                fputs("triarch: warning: other users may be able to read the file that contains the private "
+                      "key\n",
+                      stderr);
         return true;
 }
 
-/* The output is the file that --key takes. */
+/* Generates a key pair and prints it in the file format that --key reads. */
 static int new_key(const struct args *a, struct error *e) {
         uint8_t private[PKI_X25519_SIZE], public[PKI_X25519_SIZE];
         char open[PKI_SEAL_TEXT], seal[PKI_SEAL_TEXT];
 
         (void)a;
         if (pki_x25519_generate(private, public) < 0)
-                return error_set(e, EXIT_FAILED, "no key could be made");
+                return error_set(e, EXIT_FAILED, "failed to generate a key pair");
         pki_seal_key_text(private, false, open);
         pki_seal_key_text(public, true, seal);
         if (is_file())
@@ -260,7 +264,7 @@ enum { SEAL_TO = 1, KEY = 2, FORCE = 4, CONFIG = 8, DAILY = 16 };
 
 static const struct verb {
         const char *name;
-        int n_args; /* with its name */
+        int n_args; /* including the verb */
         unsigned takes, without;
         int (*run)(const struct args *a, struct error *e);
 } verbs[] = {
@@ -271,7 +275,7 @@ static const struct verb {
         { "new-key", 1, 0, OPT_NO_JSON | OPT_NO_ROOT, new_key },
 };
 
-/* An option that is for another verb would be passed over without a word. */
+/* Rejects options that belong to another verb, which would otherwise be silently ignored. */
 static int refuse_options(const struct args *a, const struct verb *v, struct error *e) {
         const struct {
                 const char *name;
@@ -287,7 +291,7 @@ static int refuse_options(const struct args *a, const struct verb *v, struct err
 
         for (size_t i = 0; i < ARRAY_SIZE(options); i++)
                 if (options[i].given && !(v->takes & options[i].option))
-                        return error_set(e, EXIT_INPUT, "snapshot %s%s takes no --%s", v->name,
+                        return error_set(e, EXIT_INPUT, "snapshot %s%s does not accept --%s", v->name,
                                          v->takes & DAILY ? " --daily" : "", options[i].name);
         return 0;
 }
@@ -305,26 +309,29 @@ static int run(const struct args *a, struct error *e) {
                 if (refuse_options(a, v, e) < 0)
                         return -EINVAL;
                 if (a->common.n_args != v->n_args)
-                        return error_set(e, EXIT_INPUT, "snapshot %s: %s; see --help", name,
-                                         a->common.n_args < v->n_args ? "a FILE is missing"
-                                                                      : "there is an argument too many");
+                        return error_set(e, EXIT_INPUT, "snapshot %s: %s. See `triarch snapshot --help`",
+                                         name,
+                                         a->common.n_args < v->n_args ? "missing FILE argument"
+                                                                      : "too many arguments");
                 snprintf(full, sizeof full, "snapshot %s", name);
                 return opt_refuse(&a->common, v->without, full, e) < 0 ? -EINVAL : v->run(a, e);
         }
-        return error_set(e, EXIT_INPUT,
-                         "expected `snapshot save`, `list`, `check`, `unseal` or "
-                         "`new-key`; see --help");
+        return error_set(
+                e, EXIT_INPUT,
+                "snapshot: expected save, list, check, unseal or new-key. See `triarch snapshot --help`");
 }
 
 int cmd_snapshot(int argc, char **argv) {
         struct args a = { 0 };
         const struct opt table[] = {
-                { "seal-to", 0, OPT_STRING, &a.seal_to, "KEY", "only who has the private half can read it" },
-                { "key", 0, OPT_STRING, &a.key_file, "FILE", "with the private half; - is standard input" },
+                { "seal-to", 0, OPT_STRING, &a.seal_to, "KEY", "encrypt the snapshot with this public key" },
+                { "key", 0, OPT_STRING, &a.key_file, "FILE",
+                  "file with the private key; - is standard input" },
                 { "force", 'f', OPT_FLAG, &a.force, NULL, "replace an existing regular file" },
                 { "daily", 0, OPT_FLAG, &a.daily, NULL,
-                  "in " TRIARCH_SNAPSHOT_DIR ", and a sealed copy; old ones go" },
-                { "config", 0, OPT_STRING, &a.config_file, "FILE", "default " TRIARCH_CONFIG_FILE },
+                  "save in " TRIARCH_SNAPSHOT_DIR ", make the encrypted copy, prune old snapshots" },
+                { "config", 0, OPT_STRING, &a.config_file, "FILE",
+                  "configuration file; default " TRIARCH_CONFIG_FILE },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

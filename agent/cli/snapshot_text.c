@@ -70,15 +70,15 @@ void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v) 
         const struct snapshot_about *a = &v->about;
         char at[32], age[SNAPSHOT_TEXT], size[SNAPSHOT_TEXT];
 
-        clean_line(stdout, "%s: %s, %s old", file, v->missing.n ? "of no use as it is" : "whole",
+        clean_line(stdout, "%s: %s, %s old", file, v->missing.n ? "incomplete" : "complete",
                    snapshot_age_text(a->time_s, age));
-        clean_line(stdout, "  taken     %s on %s, of cluster %s", when(a->time_s, at), a->node, a->cluster);
+        clean_line(stdout, "  taken     %s on %s, cluster %s", when(a->time_s, at), a->node, a->cluster);
         clean_line(stdout, "  versions  Kubernetes %s, etcd %s, triarch %s", a->kubernetes, a->etcd,
                    a->triarch);
         clean_line(stdout, "  data      %s, %" PRId64 " keys, revision %" PRId64 " or later",
                    snapshot_size_text(v->database, size), a->keys, a->revision);
         clean_line(stdout, "  files     %zu%s%s", v->files,
-                   *a->encryption ? ", the keys that the data is encrypted with among them: " : "",
+                   *a->encryption ? ", including the keys for encryption at rest: " : "",
                    v->missing.n ? "" : a->encryption);
 }
 
@@ -95,13 +95,14 @@ void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size
 
         if (!n)
                 return;
-        puts("\nkubeadm has left copies of etcd's data here at its upgrades, with every Secret in them:");
+        puts("\nkubeadm upgrades left these copies of the etcd data on this machine. They contain every "
+             "Secret:");
         for (size_t i = 0; i < n; i++)
                 clean_line(stdout, "  %s  %s, %s", v[i].path, snapshot_size_text(v[i].size, size),
                            snapshot_age_text(v[i].time_s, age));
         if (of > n)
                 printf("  and %zu more\n", of - n);
-        puts("They serve to go back by hand after an upgrade that failed. When the cluster runs well, remove "
+        puts("They are only needed to roll back a failed upgrade manually. If the cluster is healthy, remove "
              "them: rm -r PATH");
 }
 
@@ -124,7 +125,8 @@ static bool is_in_comment(const char *text, const char *at) {
         return at[strspn(at, " \t")] == '#';
 }
 
-/* A key in a comment counts only if there is no other: the file's lines may have been joined into one. */
+/* Uses a key inside a comment only if there is no other key: the file's lines may have been joined into
+ * one. */
 int snapshot_key_find(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]) {
         const char *prefix = public ? "seal-" : "open-";
         int r = -ENOENT;
@@ -146,7 +148,7 @@ int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct err
 
         file = config_file_name(file);
         if (r < 0)
-                return error_at(e, file, 0, 0, "cannot be read: %s", pki_text_why(r));
+                return error_at(e, file, 0, 0, "failed to read the private key: %s", pki_text_why(r));
         r = snapshot_key_find(text, false, key);
         secret_wipe(text, size);
         free(text);
@@ -155,7 +157,7 @@ int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct err
                                 "the private key is incomplete or mistyped: its checksum does not match");
         if (r < 0)
                 return error_at(e, file, 0, 0,
-                                "has no private key. Give the file with the line open-... that `triarch "
-                                "snapshot new-key` printed");
+                                "no private key found. Specify the file that contains the line open-... "
+                                "printed by `triarch snapshot new-key`");
         return 0;
 }

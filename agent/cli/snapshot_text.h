@@ -1,4 +1,4 @@
-/* What `triarch snapshot` says of a snapshot, to people and to programs. */
+/* Text and JSON descriptions of snapshots for `triarch snapshot`, and parsing of their encryption keys. */
 #ifndef AGENT_CLI_SNAPSHOT_TEXT_H
 #define AGENT_CLI_SNAPSHOT_TEXT_H
 
@@ -6,23 +6,26 @@
 #include "agent/snapshot/store.h"
 
 enum { SNAPSHOT_TEXT = 48 };
-/* "38.1 MiB"; "3 hours", "-3 hours" when one of the two clocks was wrong. */
+/* These format a size ("38.1 MiB") and an age ("3 hours"), and return `out`. The age is negative ("-3
+ * hours") if time_s is in the future, which means that one of the two clocks was wrong. */
 const char *snapshot_size_text(uint64_t bytes, char out[SNAPSHOT_TEXT]);
 const char *snapshot_age_text(int64_t time_s, char out[SNAPSHOT_TEXT]);
 
-/* NULL: out of memory. */
+/* Returns the result of a snapshot check as JSON, or NULL if out of memory. */
 json_t *snapshot_verdict_json(const char *file, const struct snapshot_verdict *v);
 void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v);
-/* What it lacks, and what has to come from elsewhere: a line each on standard error. */
+/* Prints what is missing from the snapshot and what must be restored from elsewhere, one line each, to
+ * standard error. */
 void snapshot_print_remarks(const char *file, const struct snapshot_verdict *v);
 
-/* kubeadm's old copies, with what to do. */
+/* Prints the etcd backups that kubeadm left behind, and how to remove them. `v` has the first n; `of` is
+ * the total. */
 void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size_t of);
 
-/* The private half, out of the file that `snapshot new-key` has printed. */
+/* Reads the private key from a file that contains the output of `snapshot new-key`. */
 int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);
-/* Finds a key in text that was pasted from elsewhere; its checksum identifies it. -ENOENT: there is none.
- * -EINVAL: it is mistyped. */
+/* Finds a key in text that was pasted from elsewhere; its checksum identifies it. Returns -ENOENT if the
+ * text contains none, and -EINVAL if the key is mistyped. */
 int snapshot_key_find(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]);
 
 #endif

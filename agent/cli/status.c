@@ -16,9 +16,9 @@ enum { ETCD_TIMEOUT_MS = 3000 };
 
 static const char usage[] =
         "Usage: triarch status [-o text|json] [--socket PATH]\n\n"
-        "What this machine's agent knows: who has the virtual address, this node's class and why, the\n"
-        "checks, the others as far as they were heard, and what changed when. As root on a master also\n"
-        "the members of etcd.";
+        "Shows the status reported by this machine's agent: the VIP owner, this node's health status\n"
+        "and its reason, the health checks, the last known state of the other nodes, and recent\n"
+        "events. When run as root on a master, it also shows the etcd members.";
 
 static json_t *member_json(const struct etcd_member *m) {
         char id[24];
@@ -48,8 +48,9 @@ static json_t *snapshot(const char *config_file) {
         return config_load(config_file, NULL, &c, &e) < 0 ? json_null() : status_snapshot_json(c);
 }
 
-/* {"members": [...], "differ": ...} or {"error": "..."}; null where this machine or this user has no way to
- * ask. `listed`: the address's members, none where it is not elected by majority. */
+/* Returns {"members": [...], "differ": ...} or {"error": "..."}, or JSON null if this machine or user has
+ * no access to etcd. `listed` is the VIP's member list, which is empty unless the VIP owner is elected by
+ * majority. */
 static json_t *etcd_members(const char *config_file, const json_t *listed) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct etcd_members members;
@@ -68,8 +69,9 @@ static json_t *etcd_members(const char *config_file, const json_t *listed) {
                          json_array_size(listed) ? status_voters_json(&members, listed) : NULL);
 }
 
-/* The agent has read its file once, and an upgrade does not restart it. */
-static void follow_version(json_t *report, const char *config_file) {
+/* Updates the report's Kubernetes version from the configuration file. The agent reads that file only at
+ * startup, and an upgrade does not restart the agent. */
+static void refresh_version(json_t *report, const char *config_file) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct error e;
 
@@ -90,11 +92,11 @@ static int print(json_t *report, const char *config_file, bool json) {
         status_space_add(report, config_file);
         json_object_set_new(report, "certificates", cluster ? certificates(config_file) : json_null());
         json_object_set_new(report, "snapshot", cluster ? snapshot(config_file) : json_null());
-        /* Not where etcd has failed once: that would take its time again. */
+        /* Skip this query if the first one to etcd failed, to avoid a second timeout. */
         json_object_set_new(report, "configuration",
                             json_object_get(members, "members") ? change_status_of(config_file)
                                                                 : json_null());
-        follow_version(report, config_file);
+        refresh_version(report, config_file);
         if (!json) {
                 status_text(stdout, report, members);
                 return EXIT_DONE;
@@ -109,9 +111,10 @@ int cmd_status(int argc, char **argv) {
         struct error e;
         int r;
         const struct opt table[] = {
-                { "socket", 0, OPT_STRING, &socket_path, "PATH", "the agent's; default " TRIARCH_SOCKET },
+                { "socket", 0, OPT_STRING, &socket_path, "PATH",
+                  "the agent's socket; default " TRIARCH_SOCKET },
                 { "config", 0, OPT_STRING, &config_file, "FILE",
-                  "which says where etcd is; default " TRIARCH_CONFIG_FILE },
+                  "configuration file, used to find etcd; default " TRIARCH_CONFIG_FILE },
                 { 0 },
         };
 

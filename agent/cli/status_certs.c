@@ -13,7 +13,8 @@ static bool is_authority(const json_t *cert) {
         return json_is_true(json_object_get(cert, "authority"));
 }
 
-/* In the order of their ends; of one day those that sign others come last. */
+/* Inserts a certificate in order of expiration. Among those with the same number of days left, CAs come
+ * last. */
 static void add(json_t *list, const struct pki_leaf *leaf, time_t now) {
         json_int_t days = (leaf->ends - now) / DAY_S - ((leaf->ends - now) % DAY_S < 0);
         char text[TIME_TEXT_SIZE];
@@ -43,7 +44,7 @@ json_t *status_certs_json(const struct pki_params *p) {
         return list;
 }
 
-/* "FILE", "the CA FILE and 2 others" */
+/* Prints when a certificate expires. The line begins with "FILE" or "the CA FILE and 2 others". */
 static void print(FILE *f, const json_t *cert, size_t others) {
         json_int_t days = days_left(cert);
         bool several = others > 0;
@@ -52,15 +53,15 @@ static void print(FILE *f, const json_t *cert, size_t others) {
         if (several)
                 fprintf(f, " and %zu other%s", others, others == 1 ? "" : "s");
         if (days == -1)
-                fprintf(f, " ha%s ended today\n", several ? "ve" : "s");
+                fprintf(f, " ha%s expired today\n", several ? "ve" : "s");
         else if (days < 0)
-                fprintf(f, " ended %lld day%s ago\n", -(long long)days - 1, days == -2 ? "" : "s");
+                fprintf(f, " expired %lld day%s ago\n", -(long long)days - 1, days == -2 ? "" : "s");
         else
-                fprintf(f, " end%s in %lld day%s\n", several ? "" : "s", (long long)days,
+                fprintf(f, " expire%s in %lld day%s\n", several ? "" : "s", (long long)days,
                         days == 1 ? "" : "s");
 }
 
-static size_t others_of_its_day(const json_t *certs, size_t i) {
+static size_t count_same_day(const json_t *certs, size_t i) {
         const json_t *cert = json_array_get(certs, i);
         size_t n = 0;
 
@@ -74,7 +75,7 @@ void status_certs_text(FILE *f, const json_t *certs) {
         const json_t *cert;
 
         for (size_t i = 0, others; (cert = json_array_get(certs, i)); i += 1 + others) {
-                others = others_of_its_day(certs, i);
+                others = count_same_day(certs, i);
                 if (i > 0 && days_left(cert) >= SOON_DAYS)
                         return;
                 fputs(i ? "         " : "certs    ", f);

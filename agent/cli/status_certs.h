@@ -1,4 +1,4 @@
-/* How long the certificates on this machine are still good for. */
+/* Expiration of this machine's certificates, for `triarch status`. */
 #ifndef AGENT_CLI_STATUS_CERTS_H
 #define AGENT_CLI_STATUS_CERTS_H
 
@@ -6,12 +6,13 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* [{"name", "file", "authority", "notAfter", "daysLeft"}], the one that ends first at the beginning: of the
- * cluster, the kubelet and triarch, as far as they are here and can be read. Names are kubeadm's; authority:
- * it signs others. Of p count the directories, external_etcd and now. */
+/* Returns [{"name", "file", "authority", "notAfter", "daysLeft"}], sorted by expiration with the earliest
+ * first. It lists the certificates of the cluster, the kubelet and triarch that exist here and are
+ * readable. The names are kubeadm's, and "authority" is true for a CA. Uses only the directories,
+ * external_etcd and now from *p. */
 json_t *status_certs_json(const struct pki_params *p);
-/* The first one; all that end within 30 days, too. Those that end on one day share a line. Reads leniently.
- */
+/* Prints the certificate that expires first, and all others that expire within 30 days. Certificates that
+ * expire on the same day share a line. Tolerates missing fields. */
 void status_certs_text(FILE *f, const json_t *certs);
 
 #endif

@@ -29,11 +29,11 @@ void status_snapshot_text(FILE *f, const json_t *snapshot) {
         if (!json_is_object(snapshot))
                 return;
         if (!json_is_integer(age))
-                fputs("snapshot none yet; triarch-snapshot.timer makes one a day\n", f);
+                fputs("snapshot none yet; triarch-snapshot.timer takes one every day\n", f);
         else
                 fprintf(f, "snapshot %s old%s\n",
                         snapshot_age_text(time(NULL) - json_integer_value(age), text),
                         json_integer_value(age) > LATE_S
-                                ? "; there is one a day: journalctl -u triarch-snapshot says why not"
+                                ? "; the daily snapshot is overdue. See: journalctl -u triarch-snapshot"
                                 : "");
 }

@@ -1,4 +1,4 @@
-/* How old this machine's last snapshot is. */
+/* The age of this machine's latest snapshot, for `triarch status`. */
 #ifndef AGENT_CLI_STATUS_SNAPSHOT_H
 #define AGENT_CLI_STATUS_SNAPSHOT_H
 
@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* {"file", "ageSeconds"} of the newest daily one, both null where there is none; null where none is made, or
- * this user may not look. */
+/* Returns {"file", "ageSeconds"} for the newest daily snapshot; both are null if there is none yet.
+ * Returns JSON null if this machine takes no snapshots, or if this user may not list them. */
 json_t *status_snapshot_json(const struct config *c);
 void status_snapshot_text(FILE *f, const json_t *snapshot);
 

@@ -6,7 +6,7 @@
 #include "agent/maintenance/facts.h"
 #include "agent/maintenance/nospace_alarm.h"
 
-enum { ASK_MS = 1000 };
+enum { QUERY_TIMEOUT_MS = 1000 };
 
 static bool any(const json_t *list, const char *key, const char *value) {
         for (size_t i = 0; i < json_array_size(list); i++)
@@ -15,7 +15,7 @@ static bool any(const json_t *list, const char *key, const char *value) {
         return false;
 }
 
-static void ask_others(const struct config *c, const json_t *members, json_t *list) {
+static void query_other_members(const struct config *c, const json_t *members, json_t *list) {
         struct upkeep_etcd x;
         const json_t *m;
         struct error e;
@@ -24,7 +24,8 @@ static void ask_others(const struct config *c, const json_t *members, json_t *li
         if (c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
                 return;
         json_array_foreach(members, i, m) {
-                struct etcd_client client = etcd_client_with(&x.files, json_text(m, "clientURL"), ASK_MS);
+                struct etcd_client client =
+                        etcd_client_with(&x.files, json_text(m, "clientURL"), QUERY_TIMEOUT_MS);
                 const char *name = json_text(m, "name");
                 struct etcd_space s;
 
@@ -41,7 +42,7 @@ void status_space_add(json_t *report, const char *config_file) {
 
         json_object_set_new(report, "etcdFull", may_ask ? nospace_alarm_json(c) : json_null());
         if (may_ask && json_array_size(json_object_get(report, "members")) == 0)
-                ask_others(c, members, json_object_get(report, "etcdSpace"));
+                query_other_members(c, members, json_object_get(report, "etcdSpace"));
 }
 
 static uint64_t bytes(const json_t *o, const char *key) {
@@ -55,7 +56,7 @@ static void print_member(FILE *f, const json_t *m) {
         fprintf(f, "  %-10s %s, %s in use, ", json_text(m, "name"), snapshot_size_text(size, one),
                 snapshot_size_text(bytes(m, "inUseBytes"), other));
         if (quota)
-                fprintf(f, "%u%% of the quota of %s\n", (unsigned)(size * 100 / quota),
+                fprintf(f, "%u%% of the %s quota\n", (unsigned)(size * 100 / quota),
                         snapshot_size_text(quota, one));
         else
                 fputs("no quota\n", f);
@@ -66,21 +67,19 @@ void status_space_text(FILE *f, const json_t *report) {
                      *full = json_object_get(report, "etcdFull");
 
         if (json_array_size(list))
-                fputs("space    of etcd's database\n", f);
+                fputs("space    used by the etcd database\n", f);
         for (size_t i = 0; i < json_array_size(list); i++)
                 print_member(f, json_array_get(list, i));
         if (json_is_object(full))
-                clean_line(f, "alarm    NOSPACE, etcd takes no writes: %s",
+                clean_line(f, "alarm    NOSPACE, etcd rejects writes: %s",
                            *json_text(full, "why") ? json_text(full, "why")
-                                                   : "triarch-upkeep.service makes room");
+                                                   : "triarch-upkeep.service will free space");
         else if (any(list, "warning", "data"))
-                fputs("warning  etcd's data is near its quota, where writes end: delete objects that are not "
-                      "needed, "
-                      "or raise etcd's --quota-backend-bytes on each master\n",
+                fputs("warning  etcd's data is close to the quota, at which etcd rejects writes. Delete "
+                      "unneeded objects, or raise etcd's --quota-backend-bytes on each master\n",
                       f);
         else if (any(list, "warning", "file"))
-                fputs("warning  etcd's file is near its quota, where writes end: `triarch upkeep defragment` "
-                      "on each "
-                      "master shrinks it now\n",
+                fputs("warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
+                      "shrink it now, run `triarch upkeep defragment` on each master\n",
                       f);
 }

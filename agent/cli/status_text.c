@@ -13,7 +13,7 @@ static json_int_t number(const json_t *o, const char *key) {
         return json_integer_value(json_object_get(o, key));
 }
 
-/* "83 ms", "4.2 s", "12m05s", "3h07m", "2d04h" */
+/* Formats a duration: "83 ms", "4.2 s", "12m05s", "3h07m" or "2d04h". */
 static const char *span(json_int_t ms, char out[32]) {
         unsigned long long s = ms > 0 ? (unsigned long long)ms / 1000 : 0;
 
@@ -30,7 +30,7 @@ static const char *span(json_int_t ms, char out[32]) {
         return out;
 }
 
-/* "n1 (172.18.0.154)", or what is known of it. */
+/* Prints "n1 (172.18.0.154)", or whichever part is known. */
 static void print_node(FILE *f, const char *name, const char *address) {
         if (*name && *address)
                 fprintf(f, "%s (%s)", name, address);
@@ -42,7 +42,7 @@ static bool is(const json_t *o, const char *key) {
         return json_is_true(json_object_get(o, key));
 }
 
-/* "10.0.0.9, fd00::9" */
+/* Prints the group's VIPs, such as "10.0.0.9, fd00::9". */
 static void print_addresses(FILE *f, const json_t *vip) {
         const json_t *all = json_object_get(vip, "addresses"), *a;
         size_t i;
@@ -67,7 +67,7 @@ static void print_lease(FILE *f, const json_t *vip, size_t reachable) {
                 fprintf(f, "lease    no majority: %zu of %lld members reachable, %lld needed", reachable,
                         (long long)number(vip, "members"), (long long)number(vip, "majority"));
         else
-                fprintf(f, "lease    %lld of %lld members are a majority", (long long)number(vip, "majority"),
+                fprintf(f, "lease    a majority is %lld of %lld members", (long long)number(vip, "majority"),
                         (long long)number(vip, "members"));
         fprintf(f, ", list generation %lld", (long long)number(vip, "generation"));
         if (active)
@@ -91,7 +91,7 @@ static void print_router(FILE *f, const json_t *vip, size_t reachable) {
         }
         fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", state, span(number(vip, "stateMs"), age),
                 (long long)number(vip, "priority"), (long long)number(vip, "priorityConfigured"),
-                is(vip, "standby") ? ", standing by" : "",
+                is(vip, "standby") ? ", in standby" : "",
                 json_is_false(json_object_get(vip, "linkUp")) ? ", link down" : "");
         fputs("owner    ", f);
         print_node(f, json_text(vip, "ownerName"), json_text(vip, "owner"));
@@ -105,7 +105,7 @@ static void print_peers(FILE *f, const json_t *peers) {
 
         if (json_array_size(peers) == 0)
                 return;
-        fputs("heard (backups are silent)\n", f);
+        fputs("heard (backups send no advertisements)\n", f);
         json_array_foreach(peers, i, p) {
                 char age[32];
 
@@ -115,15 +115,15 @@ static void print_peers(FILE *f, const json_t *peers) {
         }
 }
 
-/* "own", "20 ms ago", "never heard" */
-static const char *heard_text(const json_t *m, char out[48]) {
+/* Describes the last contact with a member: "this node", "20 ms ago" or "never seen". */
+static const char *last_seen_text(const json_t *m, char out[48]) {
         const json_t *age = json_object_get(m, "ageMs");
         char t[32];
 
         if (is(m, "self"))
                 snprintf(out, 48, "this node");
         else if (!json_is_integer(age))
-                snprintf(out, 48, "never heard");
+                snprintf(out, 48, "never seen");
         else
                 snprintf(out, 48, "%s ago%s", span(json_integer_value(age), t),
                          is(m, "session") ? "" : ", no session");
@@ -133,13 +133,13 @@ static const char *heard_text(const json_t *m, char out[48]) {
 static void print_member(FILE *f, const json_t *m) {
         const json_t *offset = json_object_get(m, "clockOffsetSeconds");
         const char *class = *json_text(m, "class") ? json_text(m, "class") : "unknown";
-        char heard[48];
+        char last_seen[48];
 
         fprintf(f, "  %-10s %-15s %-7s priority %3lld  %-8s  %s", json_text(m, "name"),
                 json_text(m, "address"), json_text(m, "role"), (long long)number(m, "priority"), class,
-                heard_text(m, heard));
+                last_seen_text(m, last_seen));
         if (is(m, "standby"))
-                fputs(", standing by", f);
+                fputs(", in standby", f);
         if (json_is_real(offset))
                 fprintf(f, ", clock %+.3f s", json_real_value(offset));
         if (number(m, "keyID"))
@@ -168,15 +168,17 @@ static void print_keys(FILE *f, const json_t *transports) {
                 json_int_t n = number(refused, "key") + number(refused, "tag");
 
                 if (*json_text(t, "keysProblem"))
-                        fprintf(f, "keys     %s (the keys from before stay in use)\n",
+                        fprintf(f, "keys     %s (the previous keys remain in use)\n",
                                 json_text(t, "keysProblem"));
                 if (number(refused, "stranger"))
-                        fprintf(f, "refused  %lld datagrams on %s that no member has sent to this one\n",
+                        fprintf(f,
+                                "refused  %lld datagrams on %s from an unknown sender or for another "
+                                "destination\n",
                                 (long long)number(refused, "stranger"), json_text(t, "interface"));
                 if (n)
                         fprintf(f,
-                                "refused  %lld datagrams on %s that none of our keys opens: forged, or a "
-                                "member has other keys in %s\n",
+                                "refused  %lld datagrams on %s that failed authentication: they are forged, "
+                                "or a member has different keys in %s\n",
                                 (long long)n, json_text(t, "interface"), json_text(t, "keyFile"));
         }
 }
@@ -193,7 +195,8 @@ static json_t *clean_string(const char *s) {
         return json_string(text);
 }
 
-/* Names and reasons come from other machines: none makes a line of its own. */
+/* Returns a deep copy with sanitized strings. Names and reasons come from other machines, and must not be
+ * able to inject lines into the output. */
 static json_t *clean_copy(const json_t *o) {
         json_t *copy;
         const char *key;
@@ -231,7 +234,7 @@ static void write_vip(FILE *f, const json_t *report, const json_t *unused) {
         else if (json_is_object(json_object_get(report, "vip")))
                 print_router(f, json_object_get(report, "vip"), status_voters_reachable(report));
         else
-                fputs("vip      none is configured\n", f);
+                fputs("vip      not configured\n", f);
         if (json_array_size(members) > 0)
                 print_members(f, members);
         else
@@ -267,7 +270,7 @@ static const char *leader_text(const json_t *etcd) {
 
         return json_is_true(leader)    ? "has a leader"
                : json_is_false(leader) ? "has no leader"
-                                       : "does not tell";
+                                       : "leader status unknown";
 }
 
 static void print_etcd(FILE *f, const json_t *etcd, const json_t *members) {
@@ -295,10 +298,10 @@ static void print_balance(FILE *f, const json_t *o) {
         size_t i;
 
         if (problem && *problem)
-                fprintf(f, "balance  not spread: %s\n", problem);
+                fprintf(f, "balance  connections are not load-balanced: %s\n", problem);
         if (!json_is_true(json_object_get(o, "spreads")))
                 return;
-        fputs("balance  new connections are spread over", f);
+        fputs("balance  new connections are load-balanced across", f);
         json_array_foreach(json_object_get(o, "targets"), i, target)
                 fprintf(f, "%s %s", i ? "," : "", json_string_value(target));
         fputc('\n', f);

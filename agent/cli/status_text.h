@@ -1,13 +1,13 @@
-/* The agent's report for people. Reads leniently: what a report lacks is left out. */
+/* Text output of the agent's report. Fields that are missing from a report are omitted. */
 #ifndef AGENT_CLI_STATUS_TEXT_H
 #define AGENT_CLI_STATUS_TEXT_H
 
 #include <jansson.h>
 #include <stdio.h>
 
-/* Everything; `members` is "etcdMembers" as `triarch status -o json` has it, or NULL. */
+/* Prints the whole report. `members` is the "etcdMembers" value of `triarch status -o json`, or NULL. */
 void status_text(FILE *f, const json_t *report, const json_t *members);
-/* The part about the address and who was heard. */
+/* Prints only the part about the VIP and its members or peers. */
 void status_text_vip(FILE *f, const json_t *report);
 
 #endif

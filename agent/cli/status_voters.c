@@ -57,11 +57,12 @@ static void print_names(FILE *f, const json_t *names, const char *what) {
 }
 
 void status_voters_text(FILE *f, const json_t *voters) {
-        print_names(
-                f, json_object_get(voters, "etcdOnly"),
-                "votes in etcd, not on the virtual address; `triarch reconcile` there, or `triarch join`");
+        print_names(f, json_object_get(voters, "etcdOnly"),
+                    "voting in etcd, but not in the VIP's member list. Run `triarch reconcile` or `triarch "
+                    "join` there");
         print_names(f, json_object_get(voters, "addressOnly"),
-                    "votes on the virtual address, not in etcd; `triarch reset` there, if it is to go");
+                    "in the VIP's member list, but not voting in etcd. To remove a node, run `triarch reset` "
+                    "on it");
 }
 
 static bool is_reachable(const json_t *member) {
@@ -84,7 +85,7 @@ static bool lacks_majority(const json_t *report) {
         return all > 0 && status_voters_reachable(report) <= all / 2;
 }
 
-/* While etcd has a leader, the other masters are running and only their agents are not. */
+/* If etcd has a leader, the other masters are running, and only their agents are unreachable. */
 bool status_quorum_lost(const json_t *report) {
         const json_t *leader = json_object_get(json_object_get(report, "etcd"), "hasLeader");
 

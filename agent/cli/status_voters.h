@@ -1,5 +1,6 @@
-/* Whether the virtual address's members are etcd's voters, as they should be but for the seconds of a change:
- * else one death may take away the one and not the other. */
+/* Comparison of the VIP's member list with etcd's voting members, and detection of quorum loss. The two
+ * sets should be equal except for a few seconds during a membership change. Otherwise, a single failure
+ * can cost one of them its quorum but not the other. */
 #ifndef AGENT_CLI_STATUS_VOTERS_H
 #define AGENT_CLI_STATUS_VOTERS_H
 
@@ -7,17 +8,17 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* {"etcdOnly": [names], "addressOnly": [names]}, told apart by address; `listed`: "members" of the agent's
- * report. */
+/* Returns {"etcdOnly": [names], "addressOnly": [names]}. Members are matched by IP address. `listed` is
+ * "members" in the agent's report. */
 json_t *status_voters_json(const struct etcd_members *members, const json_t *listed);
-/* A line for each of them that is not empty; reads leniently. */
+/* Prints a line for each of the two lists that is not empty. Tolerates missing fields. */
 void status_voters_text(FILE *f, const json_t *voters);
 
 /* Returns how many of the report's members this agent can reach, itself included. */
 size_t status_voters_reachable(const json_t *report);
-/* Tells whether the agent's report shows that the masters have lost their quorum. */
+/* Returns whether the agent's report shows that the masters have lost quorum. */
 bool status_quorum_lost(const json_t *report);
-/* Prints that finding and the way out of it, or nothing. */
+/* Prints the loss of quorum and how to recover from it. Prints nothing if there is a quorum. */
 void status_quorum_text(FILE *f, const json_t *report);
 
 #endif

@@ -22,7 +22,8 @@ static const char usage[] =
         "                            [--print-join-command]\n"
         "       triarch token list [-o json]\n"
         "       triarch token delete ID\n\n"
-        "Enrolment tokens live in etcd. A joining machine names any master, or the virtual address.";
+        "Manages enrollment tokens, which are stored in etcd. A joining machine can use a token with\n"
+        "any master or with the VIP.";
 
 struct token_args {
         struct common common;
@@ -37,8 +38,10 @@ int token_parse_ttl(const char *text, unsigned *ret, struct error *e) {
         if (!text)
                 return 0;
         if (duration_parse(text, &us) < 0 || us < 1000000 || us > CONFIG_TOKEN_TTL_MAX_S * UINT64_C(1000000))
-                return error_set(e, EXIT_INPUT,
-                                 "--ttl \"%s\": want a duration from 1s to 168h, as in 30m or 1h30m", text);
+                return error_set(
+                        e, EXIT_INPUT,
+                        "invalid --ttl \"%s\": expected a duration from 1s to 168h, such as 30m or 1h30m",
+                        text);
         *ret = (unsigned)(us / 1000000);
         return 0;
 }
@@ -50,13 +53,13 @@ static int parse_uses(const char *text, unsigned *ret, struct error *e) {
         if (!text)
                 return 0;
         if (!decimal_parse(text, 1, TOKEN_MAX_USES, &n))
-                return error_set(e, EXIT_INPUT, "--uses \"%s\": want a number from 1 to %d", text,
+                return error_set(e, EXIT_INPUT, "invalid --uses \"%s\": expected a number from 1 to %d", text,
                                  TOKEN_MAX_USES);
         *ret = (unsigned)n;
         return 0;
 }
 
-/* NAME or NAME=ADDRESS. */
+/* Parses the value of --node: NAME or NAME=ADDRESS. */
 static int parse_node(const char *text, char name[254], char address[46], struct error *e) {
         const char *equals = text ? strchr(text, '=') : NULL, *wrong;
         struct vrrp_ip a;
@@ -65,14 +68,15 @@ static int parse_node(const char *text, char name[254], char address[46], struct
         if (!text)
                 return 0;
         if (equals && vrrp_ip_parse(equals + 1, &a) < 0)
-                return error_set(e, EXIT_INPUT, "--node \"%s\": \"%s\" is no address", text, equals + 1);
+                return error_set(e, EXIT_INPUT, "invalid --node \"%s\": \"%s\" is not a valid IP address",
+                                 text, equals + 1);
         if (equals)
                 snprintf(address, 46, "%s", vrrp_ip_text(&a).v);
         if (equals == text || (equals ? (size_t)(equals - text) : strlen(text)) >= 254)
-                return error_set(e, EXIT_INPUT, "--node \"%s\": want NAME or NAME=ADDRESS", text);
+                return error_set(e, EXIT_INPUT, "invalid --node \"%s\": expected NAME or NAME=ADDRESS", text);
         snprintf(name, 254, "%.*s", equals ? (int)(equals - text) : (int)strlen(text), text);
         if ((wrong = syntax_node_name(name)))
-                return error_set(e, EXIT_INPUT, "--node \"%s\": the name %s", text, wrong);
+                return error_set(e, EXIT_INPUT, "invalid --node \"%s\": the name %s", text, wrong);
         return 0;
 }
 
@@ -84,9 +88,8 @@ static int load_config(const char *root, struct config **ret, struct error *e) {
                 return error_set(e, EXIT_INPUT, "--root: the path is too long"), -ENAMETOOLONG;
         if (access(file, F_OK) < 0) {
                 error_set(e, EXIT_FAILED,
-                          "%s is not there: this machine is no master; tokens are made on one (`triarch "
-                          "init` makes "
-                          "the first)",
+                          "%s was not found, so this machine is not a master. Create tokens on a master, or "
+                          "run `triarch init` to set up the first master",
                           file);
                 return -ENOENT;
         }
@@ -109,7 +112,7 @@ static int create(const struct token_args *a, struct error *e) {
         return token_print_new(a->common.root, c, &terms, "", a->print_command, e);
 }
 
-/* A machine without a configuration has files at most. */
+/* Opens the token store. A machine without a configuration can only have tokens in local files. */
 static int open_store(const char *root, struct config **c, struct token_access *ret, struct error *e) {
         int r = *root || !root_has(root, TRIARCH_CONFIG_FILE) ? 0 : load_config(root, c, e);
 
@@ -185,7 +188,7 @@ static int delete_one(const struct token_args *a, const char *id, struct error *
 
         if (r < 0)
                 return r;
-        /* The whole token is as good a name as its first six characters. */
+        /* Accept a full token as well as its ID, which is its first six characters. */
         snprintf(given, sizeof given, "%s", id);
         r = token_delete(&x.store, pki_token_check(id) == 0 ? given : id, e);
         if (r == 0)
@@ -204,20 +207,20 @@ static int run(const struct token_args *a, char **args, int n, struct error *e) 
         if (!strcmp(verb, "delete") && n == 2 && !has_flags && !a->common.json)
                 return delete_one(a, args[1], e);
         return error_set(e, EXIT_INPUT,
-                         "token: want create, list or delete ID, each with its own options; `triarch "
-                         "token --help` tells them");
+                         "token: expected create, list or delete ID, with only the options of that "
+                         "subcommand. See `triarch token --help`");
 }
 
 int cmd_token(int argc, char **argv) {
         struct token_args a = { 0 };
         const struct opt table[] = {
-                { "worker", 0, OPT_FLAG, &a.worker, NULL, "for workers; without it, for masters" },
-                { "ttl", 0, OPT_STRING, &a.ttl, "DURATION", "how long it is good for; default 30m" },
+                { "worker", 0, OPT_FLAG, &a.worker, NULL, "create a token for workers instead of masters" },
+                { "ttl", 0, OPT_STRING, &a.ttl, "DURATION", "time until the token expires; default 30m" },
                 { "uses", 0, OPT_STRING, &a.uses, "N",
-                  "how many machines may join with it, 1 to 8; default 1" },
+                  "number of machines that may use it, 1 to 8; default 1" },
                 { "node", 0, OPT_STRING, &a.node, "NAME[=ADDRESS]",
-                  "the only machine that may join with it" },
-                { "print-join-command", 0, OPT_FLAG, &a.print_command, NULL, "print the whole join command" },
+                  "allow only this machine to use the token" },
+                { "print-join-command", 0, OPT_FLAG, &a.print_command, NULL, "print the full join command" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

@@ -10,12 +10,14 @@ static const char usage[] =
         "Usage: triarch upgrade plan [VERSION] [--pull] [--images FILE] [-o json]\n"
         "       triarch upgrade apply VERSION [--yes] [--images FILE] [--hold] [--settle TIME] ...\n"
         "       triarch upgrade undo [--yes]\n\n"
-        "Kubernetes on all masters, by a patch release or one minor version. Workers are named, not "
-        "touched.\n\n"
-        "  plan    what comes next, what would change, and what stands against it\n"
-        "  apply   images, a snapshot, etcd's bridge; then master by master; add-ons last. It names the\n"
-        "          kubelet's package, and waits until you have installed it\n"
-        "  undo    goes back, until the last member of etcd has its new minor version";
+        "Upgrades Kubernetes on all masters to a later patch release or to the next minor version.\n"
+        "Workers are listed, but not upgraded.\n\n"
+        "  plan    shows the next versions, what would change, and what blocks the upgrade\n"
+        "  apply   pulls the images, takes a snapshot, and moves etcd to any intermediate version. It\n"
+        "          then upgrades one master at a time, and the add-ons last. It tells you which kubelet\n"
+        "          package to install, and waits until you have installed it\n"
+        "  undo    rolls back the upgrade. This is possible until the last etcd member runs its new\n"
+        "          minor version";
 
 enum { SKEW = 3 };
 
@@ -30,7 +32,7 @@ static int propose(const struct session *s, const struct input *in, const char *
         return route_to_version(&s->declared, s->own, version, in->bridge, &p->route, p->findings, e);
 }
 
-/* "": there is none. */
+/* Formats the newest known patch release of `minor`, or "" if no supported one is newer than `now`. */
 static void newest_of(unsigned minor, const char *now, char out[ROUTE_VERSION]) {
         snprintf(out, ROUTE_VERSION, "v1.%u.%u", minor, tmpl_patch_newest(minor));
         if (minor > tmpl_minor_last() || !tmpl_version_find(out) || live_config_compare(out, now) <= 0)
@@ -55,15 +57,15 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
                 return r;
         finding_add(
                 p.findings, FINDING_NOTE,
-                "the cluster has %s. Next patch release: %s. Next minor: %s. These are the newest that this "
-                "triarch has heard of; a later patch release may be given, too",
+                "the cluster runs %s. Next patch release: %s. Next minor version: %s. These are the newest "
+                "releases known to this version of triarch; you can also specify a later patch release",
                 now, *patch ? patch : "none", *minor ? minor : "none");
         if (*goal)
-                finding_add(
-                        p.findings, FINDING_NOTE,
-                        "skew: API servers differ by one minor at most, and only meanwhile; with %s kubelets "
-                        "and kube-proxy may be 1.%u to 1.%u. To begin: triarch upgrade apply %s",
-                        goal, rendered_minor(goal) - SKEW, rendered_minor(goal), goal);
+                finding_add(p.findings, FINDING_NOTE,
+                            "version skew: API servers differ by at most one minor version, and only during "
+                            "the upgrade. With %s, kubelets and kube-proxy may run 1.%u to 1.%u. To start "
+                            "the upgrade, run: triarch upgrade apply %s",
+                            goal, rendered_minor(goal) - SKEW, rendered_minor(goal), goal);
         return change_show(s, &p, &in->flags, e);
 }
 
@@ -96,12 +98,12 @@ static int check_undo(const struct declared *d, struct error *e) {
         if (!d->previous || live_config_compare(json_text(before, "kubernetesVersion"),
                                                 json_text(now, "kubernetesVersion")) >= 0)
                 return error_set(e, EXIT_FAILED,
-                                 "the last change was no upgrade of Kubernetes; nothing is undone");
+                                 "nothing to roll back: the last change was not a Kubernetes upgrade");
         if (rendered_minor(json_text(now, "etcd")) == rendered_minor(json_text(before, "etcd")))
                 return 0;
         return error_set(e, EXIT_FAILED,
-                         "all members of etcd have %s, and etcd does not go back to %s. `triarch recover` "
-                         "brings back the data of a snapshot, but no version",
+                         "cannot roll back: all etcd members run %s, and etcd cannot be downgraded to %s. "
+                         "`triarch recover` restores the data from a snapshot, but not the previous version",
                          json_text(now, "etcd"), json_text(before, "etcd"));
 }
 
@@ -134,9 +136,11 @@ static int run(const struct common *common, struct input *in, struct error *e) {
         if (r < 0)
                 return r;
         if (!plans && !applies && (strcmp(verb, "undo") != 0 || common->n_args != 1))
-                return error_set(e, EXIT_INPUT, "upgrade: want plan [VERSION], apply VERSION or undo");
+                return error_set(e, EXIT_INPUT, "upgrade: expected plan [VERSION], apply VERSION or undo");
         if (plans && (f->yes || f->no_wait || f->again || f->settle || f->hold || f->no_eviction))
-                return error_set(e, EXIT_INPUT, "upgrade plan changes nothing, and has no such option");
+                return error_set(e, EXIT_INPUT,
+                                 "upgrade plan changes nothing, so it does not accept --yes, --no-wait, "
+                                 "--again, --settle, --hold or --disable-eviction");
         in->version = common->n_args == 2 ? common->args[1] : NULL;
         in->flags.json = common->json;
         if ((r = change_open(&s, e)) < 0)
@@ -151,13 +155,15 @@ int cmd_upgrade(int argc, char **argv) {
         struct common common;
         const struct opt table[] = {
                 { "images", 0, OPT_STRING, &f->archive, "FILE",
-                  "archive of images, at this place on each master" },
-                { "pull", 0, OPT_FLAG, &f->pull, NULL, "get the images now, to see whether they can be had" },
+                  "image archive, which must be at this path on every master" },
+                { "pull", 0, OPT_FLAG, &f->pull, NULL,
+                  "pull the images now to check that they are available" },
                 { "etcd-bridge", 0, OPT_STRING, &in.bridge, "TAG",
-                  "a later patch release of etcd as its bridge" },
-                { "hold", 0, OPT_FLAG, &f->hold, NULL, "stop before the point of no return" },
+                  "use this later etcd patch release as the intermediate version" },
+                { "hold", 0, OPT_FLAG, &f->hold, NULL,
+                  "stop at the last point where a rollback is possible" },
                 { "disable-eviction", 0, OPT_FLAG, &f->no_eviction, NULL,
-                  "delete pods, whatever their budgets say" },
+                  "drain by deleting pods, ignoring PodDisruptionBudgets" },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };

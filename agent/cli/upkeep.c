@@ -17,18 +17,19 @@ static const char usage[] =
         "Usage: triarch upkeep status [-o text|json]\n"
         "       triarch upkeep defragment [--force]\n"
         "       triarch upkeep pause | resume | run | watch | dns\n\n"
-        "Restarts that have to be come by themselves, one master after the other: controller-manager and\n"
-        "scheduler when their kubeconfig was renewed, the API server each year, and a server that does not\n"
-        "take up its new certificate. So does the defragmentation of etcd.\n\n"
-        "  status   who has the turn, what each master waits for and why, what will be due, and what was\n"
-        "           done, with the longest time without an answer through the virtual address\n"
+        "Required restarts and etcd defragmentation run automatically, one master at a time. triarch\n"
+        "restarts the controller manager and the scheduler after their kubeconfig is renewed, the API\n"
+        "server once a year, and any server that does not reload its new certificate.\n\n"
+        "  status   shows which master holds the maintenance lock, what each master is waiting for,\n"
+        "           and the upcoming and completed steps, with the longest downtime seen at the VIP\n"
         "  defragment\n"
-        "           shrinks the file of this machine's member of etcd now, in its turn\n"
-        "  pause    none of these steps begins, on any master. Certificates are still renewed\n"
-        "  resume   ends the pause\n"
-        "  run      what triarch-upkeep.service does: whatever is open or due on this machine\n"
-        "  watch    what triarch-watch.service does: waits for a change that concerns this machine\n"
-        "  dns      run by triarch-dns.service: keeps CoreDNS on two nodes, and fails over when one is down";
+        "           shrinks the local etcd member's database file now, under the maintenance lock\n"
+        "  pause    pauses automatic maintenance on all masters. Certificates are still renewed\n"
+        "  resume   resumes automatic maintenance\n"
+        "  run      run by triarch-upkeep.service: performs unfinished and due steps on this machine\n"
+        "  watch    run by triarch-watch.service: waits for a change that affects this machine\n"
+        "  dns      run by triarch-dns.service: keeps CoreDNS on two nodes, and fails over when one\n"
+        "           is down";
 
 enum { BUSY_MS = 2000, FAILED_MS = 5000 };
 
@@ -38,27 +39,28 @@ static void on_signal(int number) {
         stop = number;
 }
 
-/* Into the journal: each reason once. */
-static void tell(char last[1024], const char *text) {
+/* Logs a line to the systemd journal unless it repeats the previous one. */
+static void log_once(char last[1024], const char *text) {
         if (strcmp(last, text) != 0)
                 clean_line(stdout, "%s", text);
         fflush(stdout);
         snprintf(last, 1024, "%s", text);
 }
 
-static void tell_phase(char last[1024], const struct lock_journal *j) {
+static void log_phase(char last[1024], const struct lock_journal *j) {
         char text[1024];
 
         if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return;
         snprintf(text, sizeof text, "%s: %s%s", j->due.change, lock_phase_word(j->phase),
-                 j->outcome == LOCK_VERIFIED ? ", all is well" : "");
-        tell(last, text);
+                 j->outcome == LOCK_VERIFIED ? ", healthy" : "");
+        log_once(last, text);
 }
 
-/* What is left needs no process of ours for now: the timer looks again. Another master's turn is waited for,
- * and so is the next try: only this process counts its hour. */
-static bool may_leave(const struct runner *r, const struct lock_action *a) {
+/* Returns whether the service may exit and leave the remaining work to the timer's next run. The service
+ * keeps running while another master holds the maintenance lock. It also waits for a retry, because only
+ * this process tracks the one-hour delay. */
+static bool may_exit(const struct runner *r, const struct lock_action *a) {
         const struct lock_journal *j = &r->lock_state.journal;
 
         if (j->phase == LOCK_UNRECOGNIZED)
@@ -69,8 +71,8 @@ static bool may_leave(const struct runner *r, const struct lock_action *a) {
                (a->why == LOCK_WHY_NOTHING || lock_why_needs_operator(a->why));
 }
 
-/* What etcd does not take now is carried the next time. */
-static void carry_news(const struct runner *r) {
+/* Exchanges peer status through etcd. Whatever etcd does not accept now is sent on the next call. */
+static void exchange_peer_status(const struct runner *r) {
         struct etcd_client client = r->etcd.client;
         struct error unused;
 
@@ -81,10 +83,10 @@ static void carry_news(const struct runner *r) {
 
 static int follow(struct runner *r, struct error *e) {
         char last[1024] = "", text[1024];
-        struct lock_action a, said = { 0 };
+        struct lock_action a, reported = { 0 };
         int k;
 
-        carry_news(r); /* a renewal may be waiting for it */
+        exchange_peer_status(r); /* a renewal may be waiting for it */
         while (!stop) {
                 if ((k = runner_lock(r, e)) == -EBUSY) {
                         runner_wait(r, upkeep_now_us() + BUSY_MS * UINT64_C(1000), &stop);
@@ -93,29 +95,29 @@ static int follow(struct runner *r, struct error *e) {
                 if (k < 0)
                         return k;
                 if (runner_round(r, &a, e) != LOCK_OK) {
-                        if (a.what != LOCK_PUT) { /* the next look tells who was faster */
-                                tell(last, e->message);
+                        if (a.what != LOCK_PUT) { /* the next probe shows who won the race */
+                                log_once(last, e->message);
                                 runner_publish_state(r, e->message);
                         }
                         runner_unlock(r);
-                        carry_news(r);
+                        exchange_peer_status(r);
                         runner_wait(r, upkeep_now_us() + FAILED_MS * UINT64_C(1000), &stop);
                 } else if (a.what == LOCK_WAIT) {
                         upkeep_why_text(r, &a, text, sizeof text);
-                        if (!upkeep_same_why(&said, &a) || *r->ops->why)
-                                tell(last, text);
+                        if (!upkeep_same_why(&reported, &a) || *r->ops->why)
+                                log_once(last, text);
                         runner_publish_state(r, a.why == LOCK_WHY_NOTHING && !*r->ops->why ? "" : text);
-                        runner_unlock(r); /* a person's command goes before */
-                        carry_news(r);
-                        if (may_leave(r, &a))
+                        runner_unlock(r); /* an operator's command takes priority */
+                        exchange_peer_status(r);
+                        if (may_exit(r, &a))
                                 return 0;
                         runner_wait(r, a.until_us, &stop);
                 } else if (a.what == LOCK_WRITE_JOURNAL) {
-                        tell_phase(last, &a.journal);
+                        log_phase(last, &a.journal);
                         runner_publish_state(r, "");
                 } else if (upkeep_deed_text(r, &a, text, sizeof text)) {
-                        tell(last, text);
-                        said = a;
+                        log_once(last, text);
+                        reported = a;
                 }
         }
         return 0;
@@ -141,7 +143,7 @@ static int pause_upkeep(const struct config *c, struct error *e) {
                 return error_memory(e);
         if (v.revision == 0 && (r = etcd_put_if(&x.client, UPKEEP_PAUSED, 0, text, strlen(text), e)) < 0)
                 return r;
-        puts("upkeep is paused on all masters; `triarch upkeep resume` ends that");
+        puts("automatic maintenance is paused on all masters. Run `triarch upkeep resume` to resume it");
         return 0;
 }
 
@@ -151,7 +153,7 @@ static int resume(const struct config *c, struct error *e) {
 
         if ((r = upkeep_etcd_init(&x, c, e)) < 0 || (r = etcd_delete(&x.client, UPKEEP_PAUSED, e)) < 0)
                 return r;
-        puts("upkeep goes on");
+        puts("automatic maintenance is resumed");
         return upkeep_start_service(e);
 }
 
@@ -168,7 +170,7 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "defragment"))
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_defragment(c, force, e);
         if (r == 0 && force)
-                return error_set(e, EXIT_INPUT, "upkeep: only defragment has --force");
+                return error_set(e, EXIT_INPUT, "upkeep: only defragment accepts --force");
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "watch"))
                 return watch_run(e);
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "dns"))
@@ -178,14 +180,14 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
                 if (common->n_args == 1 && !strcmp(common->args[0], verbs[i].name)) {
                         r = upkeep_config(&c, e);
-                        if (r == -ENOENT && verbs[i].run == run) /* the unit is on each machine */
+                        if (r == -ENOENT && verbs[i].run == run) /* the unit is installed on every machine */
                                 return 0;
                         return r < 0 ? r : verbs[i].run(c, e);
                 }
         return r < 0 ? r
-                     : error_set(
-                               e, EXIT_INPUT,
-                               "upkeep: want status [-o json], defragment, pause, resume, run, watch or dns");
+                     : error_set(e, EXIT_INPUT,
+                                 "upkeep: expected status [-o json], defragment, pause, resume, run, watch "
+                                 "or dns");
 }
 
 int cmd_upkeep(int argc, char **argv) {
@@ -194,7 +196,7 @@ int cmd_upkeep(int argc, char **argv) {
         bool force = false;
         const struct opt table[] = {
                 { "force", 0, OPT_FLAG, &force, NULL,
-                  "defragment: a full etcd does not wait for members that are down" },
+                  "defragment: if etcd is full, do not wait for members that are down" },
                 { 0 },
         };
         int r = opt_parse(argc, argv, usage, table, &common, &e);

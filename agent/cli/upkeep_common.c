@@ -14,11 +14,12 @@ int upkeep_config(struct config **ret, struct error *e) {
         int r;
 
         if (geteuid() != 0)
-                return error_set(e, EXIT_FAILED, "this needs root");
+                return error_set(e, EXIT_FAILED, "this command must be run as root");
         if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e)) < 0 || (r = config_resolve(c, e)) < 0)
                 return r;
         if (!c->cluster) {
-                error_set(e, EXIT_FAILED, "there is no Kubernetes here, and no turn to take");
+                error_set(e, EXIT_FAILED,
+                          "this machine does not run Kubernetes, so there is no maintenance lock");
                 return -ENOENT;
         }
         *ret = TAKE_PTR(c);
@@ -65,18 +66,19 @@ bool upkeep_deed_text(const struct runner *r, const struct lock_action *a, char 
         struct error e;
 
         if (a->what == LOCK_DISARM_ALARM)
-                snprintf(out, size, "the alarm NOSPACE is ended: etcd takes writes again");
+                snprintf(out, size, "cleared the NOSPACE alarm; etcd accepts writes again");
         else if (!step && a->what != LOCK_FREE_SPACE)
                 return false;
         else if (self && etcd_space_ask(&r->etcd.client, &now, &e) == 0)
-                snprintf(out, size, "this member of etcd is defragmented: from %s to %s",
+                snprintf(out, size, "defragmented the local etcd member from %s to %s",
                          snapshot_size_text(self->space.size, before), snapshot_size_text(now.size, after));
         else
-                snprintf(out, size, "this member of etcd is defragmented");
+                snprintf(out, size, "defragmented the local etcd member");
         return true;
 }
 
-/* Where the turn's own words would not fit a defragmentation. */
+/* Formats the reason for waiting in cases where the lock's generic text does not fit a defragmentation.
+ * Returns false in all other cases. */
 static bool space_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         const struct master_probe *self = probe_self(&r->cluster_probe);
         bool due = r->facts.due.step == LOCK_STEP_DEFRAGMENT;
@@ -86,33 +88,32 @@ static bool space_text(const struct runner *r, const struct lock_action *a, char
 
         if (r->facts.full && self && strstr(self->etcd_why, "CORRUPT"))
                 snprintf(out, size,
-                         "etcd has the alarm CORRUPT, too, so triarch leaves it alone: repair that member, "
-                         "or recover from a snapshot (%s)",
+                         "etcd also has a CORRUPT alarm, so triarch does not free space. Repair the affected "
+                         "member, or recover from a snapshot (%s)",
                          self->etcd_why);
         else if (due && a->why == LOCK_WHY_COMMAND)
                 snprintf(out, size,
-                         "a defragmentation is due; it stops the service for a moment, so say when it suits: "
-                         "triarch upkeep defragment");
+                         "a defragmentation is due, but it briefly interrupts service. At a convenient time, "
+                         "run: triarch upkeep defragment");
         else if (*last.problem && (failed || a->why == LOCK_WHY_FULL_DATA))
-                snprintf(out, size,
-                         "the defragmentation has failed, and is tried again: look at etcd's log (%s)",
+                snprintf(out, size, "the defragmentation failed and will be retried. Check the etcd log (%s)",
                          last.problem);
         else
                 return false;
         return true;
 }
 
-/* The same of a change, which knows best what it waits for. */
-static bool change_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
-        bool proving = a->why == LOCK_WHY_VERIFYING && lock_step_is_new(r->lock_state.journal.due.step);
+/* Does the same for a rollout, which provides a more specific reason than the lock. */
+static bool rollout_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+        bool verifying = a->why == LOCK_WHY_VERIFYING && lock_step_is_new(r->lock_state.journal.due.step);
         const char *why = r->ops ? r->ops->why : "";
 
-        if (*why && (proving || a->why == LOCK_WHY_NOTHING))
+        if (*why && (verifying || a->why == LOCK_WHY_NOTHING))
                 snprintf(out, size, "%s", why);
-        else if (proving && r->cluster_probe.well)
-                snprintf(out, size, "all is well, and has to stay so for a while");
-        else if (proving) /* without what varies from look to look */
-                snprintf(out, size, "not well yet (%.*s)", (int)strcspn(r->cluster_probe.unwell, ":/"),
+        else if (verifying && r->cluster_probe.well)
+                snprintf(out, size, "healthy; verifying that this master stays healthy");
+        else if (verifying) /* omit details that vary between probes */
+                snprintf(out, size, "not healthy yet (%.*s)", (int)strcspn(r->cluster_probe.unwell, ":/"),
                          r->cluster_probe.unwell);
         else
                 return false;
@@ -124,12 +125,12 @@ void upkeep_why_text(const struct runner *r, const struct lock_action *a, char *
         struct error disk;
         size_t n;
 
-        if (change_text(r, a, out, size) || space_text(r, a, out, size))
+        if (rollout_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
         if (a->why == LOCK_WHY_DISK && defrag_lacks_disk(r->config, &r->cluster_probe, &disk))
                 detail = disk.message;
         if (a->why == LOCK_WHY_RUNNING && r->lock_state.journal.due.step == LOCK_STEP_COMMAND) {
-                snprintf(out, size, "the command runs, or the machine goes down");
+                snprintf(out, size, "the command is running, or the machine is shutting down");
                 return;
         }
         lock_why_text(a, out, size);

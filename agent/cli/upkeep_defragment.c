@@ -6,15 +6,17 @@
 #include <errno.h>
 #include <time.h>
 
-/* Under the alarm: is this machine's part done? Its service may have done it. */
-static bool has_made_room(const struct runner *r, const struct lock_action *a) {
+/* Returns whether this machine has done its part to clear a NOSPACE alarm. Its triarch-upkeep.service may
+ * have done the work. */
+static bool has_freed_space(const struct runner *r, const struct lock_action *a) {
         const struct master_probe *self = probe_self(&r->cluster_probe);
 
         return self && etcd_space_has_room(&self->space) && !r->lock_state.journal.rescue &&
                (!r->facts.full || (a->what == LOCK_WAIT && a->why == LOCK_WHY_FULL));
 }
 
-static int over(struct runner *r, const struct lock_action *a, enum lock_result result, struct error *e) {
+static int check_done(struct runner *r, const struct lock_action *a, enum lock_result result,
+                      struct error *e) {
         bool *was_full = r->userdata;
         char text[1024];
 
@@ -29,12 +31,12 @@ static int over(struct runner *r, const struct lock_action *a, enum lock_result 
                 upkeep_why_text(r, a, text, sizeof text);
                 return error_set(e, EXIT_FAILED, "%s", text);
         }
-        if (!*was_full || !has_made_room(r, a))
+        if (!*was_full || !has_freed_space(r, a))
                 return 0;
         if (r->facts.full)
-                clean_line(stdout, "this member has room; %s is next", a->whom);
+                clean_line(stdout, "this etcd member has enough free space; %s is next", a->whom);
         else
-                puts("etcd takes writes again");
+                puts("etcd accepts writes again");
         return 1;
 }
 
@@ -46,14 +48,15 @@ int upkeep_defragment(const struct config *c, bool force, struct error *e) {
 
         if (c->etcd_external.endpoints.n)
                 return error_set(e, EXIT_FAILED,
-                                 "etcd is external: its administrator defragments it, by etcdctl defrag");
+                                 "etcd is external, so triarch does not defragment it. Ask its administrator "
+                                 "to run `etcdctl defrag`");
         r.request = defrag_step(time(NULL));
         r.request.by_command = r.request.again = true;
         r.force = force;
-        if ((k = upkeep_runner(&r, e)) < 0 || (k = request_follow(&r, over, e)) < 0)
+        if ((k = upkeep_runner(&r, e)) < 0 || (k = request_follow(&r, check_done, e)) < 0)
                 return k;
         if (!was_full)
-                puts("the next master follows when this one has been well for two minutes");
+                puts("the next master can start after this one has been healthy for two minutes");
         if (upkeep_start_service(&later) < 0)
                 clean_line(stderr, "triarch: %s", later.message);
         return 0;

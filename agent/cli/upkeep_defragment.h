@@ -1,10 +1,11 @@
-/* `triarch upkeep defragment`: this machine's member of etcd, in its turn. */
+/* The `triarch upkeep defragment` command. */
 #ifndef AGENT_CLI_UPKEEP_DEFRAGMENT_H
 #define AGENT_CLI_UPKEEP_DEFRAGMENT_H
 
 #include "agent/config/settings.h"
 
-/* force: a full etcd does not wait for members that are down. */
+/* Defragments the local etcd member under the maintenance lock. With `force`, if etcd is full, it does not
+ * wait for members that are down. */
 int upkeep_defragment(const struct config *c, bool force, struct error *e);
 
 #endif

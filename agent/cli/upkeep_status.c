@@ -12,8 +12,8 @@
 #include "agent/members/masters.h"
 #include <errno.h>
 
-/* Whole seconds: nothing here is known better. */
-static json_t *moment(int64_t s) {
+/* Formats a time in whole seconds, which is the precision of the stored values. 0 becomes null. */
+static json_t *timestamp(int64_t s) {
         char text[TIME_TEXT_SIZE], *dot;
 
         if (s == 0)
@@ -28,13 +28,14 @@ static json_t *gap(int64_t us) {
         return us < 0 ? json_null() : json_real((double)us / 1000);
 }
 
-static json_t *turn_json(const struct lock_record *r) {
-        return *r->node ? json_pack("{s:s, s:s, s:s, s:o, s:b}", "node", r->node, "step", r->step, "stops",
-                                    lock_stops_word(r->stops), "since", moment(r->since_s), "held", r->held)
-                        : json_null();
+static json_t *lock_json(const struct lock_record *r) {
+        return *r->node
+                       ? json_pack("{s:s, s:s, s:s, s:o, s:b}", "node", r->node, "step", r->step, "stops",
+                                   lock_stops_word(r->stops), "since", timestamp(r->since_s), "held", r->held)
+                       : json_null();
 }
 
-static json_t *refuted_json(const struct lock_record *r) {
+static json_t *failures_json(const struct lock_record *r) {
         json_t *list = json_array();
 
         for (size_t i = 0; i < r->n_failures; i++)
@@ -43,44 +44,46 @@ static json_t *refuted_json(const struct lock_record *r) {
         return list;
 }
 
-static json_t *moment_of(const json_t *o, const char *key) {
-        return moment(json_integer_value(json_object_get(o, key)));
+static json_t *timestamp_of(const json_t *o, const char *key) {
+        return timestamp(json_integer_value(json_object_get(o, key)));
 }
 
-static json_t *certificates_json(const json_t *news) {
-        json_t *refused = json_array(), *held = json_array(), *renewed = json_object_get(news, "renewed"), *o;
+static json_t *certificates_json(const json_t *peer_status) {
+        json_t *refused = json_array(), *held = json_array(),
+               *renewed = json_object_get(peer_status, "renewed"), *o;
         const char *name;
 
-        json_object_foreach(json_object_get(news, "refused"), name, o) {
+        json_object_foreach(json_object_get(peer_status, "refused"), name, o) {
                 json_array_append_new(refused, json_pack("{s:s, s:O}", "name", name, "why", o));
         }
-        json_object_foreach(json_object_get(news, "held"), name, o) {
+        json_object_foreach(json_object_get(peer_status, "held"), name, o) {
                 json_array_append_new(held, json_pack("{s:s, s:s, s:o}", "name", name, "by",
-                                                      json_text(o, "by"), "until", moment_of(o, "until")));
+                                                      json_text(o, "by"), "until", timestamp_of(o, "until")));
         }
-        return json_pack("{s:o, s:o, s:I, s:o, s:o}", "due", moment_of(news, "due"), "renewed",
-                         moment_of(renewed, "at"), "count",
+        return json_pack("{s:o, s:o, s:I, s:o, s:o}", "due", timestamp_of(peer_status, "due"), "renewed",
+                         timestamp_of(renewed, "at"), "count",
                          json_integer_value(json_object_get(renewed, "count")), "refused", refused, "held",
                          held);
 }
 
-static json_t *master_json(const char *name, const struct node_state *s, const json_t *news) {
+static json_t *master_json(const char *name, const struct node_state *s, const json_t *peer_status) {
         json_t *due = json_array(), *done = json_array();
 
         for (size_t i = 0; i < s->n_due; i++)
-                json_array_append_new(
-                        due, json_pack("{s:s, s:o}", "what", s->due[i].what, "at", moment(s->due[i].at_s)));
+                json_array_append_new(due, json_pack("{s:s, s:o}", "what", s->due[i].what, "at",
+                                                     timestamp(s->due[i].at_s)));
         for (size_t i = 0; i < s->n_done; i++) {
                 const struct node_done *d = &s->done[i];
 
-                json_array_append_new(done, json_pack("{s:s, s:s, s:o, s:o, s:o}", "change", d->change,
-                                                      "outcome", d->outcome, "began", moment(d->began_s),
-                                                      "ended", moment(d->ended_s), "gapMs", gap(d->gap_us)));
+                json_array_append_new(done,
+                                      json_pack("{s:s, s:s, s:o, s:o, s:o}", "change", d->change, "outcome",
+                                                d->outcome, "began", timestamp(d->began_s), "ended",
+                                                timestamp(d->ended_s), "gapMs", gap(d->gap_us)));
         }
         return json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "name", name, "phase",
                          *s->phase ? s->phase : "idle", "change", s->change, "why", s->why, "since",
-                         moment(s->began_s), "gapMs", gap(s->gap_us), "due", due, "done", done,
-                         "certificates", certificates_json(news));
+                         timestamp(s->began_s), "gapMs", gap(s->gap_us), "due", due, "done", done,
+                         "certificates", certificates_json(peer_status));
 }
 
 static int by_name(const void *a, const void *b) {
@@ -96,12 +99,12 @@ static int masters_json(const struct config *c, const struct etcd_client *client
         if (r == 0)
                 qsort(members.v, members.n, sizeof *members.v, by_name);
         for (size_t i = 0; r == 0 && i < members.n; i++) {
-                CLEANUP(jread_decref) json_t *news = NULL;
+                CLEANUP(jread_decref) json_t *peer_status = NULL;
                 const char *name = members.v[i].name;
 
                 if (*name && (r = node_state_load(client, name, &s, e)) == 0 &&
-                    (r = peer_status_load(client, name, &news, e)) == 0)
-                        json_array_append_new(ret, master_json(name, &s, news));
+                    (r = peer_status_load(client, name, &peer_status, e)) == 0)
+                        json_array_append_new(ret, master_json(name, &s, peer_status));
         }
         return r;
 }
@@ -119,10 +122,11 @@ int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
             (r = masters_json(c, &x.client, masters, e)) < 0)
                 return r;
         if (facts_record(&x, &record, &revision) != LOCK_RECORD_READ)
-                return error_set(e, EXIT_FAILED, "etcd's %s is not understood by this version", LOCK_KEY);
+                return error_set(e, EXIT_FAILED, "this version of triarch cannot parse the etcd key %s",
+                                 LOCK_KEY);
         *ret = json_pack("{s:b, s:o, s:o, s:O, s:o}", "paused", paused.revision > 0, "turn",
-                         turn_json(&record), "refuted", refuted_json(&record), "masters", masters, "etcdFull",
-                         nospace_alarm_json(c));
+                         lock_json(&record), "refuted", failures_json(&record), "masters", masters,
+                         "etcdFull", nospace_alarm_json(c));
         return *ret ? 0 : error_memory(e);
 }
 
@@ -132,7 +136,7 @@ static void print_gap(FILE *f, const json_t *o) {
         const json_t *ms = json_object_get(o, "gapMs");
 
         if (json_is_number(ms))
-                fprintf(f, ", the address without an answer for %.0f ms at most", json_number_value(ms));
+                fprintf(f, ", longest VIP downtime %.0f ms", json_number_value(ms));
         fputc('\n', f);
 }
 
@@ -142,13 +146,13 @@ static void print_certificates(FILE *f, const json_t *certs) {
 
         json_array_foreach(json_object_get(certs, "refused"), i, o) {
                 clean_line(f,
-                           "  its server has not taken the new certificate %s: %s. Look at its log, then run "
-                           "there: triarch certs renew %s",
+                           "  the new certificate %s is not being served: %s. Check the server's log, then "
+                           "run on that master: triarch certs renew %s",
                            json_text(o, "name"), json_text(o, "why"), json_text(o, "name"));
         }
         json_array_foreach(json_object_get(certs, "held"), i, o) {
-                clean_line(f, "  held  %.10s  renewal of %s: not taken on %s", json_text(o, "until"),
-                           json_text(o, "name"), json_text(o, "by"));
+                clean_line(f, "  held  %.10s  renewal of %s: the new certificate is not being served on %s",
+                           json_text(o, "until"), json_text(o, "name"), json_text(o, "by"));
         }
         if (*json_text(certs, "due"))
                 clean_line(f, "  due   %.10s  renewal of certificates", json_text(certs, "due"));
@@ -183,18 +187,21 @@ void upkeep_status_text(FILE *f, const json_t *status) {
 
         status_space_text(f, status);
         if (json_is_true(json_object_get(status, "paused")))
-                fputs("paused: only commands of people begin anything; `triarch upkeep resume` ends that\n",
+                fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
+                      "upkeep resume` to resume it\n",
                       f);
         if (json_is_object(lock_state))
-                clean_line(f, "turn: %s since %s, for %s%s", json_text(lock_state, "node"),
-                           json_text(lock_state, "since"), json_text(lock_state, "step"),
-                           json_is_true(json_object_get(lock_state, "held"))
-                                   ? "; it failed, and waits until somebody has looked"
-                                   : "");
+                clean_line(
+                        f, "turn: %s has held the maintenance lock since %s, for %s%s",
+                        json_text(lock_state, "node"), json_text(lock_state, "since"),
+                        json_text(lock_state, "step"),
+                        json_is_true(json_object_get(lock_state, "held"))
+                                ? "; the step failed, and the master is halted until the operator intervenes"
+                                : "");
         else
-                fputs("turn: nobody's\n", f);
+                fputs("turn: no node holds the maintenance lock\n", f);
         json_array_foreach(json_object_get(status, "refuted"), i, o) {
-                clean_line(f, "refuted: %s, on %s", json_text(o, "change"), json_text(o, "node"));
+                clean_line(f, "refuted: %s failed on %s", json_text(o, "change"), json_text(o, "node"));
         }
         json_array_foreach(json_object_get(status, "masters"), i, o) {
                 print_master(f, o);

@@ -1,20 +1,25 @@
-/* `triarch upkeep status`: what the masters tell in etcd about their upkeep, as JSON and as text. */
+/* The `triarch upkeep status` command: the maintenance state that the masters publish in etcd, as JSON and
+ * as text. */
 #ifndef AGENT_CLI_UPKEEP_STATUS_H
 #define AGENT_CLI_UPKEEP_STATUS_H
 
 #include "agent/config/settings.h"
 #include <jansson.h>
 
-/* {"paused", "turn": {"node", "step", "stops", "since", "held"} or null, "refuted": [...], "masters":
- * [{"name", "phase", "change", "why", "since", "gapMs", "due": [{"what", "at"}], "done": [{"change",
- * "outcome", "began", "ended", "gapMs"}], "certificates": {"due", "renewed", "count", "refused": [{"name",
- * "why"}], "held": [{"name", "by", "until"}]}}], "etcdFull": {"why"} or null}: times as RFC 3339, what was
- * not measured as null. The caller's.
- */
+/* Returns the status in *ret, which the caller owns:
+ *
+ *     {"paused", "turn": {"node", "step", "stops", "since", "held"} or null, "refuted": [...],
+ *      "masters": [{"name", "phase", "change", "why", "since", "gapMs", "due": [{"what", "at"}],
+ *                   "done": [{"change", "outcome", "began", "ended", "gapMs"}],
+ *                   "certificates": {"due", "renewed", "count", "refused": [{"name", "why"}],
+ *                                    "held": [{"name", "by", "until"}]}}],
+ *      "etcdFull": {"why"} or null}
+ *
+ * Times are in RFC 3339 format. Values that were not measured are null. */
 int upkeep_status_json(const struct config *c, json_t **ret, struct error *e);
-/* Prints it. */
+/* Queries the status and prints it to standard output. */
 int upkeep_status_print(const struct config *c, bool json, struct error *e);
-/* Pure. */
+/* Prints the status as text. Uses only `status`. */
 void upkeep_status_text(FILE *f, const json_t *status);
 
 #endif

@@ -21,16 +21,20 @@ static const char usage[] =
         "       triarch vip flush [--config FILE]\n"
         "       triarch vip reload [--config FILE] [--socket PATH]\n"
         "       triarch vip rotate-key [--new|--send|--drop-old] [--config FILE] [--socket PATH]\n\n"
-        "status: who has the virtual addresses, and every member. move: the owner hands the address to\n"
-        "NODE, or to the best other; on another node the agent asks the owner for it. standby on: this\n"
-        "node gives up what it has and takes nothing until standby off. Both refuse to leave an address to\n"
-        "nobody unless forced. N is the virtualRouterID of a group: of several, move wants one, and standby\n"
-        "means all without it. flush: remove the addresses from this machine's interfaces, also while an\n"
-        "agent runs (which would put them back); nothing to remove is no error. reload: the agent reads its\n"
-        "keys again; returns when it has, and says what is wrong with them. rotate-key: another key for the\n"
-        "sealed transport. In a cluster one call on any master does it for all. Elsewhere, step by step:\n"
-        "--new on one member (also for the first key) and its file to all, --send on each, --drop-old on\n"
-        "each; a step that would leave a member unheard is refused.";
+        "status shows the owner of each VIP and all members.\n"
+        "move transfers the VIP to NODE, or to the best other node. If you run it on a node that does\n"
+        "not hold the VIP, the agent requests the VIP from its owner.\n"
+        "standby on makes this node release its VIPs and acquire none until you run standby off.\n"
+        "Without --force, move and standby refuse to leave a VIP without an owner. N is the\n"
+        "virtualRouterID of a group. If there are several groups, move requires --group, and standby\n"
+        "applies to all groups by default.\n"
+        "flush removes the VIPs from this machine's interfaces, and succeeds if there are none. It also\n"
+        "works while an agent is running, but the agent adds the VIPs that it holds again.\n"
+        "reload makes the agent reload its VIP keys, waits for it, and reports any problem with them.\n"
+        "rotate-key replaces the VIP key of the sealed transport. In a cluster, run it once on any\n"
+        "master. Otherwise, run it with --new on one member (also to create the first key) and copy the\n"
+        "key file to all members, then with --send on each, then with --drop-old on each. A step that\n"
+        "would make a member unreachable is refused.";
 
 enum { FOLLOW_MS = 3000, PAUSE_MS = 20 };
 
@@ -38,7 +42,7 @@ struct vip {
         struct common common;
         const char *socket_path, *config_file, *group;
         bool new_key, send, drop_old, force;
-        uint64_t vrid; /* of --group, 0: none */
+        uint64_t vrid; /* from --group; 0 if not given */
 };
 
 static const char *socket_of(const struct vip *v) {
@@ -51,7 +55,8 @@ static int print_report(const struct vip *v, const json_t *report, struct error 
                               "members", json_object_get(report, "members"));
 
         if (!o)
-                return error_set(e, EXIT_FAILED, "%s does not answer with a report", socket_of(v));
+                return error_set(e, EXIT_FAILED, "the response from %s is not a valid status report",
+                                 socket_of(v));
         return print_json(o, e);
 }
 
@@ -72,7 +77,7 @@ static int status(const struct vip *v, const char *arg, struct error *e) {
 
 /* ---- move ---- */
 
-/* The name of who has the group's address, as the agent's report has it; "" when nobody is known. */
+/* Copies the name of the VIP's owner from the agent's report, or "" if the owner is unknown. */
 static void owner_of(const json_t *report, const char *address, char out[256]) {
         const json_t *vip;
         size_t i;
@@ -88,7 +93,7 @@ static void owner_of(const json_t *report, const char *address, char out[256]) {
         }
 }
 
-/* Until another node than `from` has it. */
+/* Waits until a node other than `from` holds the VIP. */
 static int wait_for_owner(const struct vip *v, const char *address, const char *from, struct error *e) {
         struct waiting w = wait_begin(FOLLOW_MS * UINT64_C(1000), PAUSE_MS);
         char owner[256] = "";
@@ -106,11 +111,11 @@ static int wait_for_owner(const struct vip *v, const char *address, const char *
                         return 0;
                 }
         } while (wait_more(&w));
-        return error_set(e, EXIT_FAILED, "%s was given up, but %s", address,
-                         *owner ? "the same node has it again" : "no other node has it yet");
+        return error_set(e, EXIT_FAILED, "the VIP %s was released, but %s", address,
+                         *owner ? "the same node acquired it again" : "no other node has acquired it yet");
 }
 
-static json_t *wish(const struct vip *v) {
+static json_t *request_body(const struct vip *v) {
         json_t *o = json_object();
 
         if (v->vrid)
@@ -131,7 +136,7 @@ static int post(const struct vip *v, const char *path, json_t *body, json_t **re
 
 static int move(const struct vip *v, const char *node, struct error *e) {
         CLEANUP(json_decrefp) json_t *answer = NULL;
-        json_t *body = wish(v);
+        json_t *body = request_body(v);
         const char *address, *from;
         int r;
 
@@ -145,17 +150,18 @@ static int move(const struct vip *v, const char *node, struct error *e) {
 }
 
 static int standby(const struct vip *v, const char *word, struct error *e) {
-        json_t *body = wish(v);
+        json_t *body = request_body(v);
         bool on = !strcmp(word, "on");
         int r;
 
         if (!on && strcmp(word, "off") != 0) {
                 json_decref(body);
-                return error_set(e, EXIT_INPUT, "vip standby: want on or off, not \"%s\"", word);
+                return error_set(e, EXIT_INPUT, "vip standby: invalid argument \"%s\": expected on or off",
+                                 word);
         }
         json_object_set_new(body, "on", json_boolean(on));
         if ((r = post(v, "/v1/vip/standby", body, NULL, e)) == 0)
-                puts(on ? "standing by" : "no longer standing by");
+                puts(on ? "this node is in standby" : "this node is no longer in standby");
         return r;
 }
 
@@ -166,10 +172,11 @@ static int flush_one(const struct vrrp_ip *ip, struct error *e) {
         int r = vrrp_address_flush(ip, NULL, &removed);
 
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "%s cannot be removed: %s%s", vrrp_ip_text(ip).v,
-                                 strerror(-r), r == -EPERM ? "; it needs root or CAP_NET_ADMIN" : "");
+                return error_set(e, EXIT_FAILED, "failed to remove the VIP %s: %s%s", vrrp_ip_text(ip).v,
+                                 strerror(-r),
+                                 r == -EPERM ? ". Run this command as root or with CAP_NET_ADMIN" : "");
         if (removed > 0)
-                printf("removed the virtual address %s from %u interface%s\n", vrrp_ip_text(ip).v, removed,
+                printf("removed the VIP %s from %u interface%s\n", vrrp_ip_text(ip).v, removed,
                        removed == 1 ? "" : "s");
         return 0;
 }
@@ -179,15 +186,15 @@ static int flush_vmacs(struct error *e) {
         int r = vrrp_vmac_flush(0, &removed);
 
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "virtual MAC interfaces cannot be removed: %s",
+                return error_set(e, EXIT_FAILED, "failed to remove the virtual MAC interfaces: %s",
                                  strerror(-r));
         if (removed > 0)
                 printf("removed %u virtual MAC interface%s\n", removed, removed == 1 ? "" : "s");
         return 0;
 }
 
-/* On every interface: the configuration may have changed since the addresses were put there. What can be
- * removed is, whatever cannot. */
+/* Removes the VIPs from every interface, because the configuration may have changed since they were added.
+ * Continues after a failure, to remove as much as possible. */
 static int flush(const struct vip *v, const char *arg, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         char standard[PATH_MAX];
@@ -198,7 +205,7 @@ static int flush(const struct vip *v, const char *arg, struct error *e) {
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if ((r = config_load(v->config_file ? v->config_file : standard, NULL, &c, e)) < 0)
                 return r;
-        for (size_t i = 0; i < c->vips.n && !*v->common.root; i++) /* a tree has no interfaces */
+        for (size_t i = 0; i < c->vips.n && !*v->common.root; i++) /* --root has no interfaces */
                 for (size_t j = 0; j < c->vips.items[i].n_addresses; j++)
                         if ((r = flush_one(&c->vips.items[i].addresses[j].ip, e)) < 0)
                                 worst = r;
@@ -207,8 +214,8 @@ static int flush(const struct vip *v, const char *arg, struct error *e) {
         return worst;
 }
 
-/* For triarch-agent.service. The agent listens where its configuration says; where that cannot be read any
- * more, it most likely still listens at the usual place. */
+/* Makes the agent reload its keys, for triarch-agent.service. The socket path comes from the
+ * configuration. If that is no longer readable, the agent most likely still listens on the default path. */
 static int reload(const struct vip *v, const char *arg, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         const char *file = v->config_file ? v->config_file : TRIARCH_CONFIG_FILE, *path = socket_of(v);
@@ -268,15 +275,16 @@ static unsigned given(const struct vip *v) {
 
 static int run(struct vip *v, char **args, int n, struct error *e) {
         if (v->group && !decimal_parse(v->group, 1, 255, &v->vrid))
-                return error_set(e, EXIT_INPUT, "--group: \"%s\" must be a virtualRouterID, 1 to 255",
+                return error_set(e, EXIT_INPUT,
+                                 "invalid --group \"%s\": expected a virtualRouterID from 1 to 255",
                                  v->group);
         for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
                 if (n > 0 && !strcmp(args[0], verbs[i].name) && n - 1 >= verbs[i].min_args &&
                     n - 1 <= verbs[i].max_args && !(given(v) & ~verbs[i].takes))
                         return verbs[i].fn(v, n > 1 ? args[1] : NULL, e);
         return error_set(e, EXIT_INPUT,
-                         "vip: want status, move, standby, flush, reload or rotate-key, each with its own "
-                         "options; `triarch vip --help` tells them");
+                         "vip: expected status, move, standby, flush, reload or rotate-key, with only the "
+                         "arguments and options of that subcommand. See `triarch vip --help`");
 }
 
 int cmd_vip(int argc, char **argv) {
@@ -284,13 +292,18 @@ int cmd_vip(int argc, char **argv) {
         struct error e;
         int r;
         const struct opt table[] = {
-                { "socket", 0, OPT_STRING, &v.socket_path, "PATH", "the agent's; default " TRIARCH_SOCKET },
-                { "config", 0, OPT_STRING, &v.config_file, "FILE", "default " TRIARCH_CONFIG_FILE },
-                { "group", 0, OPT_STRING, &v.group, "N", "move, standby: the group of this virtualRouterID" },
-                { "force", 0, OPT_FLAG, &v.force, NULL, "move, standby: also where nobody fit would follow" },
-                { "new", 0, OPT_FLAG, &v.new_key, NULL, "rotate-key: make a key, accept it" },
-                { "send", 0, OPT_FLAG, &v.send, NULL, "rotate-key: send with the newest key" },
-                { "drop-old", 0, OPT_FLAG, &v.drop_old, NULL, "rotate-key: keep the newest key only" },
+                { "socket", 0, OPT_STRING, &v.socket_path, "PATH",
+                  "the agent's socket; default " TRIARCH_SOCKET },
+                { "config", 0, OPT_STRING, &v.config_file, "FILE",
+                  "configuration file; default " TRIARCH_CONFIG_FILE },
+                { "group", 0, OPT_STRING, &v.group, "N",
+                  "move, standby: select the group with this virtualRouterID" },
+                { "force", 0, OPT_FLAG, &v.force, NULL,
+                  "move, standby: proceed even if no healthy node can take over" },
+                { "new", 0, OPT_FLAG, &v.new_key, NULL, "rotate-key: generate a new key and accept it" },
+                { "send", 0, OPT_FLAG, &v.send, NULL, "rotate-key: start sending with the newest key" },
+                { "drop-old", 0, OPT_FLAG, &v.drop_old, NULL,
+                  "rotate-key: remove all keys except the newest" },
                 { 0 },
         };
 

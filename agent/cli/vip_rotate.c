@@ -10,7 +10,8 @@ static void print_line(void *userdata, const char *text) {
         fflush(stdout);
 }
 
-/* All masters at once: etcd hands the keys on, each agent tells that it has them. */
+/* Rotates the VIP key on all masters at once. etcd distributes the keys, and each agent confirms that it
+ * has loaded them. */
 static int in_cluster(const char *root, struct config *c, struct error *e) {
         struct reconcile x;
         int r;
@@ -21,12 +22,12 @@ static int in_cluster(const char *root, struct config *c, struct error *e) {
         x.agent = true;
         if ((r = reconcile_rotate_keys(&x, e)) < 0)
                 return r;
-        puts("who was a master before cannot read the new key; its access to etcd and the CAs' keys that it "
-             "had end only with new CAs");
+        puts("former masters cannot read the new VIP key. Their etcd credentials and CA keys remain valid "
+             "until you replace the CAs");
         return r;
 }
 
-/* The one file of all sealed groups. */
+/* Finds the key file, which must be the same for all groups that use the sealed transport. */
 static int key_file(const struct config *c, const char **ret, struct error *e) {
         *ret = NULL;
         for (size_t i = 0; i < c->vips.n; i++) {
@@ -35,15 +36,16 @@ static int key_file(const struct config *c, const char **ret, struct error *e) {
                 if (v->transport != VIP_TRANSPORT_SEALED)
                         continue;
                 if (*ret && strcmp(*ret, v->key_file) != 0)
-                        return error_set(e, EXIT_INPUT,
-                                         "the groups have several key files (%s, %s); change these by hand",
-                                         *ret, v->key_file);
+                        return error_set(
+                                e, EXIT_INPUT,
+                                "the VIP groups use different key files (%s, %s). Rotate these keys manually",
+                                *ret, v->key_file);
                 *ret = v->key_file;
         }
         return *ret ? 0
                     : error_set(e, EXIT_INPUT,
-                                "no group has a key: only the sealed transport does (vip.transport, "
-                                "vip.keyFile)");
+                                "no VIP group has a key: only the sealed transport uses one (see "
+                                "vip.transport and vip.keyFile)");
 }
 
 static int step_of(const struct vip_rotate_options *o, enum vip_rotate_step *ret, struct error *e) {
@@ -53,7 +55,7 @@ static int step_of(const struct vip_rotate_options *o, enum vip_rotate_step *ret
                              : VIP_ROTATE_NONE;
         if (o->new_key + o->send + o->drop_old > 1)
                 return error_set(e, EXIT_INPUT,
-                                 "vip rotate-key: one step at a time: --new, --send or --drop-old");
+                                 "vip rotate-key: specify only one of --new, --send and --drop-old");
         return 0;
 }
 
@@ -67,14 +69,15 @@ int vip_rotate_command(const struct vip_rotate_options *o, struct error *e) {
                 return r;
         if (c->cluster && step != VIP_ROTATE_NONE)
                 return error_set(e, EXIT_INPUT,
-                                 "vip rotate-key: in a cluster it takes all steps on all masters itself");
+                                 "vip rotate-key: in a cluster, one command runs all steps on all masters. "
+                                 "Run it without --new, --send or --drop-old");
         if (c->cluster)
                 return in_cluster(o->root, c, e);
         if (step == VIP_ROTATE_NONE)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "vip rotate-key: which step? --new, then --send on each member, then --drop-old on "
-                        "each");
+                return error_set(e, EXIT_INPUT,
+                                 "vip rotate-key: no step specified. Run it with --new on one member and "
+                                 "copy the key file to the others, then with --send on each member, then "
+                                 "with --drop-old on each member");
         if ((r = key_file(c, &path, e)) < 0)
                 return r;
         return vip_rotate(step, path, o->socket_path ? o->socket_path : c->socket_path, e);

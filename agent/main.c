@@ -11,51 +11,52 @@ static const struct command {
         command_fn run;
         const char *help;
 } commands[] = {
-        { "agent", cmd_agent, "run the node agent: virtual IP and health" },
-        { "certs", cmd_certs, "the certificates of this machine" },
-        { "config", cmd_config, "print, check a configuration; change it on all masters" },
-        { "upgrade", cmd_upgrade, "take the masters to another version of Kubernetes" },
-        { "init", cmd_init, "make this machine the first master" },
-        { "join", cmd_join, "make this machine another master" },
-        { "adopt", cmd_adopt, "take over a running master of kubeadm's and keepalived's" },
-        { "enroll", cmd_enroll, "serve machines that join (triarch-enroll.service)" },
-        { "token", cmd_token, "make, list, delete tokens for machines that join" },
-        { "master", cmd_master, "list the masters; remove or replace one" },
-        { "reset", cmd_reset, "take this machine back to before init or join" },
-        { "status", cmd_status, "what the agent of this machine knows" },
-        { "vip", cmd_vip, "the virtual address: who has it; remove it" },
-        { "drill", cmd_drill, "walk the virtual address over all masters, and measure" },
-        { "maintenance", cmd_maintenance, "reboot or patch the masters, one after the other" },
-        { "upkeep", cmd_upkeep, "restarts that have to be, one master after the other" },
-        { "reconcile", cmd_reconcile, "keep the address's members in step with etcd's" },
-        { "snapshot", cmd_snapshot, "the cluster's data, keys and configuration in one file" },
-        { "recover", cmd_recover, "go on with this machine alone, when most masters are lost" },
-        { "report", cmd_report, "one archive for support, without secrets" },
+        { "agent", cmd_agent, "run the node agent, which manages the VIP and checks health" },
+        { "certs", cmd_certs, "check and renew this machine's certificates" },
+        { "config", cmd_config, "print, validate or change the configuration of all masters" },
+        { "upgrade", cmd_upgrade, "upgrade the masters to another Kubernetes version" },
+        { "init", cmd_init, "set up this machine as the first master" },
+        { "join", cmd_join, "join this machine to a cluster as a master, witness or worker" },
+        { "adopt", cmd_adopt, "take over a running master that uses kubeadm and keepalived" },
+        { "enroll", cmd_enroll, "run the enrollment server for joining machines (triarch-enroll.service)" },
+        { "token", cmd_token, "create, list and delete join tokens" },
+        { "master", cmd_master, "list, remove or replace masters" },
+        { "reset", cmd_reset, "revert the changes that init or join made to this machine" },
+        { "status", cmd_status, "show the status reported by this machine's agent" },
+        { "vip", cmd_vip, "show and manage the virtual IP (VIP)" },
+        { "drill", cmd_drill, "test failover: move the VIP to each master and measure the downtime" },
+        { "maintenance", cmd_maintenance, "reboot or patch the masters, one at a time" },
+        { "upkeep", cmd_upkeep, "manage automatic maintenance: required restarts, one master at a time" },
+        { "reconcile", cmd_reconcile, "keep the VIP member list in sync with etcd's members" },
+        { "snapshot", cmd_snapshot, "back up the cluster's data, keys and configuration to one file" },
+        { "recover", cmd_recover, "recover the cluster on this machine alone after most masters are lost" },
+        { "report", cmd_report, "collect a support archive that contains no secrets" },
         { "version", cmd_version, "print the version" },
 };
 
 static void usage(FILE *f) {
-        fputs("triarch - a Kubernetes control plane on three machines that does not go down\n\n"
+        fputs("triarch - a highly available Kubernetes control plane on three machines\n\n"
               "Usage: triarch COMMAND [OPTIONS]\n\nCommands:\n",
               f);
         for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
                 fprintf(f, "  %-11s %s\n", commands[i].name, commands[i].help);
-        fputs("\n`triarch COMMAND --help` tells the options of a command; triarch(8) has the rest.\n", f);
+        fputs("\nRun `triarch COMMAND --help` for a command's options. See triarch(8) for details.\n", f);
 }
 
-/* Output that got lost, as on a full disk, is a failure of whoever succeeded otherwise. */
+/* Flushes standard output and returns the exit status. A command that succeeded still fails if its output
+ * was lost, for example on a full disk. */
 static int flushed(int status) {
         if (status || (fflush(stdout) == 0 && !ferror(stdout)))
                 return status;
-        fputs("triarch: the output could not be written\n", stderr);
+        fputs("triarch: failed to write to standard output\n", stderr);
         return 1;
 }
 
-/* Also --version, as every program has it. */
+/* Finds a command by name or alias. The conventional --version is an alias of `version`. */
 static command_fn find(const char *name) {
         if (!strcmp(name, "--version"))
                 name = "version";
-        if (!strcmp(name, "member")) /* as etcdctl has it */
+        if (!strcmp(name, "member")) /* etcdctl's term */
                 name = "master";
         for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
                 if (!strcmp(name, commands[i].name))
@@ -71,13 +72,15 @@ static int run(int argc, char **argv) {
                 usage(stdout);
                 return EXIT_DONE;
         }
-        if (argc < 2 || (*argv[1] == '-' && strcmp(argv[1], "--version") != 0)) { /* options alone */
+        if (argc < 2 ||
+            (*argv[1] == '-' && strcmp(argv[1], "--version") != 0)) { /* options without a command */
                 usage(stderr);
                 return EXIT_INPUT;
         }
         if ((command = find(argv[1])))
                 return command(argc - 1, argv + 1);
-        error_set(&e, EXIT_INPUT, "unknown command \"%s\"; `triarch --help` lists them", argv[1]);
+        error_set(&e, EXIT_INPUT, "unknown command \"%s\". Run `triarch --help` to list the commands",
+                  argv[1]);
         return error_print(&e);
 }
 
@@ -86,12 +89,11 @@ int main(int argc, char **argv) {
         char **words;
         int n, status;
 
-        /* Most commands have the cluster's keys in memory: none of it goes into a file that nobody watches.
-         */
+        /* Disable core dumps: most commands hold the cluster's keys in memory. */
         setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
         if (opt_front(argc, argv, &words, &n, &e) < 0)
                 return error_print(&e);
-        jread_wipe_on_free(); /* tokens and keys go through JSON in most of them */
+        jread_wipe_on_free(); /* most commands pass tokens and keys through JSON */
         status = flushed(run(n, words));
         free(words);
         return status;

@@ -8,31 +8,31 @@
 static const char usage[] =
         "Usage: triarch adopt [--kubeadm-config FILE] [--keepalived-conf FILE] [--dry-run] [OPTIONS]\n"
         "       triarch adopt --undo\n\n"
-        "Makes a running master of kubeadm's and keepalived's one of triarch's: what runs is compared with "
-        "what\n"
-        "the cluster's configuration would give, the agent takes the virtual address over with keepalived's\n"
-        "VRID, and keepalived is stopped and masked. Run it on each master, the one that has the address "
-        "last.\n"
-        "No Kubernetes component restarts. --undo goes back to keepalived.";
+        "Takes over a running master that uses kubeadm and keepalived. The command compares the running\n"
+        "components with the cluster's configuration. The agent then takes over the VIP with keepalived's\n"
+        "VRID, and keepalived is stopped and masked. No Kubernetes component restarts.\n"
+        "Run the command on each master, and on the VIP owner last. --undo switches back to keepalived.";
 
 static int parse(int argc, char **argv, struct adopt_input *in, struct error *e) {
         const struct opt table[] = {
                 { "kubeadm-config", 0, OPT_STRING, &in->kubeadm_config, "FILE",
-                  "instead of the cluster's ConfigMaps" },
+                  "read kubeadm's configuration from FILE instead of the cluster's ConfigMaps" },
                 { "keepalived-conf", 0, OPT_STRING, &in->keepalived_conf, "FILE",
-                  "default: the static pod's, or /etc/keepalived/keepalived.conf" },
+                  "keepalived's configuration; default: the static pod's, or "
+                  "/etc/keepalived/keepalived.conf" },
                 { "keepalived-unit", 0, OPT_STRING, &in->unit, "UNIT",
-                  "default: the static pod, or keepalived.service" },
+                  "unit that runs keepalived; default: the static pod, or keepalived.service" },
                 { "node-name", 0, OPT_STRING, &in->flags.node_name, "NAME",
-                  "default: etcd's, or the host name" },
+                  "node name; default: the etcd member's name, or the host name" },
                 { "apiserver-advertise-address", 0, OPT_STRING, &in->flags.advertise_address, "ADDR",
-                  "default: the API server's" },
-                { "patches", 0, OPT_STRING, &in->flags.patches, "DIR", "those that kubeadm was given" },
+                  "node IP; default: the API server's advertise address" },
+                { "patches", 0, OPT_STRING, &in->flags.patches, "DIR",
+                  "directory of the patches that were passed to kubeadm" },
                 { "ignore-preflight-errors", 0, OPT_LIST, &in->flags.ignore_preflight_errors, "NAME,...",
-                  "differences and checks that only warn, or all" },
+                  "checks and differences to report as warnings, or \"all\"" },
                 { "dry-run", 0, OPT_FLAG, &in->dry_run, NULL,
-                  "check, print the configuration, change nothing" },
-                { "undo", 0, OPT_FLAG, &in->undo, NULL, "the agent off, keepalived on" },
+                  "run the checks and print the configuration without changing anything" },
+                { "undo", 0, OPT_FLAG, &in->undo, NULL, "stop the agent and start keepalived again" },
                 { 0 },
         };
         int r = opt_parse(argc, argv, usage, table, &in->common, e);
@@ -42,12 +42,12 @@ static int parse(int argc, char **argv, struct adopt_input *in, struct error *e)
         if (in->common.n_args > 0)
                 return error_set(e, EXIT_INPUT, "adopt: unexpected argument \"%s\"", in->common.args[0]);
         if (in->common.json)
-                return error_set(e, EXIT_INPUT, "adopt has no JSON output");
+                return error_set(e, EXIT_INPUT, "adopt does not support JSON output");
         if (in->undo && in->dry_run)
-                return error_set(e, EXIT_INPUT, "adopt: --undo and --dry-run do not go together");
+                return error_set(e, EXIT_INPUT, "adopt: --undo and --dry-run cannot be used together");
         if (in->undo && *in->common.root)
                 return error_set(e, EXIT_INPUT,
-                                 "adopt --undo is for the running machine: --root is not for it");
+                                 "adopt --undo does not support --root: it operates on the running machine");
         return 0;
 }
 
@@ -66,7 +66,8 @@ static int print_config(const struct adopt *a, struct error *e) {
         return 0;
 }
 
-/* This master works without the binding. `join` creates it too, but only after its API server has started. */
+/* Creates the ClusterRoleBinding for kubelet access. A failure is only a warning, because this master
+ * works without the binding. `join` creates it too, but only after its API server has started. */
 static void allow_kubelet_access(struct adopt *a) {
         struct error why = { 0 };
 
@@ -107,7 +108,8 @@ int cmd_adopt(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         if (r == 0 && geteuid() != 0 && !*in.common.root)
-                r = error_set(&e, EXIT_FAILED, "adopt changes this machine's services: run it as root");
+                r = error_set(&e, EXIT_FAILED,
+                              "adopt changes this machine's services. Run the command as root");
         if (r == 0) {
                 curl_global_init(CURL_GLOBAL_DEFAULT);
                 r = (in.undo ? undo : adopt)(&in, &e);

@@ -5,8 +5,9 @@
 
 static const char usage[] =
         "Usage: triarch agent [--config FILE] [--keep-address]\n\n"
-        "Keeps the virtual address alive: takes part in VRRP, checks this machine's health, answers\n"
-        "`triarch status` and serves metrics. Runs until SIGTERM. triarch-agent.service starts it.";
+        "Runs the node agent, which keeps the VIP available. The agent takes part in VRRP, checks this\n"
+        "machine's health, responds to `triarch status` and serves metrics. It runs until it receives\n"
+        "SIGTERM, and is normally started by triarch-agent.service.";
 
 int cmd_agent(int argc, char **argv) {
         CLEANUP(config_freep) struct config *c = NULL;
@@ -16,9 +17,10 @@ int cmd_agent(int argc, char **argv) {
         struct error e;
         int r;
         const struct opt table[] = {
-                { "config", 0, OPT_STRING, &file, "FILE", "default " TRIARCH_CONFIG_FILE },
+                { "config", 0, OPT_STRING, &file, "FILE",
+                  "configuration file; default: " TRIARCH_CONFIG_FILE },
                 { "keep-address", 0, OPT_FLAG, &keep, NULL,
-                  "take an address that is here over from another program (adopt does that)" },
+                  "take over a VIP that another program assigned to this machine (used by adopt)" },
                 { 0 },
         };
 

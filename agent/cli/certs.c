@@ -1,4 +1,4 @@
-/* triarch certs: finds the word that says what to do, wherever it stands among the options. */
+/* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
 #include "agent/base/error.h"
 #include "agent/cli/command.h"
 
@@ -7,16 +7,18 @@ static const struct verb {
         command_fn run;
         const char *help;
 } verbs[] = {
-        { "check-expiration", certs_check_expiration, "when they end, and what the ports serve" },
-        { "renew", certs_renew, "sign this master's certificates again" },
-        { "generate-csr", certs_generate_csr, "requests for a CA that is elsewhere" },
+        { "check-expiration", certs_check_expiration,
+          "show when the certificates expire, and which ones are being served" },
+        { "renew", certs_renew, "renew this master's certificates" },
+        { "generate-csr", certs_generate_csr,
+          "generate keys and certificate signing requests for an external CA" },
 };
 
 static void usage(FILE *f) {
         fputs("Usage: triarch certs COMMAND [OPTIONS]\n\nCommands:\n", f);
         for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
                 fprintf(f, "  %-18s %s\n", verbs[i].name, verbs[i].help);
-        fputs("\n`triarch certs COMMAND --help` tells the options of a command.\n", f);
+        fputs("\nRun `triarch certs COMMAND --help` for a command's options.\n", f);
 }
 
 static const struct verb *find(const char *word) {
@@ -26,20 +28,20 @@ static const struct verb *find(const char *word) {
         return NULL;
 }
 
-/* Its place in argv; 0: none. What follows an option may be the option's value, so a word that stands free
- * goes before it. */
+/* Returns the index of the subcommand in argv, or 0 if there is none. A word after an option may be that
+ * option's value, so a word in any other position takes precedence. */
 static int find_word(int argc, char **argv) {
-        int behind = 0;
+        int after_option = 0;
 
         for (int i = 1; i < argc; i++) {
                 if (!find(argv[i]))
                         continue;
                 if (i == 1 || argv[i - 1][0] != '-' || strchr(argv[i - 1], '='))
                         return i;
-                if (!behind)
-                        behind = i;
+                if (!after_option)
+                        after_option = i;
         }
-        return behind;
+        return after_option;
 }
 
 static bool wants_help(int argc, char **argv) {
@@ -66,6 +68,7 @@ int cmd_certs(int argc, char **argv) {
                 usage(stdout);
                 return EXIT_DONE;
         }
-        error_set(&e, EXIT_INPUT, "want `certs COMMAND`; `triarch certs --help` lists the commands");
+        error_set(&e, EXIT_INPUT,
+                  "certs: missing or unknown command. Run `triarch certs --help` to list the commands");
         return error_print(&e);
 }

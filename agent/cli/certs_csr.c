@@ -7,13 +7,12 @@
 
 static const char usage[] =
         "Usage: triarch certs generate-csr [--config FILE] [OPTIONS]\n\n"
-        "For a CA whose key stays elsewhere: with ca.crt in place and no ca.key, makes every key and, "
-        "beside\n"
-        "it, the request FILE.csr for the certificate FILE.crt (of a kubeconfig: NAME.conf.csr for\n"
-        "NAME.conf.crt). Let the CA sign them, put the certificates there, and run init, which checks each.\n"
-        "front-proxy-ca and etcd/ca are treated in the same way where their keys are elsewhere; where they "
-        "are\n"
-        "absent altogether init makes them.";
+        "Generates keys and certificate signing requests (CSRs) for an external CA. ca.crt must be present\n"
+        "and ca.key absent. The CSR for the certificate FILE.crt is written next to its key as FILE.csr\n"
+        "(for a kubeconfig, NAME.conf.csr is the CSR for NAME.conf.crt). Have the CA sign the CSRs, put the\n"
+        "certificates next to them, and run init, which verifies each certificate.\n"
+        "front-proxy-ca and etcd/ca are also treated as external if only their certificates are present.\n"
+        "If both the certificate and the key are absent, init creates these CAs.";
 
 struct certs {
         struct common common;
@@ -46,7 +45,8 @@ static int generate(struct certs *c, const struct config *config, struct error *
             (r = pki_triarch_ensure(&p, gid, on_pki, c, &pe)) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         if (!c->made && !c->kept)
-                printf("Nothing to be signed elsewhere: no CA of %s is without its key.\n", p.cert_dir);
+                printf("No CSRs are needed: %s contains no external CA (a CA certificate without its key).\n",
+                       p.cert_dir);
         return 0;
 }
 
@@ -65,14 +65,16 @@ static int run(struct certs *c, struct error *e) {
 int certs_generate_csr(int argc, char **argv) {
         struct certs c = { .common = { .without = OPT_NO_JSON }, .flags = { .cluster = true } };
         const struct opt table[] = {
-                { "config", 0, OPT_STRING, &c.config_file, "FILE", "what init will be given" },
-                { "cert-dir", 0, OPT_STRING, &c.flags.cert_dir, "DIR", "default /etc/kubernetes/pki" },
-                { "vip", 0, OPT_STRING, &c.flags.vip, "ADDR/PREFIX", "as of init" },
-                { "node-name", 0, OPT_STRING, &c.flags.node_name, "NAME", "as of init" },
+                { "config", 0, OPT_STRING, &c.config_file, "FILE",
+                  "the configuration file that you will pass to init" },
+                { "cert-dir", 0, OPT_STRING, &c.flags.cert_dir, "DIR",
+                  "certificate directory; default: /etc/kubernetes/pki" },
+                { "vip", 0, OPT_STRING, &c.flags.vip, "ADDR/PREFIX", "same as for init" },
+                { "node-name", 0, OPT_STRING, &c.flags.node_name, "NAME", "same as for init" },
                 { "apiserver-advertise-address", 0, OPT_STRING, &c.flags.advertise_address, "ADDR",
-                  "as of init" },
+                  "same as for init" },
                 { "control-plane-endpoint", 0, OPT_STRING, &c.flags.control_plane_endpoint, "HOST[:PORT]",
-                  "as of init" },
+                  "same as for init" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

@@ -9,13 +9,12 @@
 
 static const char usage[] =
         "Usage: triarch certs check-expiration [-o text|json] [--config FILE] [--cert-dir DIR]\n\n"
-        "When the certificates of this machine end: kubeadm's table, or its CertificateExpirationInfo. On "
-        "the\n"
-        "running machine it also asks the ports of API server, etcd and kubelet what they serve: a server "
-        "may\n"
-        "still have an older one than its file. Needs root, which alone can read the kubeconfigs. Fails when "
-        "a\n"
-        "certificate is there and cannot be read, and shows the others.";
+        "Shows when this machine's certificates expire, as kubeadm's table or its "
+        "CertificateExpirationInfo.\n"
+        "On a running machine, it also checks which certificates the API server, etcd and the kubelet are\n"
+        "serving, because a server may still use an older certificate than the one on disk.\n"
+        "Run it as root, because only root can read the kubeconfigs. If a certificate exists but cannot be\n"
+        "read, the command shows the others and then fails.";
 
 enum { MAX_CERTIFICATES = 32 };
 
@@ -24,12 +23,12 @@ struct check {
         const char *config_file;
         struct config_flags flags;
         struct expiration v[MAX_CERTIFICATES];
-        struct error problems[MAX_CERTIFICATES]; /* of v[i], "" for most */
+        struct error problems[MAX_CERTIFICATES]; /* the error for v[i]; usually empty */
         size_t n, n_problems;
 };
 
-/* As kubeadm, without a configuration that of a machine where nothing was changed. The address is known where
- * the file has it, or else the network; without it the ports are asked on the loopback. */
+/* Loads the configuration, or the defaults if no file exists, as kubeadm does. The node IP comes from
+ * the file, or else from the network. If it is unknown, the ports are probed on the loopback address. */
 static int load(const struct check *k, struct config **ret, struct error *e) {
         struct error unknown;
         char standard[PATH_MAX];
@@ -68,13 +67,13 @@ static int read_files(struct check *k, const struct config *c, struct error *e) 
         return 0;
 }
 
-/* A file that is missing may not be the one that is served: with serverTLSBootstrap the kubelet has another.
- */
-static bool is_worth_a_line(const struct expiration *x, const struct served *served) {
+/* Returns true if the port's result should be shown. A port may serve a certificate although the file is
+ * missing: with serverTLSBootstrap, the kubelet uses a different file. */
+static bool should_show_port(const struct expiration *x, const struct served *served) {
         return !x->leaf.missing || served->state == SERVED_CERT;
 }
 
-static int ask_ports(struct check *k, const struct config *c, struct error *e) {
+static int probe_ports(struct check *k, const struct config *c, struct error *e) {
         CLEANUP(freep) struct served_port *ports = calloc(MAX_CERTIFICATES, sizeof *ports);
         struct served served[MAX_CERTIFICATES];
         size_t of[MAX_CERTIFICATES], n = 0;
@@ -86,7 +85,7 @@ static int ask_ports(struct check *k, const struct config *c, struct error *e) {
                         of[n++] = i;
         served_ask(ports, n, SERVED_TIMEOUT_MS, served);
         for (size_t i = 0; i < n; i++) {
-                if (!is_worth_a_line(&k->v[of[i]], &served[i]))
+                if (!should_show_port(&k->v[of[i]], &served[i]))
                         continue;
                 k->v[of[i]].port = ports[i].port;
                 k->v[of[i]].served = served[i];
@@ -94,7 +93,8 @@ static int ask_ports(struct check *k, const struct config *c, struct error *e) {
         return 0;
 }
 
-/* Where there is none, no server of a cluster is ours to ask. */
+/* Returns true if any certificate exists. If none does, whatever listens on the ports is not part of this
+ * cluster and is not probed. */
 static bool has_any(const struct check *k) {
         for (size_t i = 0; i < k->n; i++)
                 if (!k->v[i].leaf.missing)
@@ -109,7 +109,7 @@ static int check(struct check *k, struct error *e) {
 
         if ((r = load(k, &c, e)) < 0 || (r = read_files(k, c, e)) < 0)
                 return r;
-        if (with_ports && has_any(k) && (r = ask_ports(k, c, e)) < 0)
+        if (with_ports && has_any(k) && (r = probe_ports(k, c, e)) < 0)
                 return r;
         expiration_sort(k->v, k->n);
         if (k->common.json)
@@ -127,8 +127,10 @@ int certs_check_expiration(int argc, char **argv) {
                 return error_memory(&e), error_print(&e);
         k->flags = (struct config_flags){ .cluster = true, .runs = true, .any_address = true };
         const struct opt table[] = {
-                { "config", 0, OPT_STRING, &k->config_file, "FILE", "default " TRIARCH_CONFIG_FILE },
-                { "cert-dir", 0, OPT_STRING, &k->flags.cert_dir, "DIR", "default /etc/kubernetes/pki" },
+                { "config", 0, OPT_STRING, &k->config_file, "FILE",
+                  "configuration file; default: " TRIARCH_CONFIG_FILE },
+                { "cert-dir", 0, OPT_STRING, &k->flags.cert_dir, "DIR",
+                  "certificate directory; default: /etc/kubernetes/pki" },
                 { 0 },
         };
 

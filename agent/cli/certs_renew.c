@@ -12,12 +12,12 @@
 
 static const char usage[] =
         "Usage: triarch certs renew [all | NAME] [--due] [OPTIONS]\n\n"
-        "Signs this master's certificates again, by the CA on its disk. NAME is as `triarch certs "
-        "check-expiration`\n"
-        "lists it: apiserver, etcd-server, admin.conf and so on. Subjects and SANs stay, and SANs of\n"
-        "/etc/triarch/config.yaml come in addition. The file before is kept in /var/lib/triarch/certs.\n"
-        "Where the CA's key is elsewhere, requests are written: FILE.csr.\n\n"
-        "triarch-certs.service does this every day with --due, and before the kubelet starts.";
+        "Renews this master's certificates with the local CA. NAME is a name that\n"
+        "`triarch certs check-expiration` lists, such as apiserver, etcd-server or admin.conf. Subjects\n"
+        "and SANs are preserved, and the SANs in /etc/triarch/config.yaml are added. The previous file is\n"
+        "saved in /var/lib/triarch/certs. For an external CA, the command writes a CSR to FILE.csr "
+        "instead.\n\n"
+        "triarch-certs.service runs this command with --due every day, and before the kubelet starts.";
 
 static const char *text_of(const json_t *o, const char *key) {
         const char *text = json_string_value(json_object_get(o, key));
@@ -33,18 +33,20 @@ static void print(const json_t *o) {
         const char *name = text_of(o, "name"), *file = text_of(o, "file"), *end = text_of(o, "notAfter");
 
         if (is(o, "renewed"))
-                printf("renewed %s: %s ends %.10s\n", name, file, end);
+                printf("renewed %s: %s expires on %.10s\n", name, file, end);
         else if (is(o, "kept"))
-                printf("kept %s: %s ends %.10s, and a new one would not end later\n", name, file, end);
+                printf("kept %s: %s expires on %.10s, and a new certificate would not expire later\n", name,
+                       file, end);
         else if (is(o, "requested"))
-                printf("requested %s: the key of its CA is not here. It ends %.10s. Let the CA sign %s\n",
+                printf("requested %s: the certificate expires on %.10s, and its CA is external. Have the CA "
+                       "sign %s\n",
                        name, end, text_of(o, "request"));
         else
                 clean_line(stderr, "triarch: %s", text_of(o, "message"));
 }
 
-/* They have their certificates in memory. */
-static bool wants_restart(const json_t *o) {
+/* Returns true if the renewed file belongs to a component that reads its certificate only at startup. */
+static bool needs_restart(const json_t *o) {
         return is(o, "renewed") && (!strcmp(text_of(o, "name"), "controller-manager.conf") ||
                                     !strcmp(text_of(o, "name"), "scheduler.conf"));
 }
@@ -67,13 +69,14 @@ static int print_all(const json_t *list, const struct renewal_order *order) {
 
         json_array_foreach(list, i, o) {
                 print(o);
-                restart = restart || wants_restart(o);
+                restart = restart || needs_restart(o);
         }
         if (json_array_size(list) == 0)
-                puts("nothing is due");
+                puts("no certificates are due for renewal");
         if (restart && !order->due && !*order->root)
-                puts("kube-controller-manager and kube-scheduler read theirs when they start. They are "
-                     "restarted, one master after the other: `triarch upkeep status`");
+                puts("kube-controller-manager and kube-scheduler read their certificates only at startup. "
+                     "They will be restarted automatically, one master at a time. Run `triarch upkeep "
+                     "status` to see the progress");
         return has_failed(list) ? EXIT_FAILED : EXIT_DONE;
 }
 
@@ -94,18 +97,19 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
                 return EXIT_DONE;
         if (!c->cluster)
                 return error_set(e, EXIT_INPUT,
-                                 "%s: this agent keeps an address for other services: there is no "
-                                 "Kubernetes here",
+                                 "no certificates to renew: %s configures a VIP for other services, without "
+                                 "Kubernetes",
                                  file);
         r = order->due ? phase_lock_try(order->root, &lock, e) : phase_lock(order->root, &lock, e);
         if (r == -EBUSY && order->due) {
-                puts("init, join or reset is at work here: certificates are looked at the next time");
+                puts("init, join or reset is running on this machine; the certificates will be checked on "
+                     "the next run");
                 return EXIT_DONE;
         }
         if (r < 0)
                 return r;
         if (!*order->root)
-                config_resolve(c, &unused); /* before the network is up the SANs that are there do */
+                config_resolve(c, &unused); /* if the network is not up yet, the existing SANs suffice */
         order->config = c;
         if ((r = renewal_run(order, &list, e)) < 0)
                 return r;
@@ -124,8 +128,9 @@ int certs_renew(int argc, char **argv) {
         struct common common;
         const struct opt table[] = {
                 { "due", 0, OPT_FLAG, &order.due, NULL,
-                  "only those whose time has come: two thirds of their life are over" },
-                { "config", 0, OPT_STRING, &config_file, "FILE", "default " TRIARCH_CONFIG_FILE },
+                  "renew only certificates that have passed two thirds of their lifetime" },
+                { "config", 0, OPT_STRING, &config_file, "FILE",
+                  "configuration file; default: " TRIARCH_CONFIG_FILE },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
@@ -134,13 +139,14 @@ int certs_renew(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         if (r == 0 && common.n_args > 1)
-                r = error_set(&e, EXIT_INPUT, "one name at a time, or `all`");
+                r = error_set(&e, EXIT_INPUT,
+                              "certs renew: too many arguments. Specify one certificate name, or `all`");
         if (r < 0)
                 return error_print(&e);
         order.root = common.root;
         order.name = common.n_args == 1 && strcmp(common.args[0], "all") != 0 ? common.args[0] : NULL;
         r = run(&order, config_file, common.json, &e);
         if (r == EXIT_DONE)
-                sd_notify(0, "READY=1"); /* where nothing was to be done, nobody has said so yet */
+                sd_notify(0, "READY=1"); /* not sent yet if there was nothing to do */
         return r < 0 ? error_print(&e) : r;
 }

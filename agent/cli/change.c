@@ -16,7 +16,7 @@
 
 enum { TRIES = 5 };
 #define SETTLE_MIN_US UINT64_C(1000000)
-#define SETTLE_MAX_US UINT64_C(600000000) /* well within the patience of rule 3 */
+#define SETTLE_MAX_US UINT64_C(600000000) /* well below the 15-minute limit of lock rule 3 */
 
 void proposal_done(struct proposal *p) {
         json_decref(p->route);
@@ -39,28 +39,31 @@ int change_check_idle(const struct session *s, struct error *e) {
 
         if (declared_wanted(d))
                 error_set(e, EXIT_FAILED,
-                          "generation %lld is wanted, and no second one may be: `triarch status` tells how "
-                          "far it "
-                          "is, `triarch %s undo` takes it back",
+                          "the rollout of generation %lld is still in progress, and only one change can run "
+                          "at a time. Run `triarch status` to see the progress, or `triarch %s undo` to roll "
+                          "it back",
                           (long long)generation_number(declared_wanted(d)), noun(d));
         else if (s->joining)
                 error_set(e, EXIT_FAILED,
-                          "a master is joining; wait until `triarch master list` has it as a voter");
+                          "a master is joining. Wait until `triarch master list` shows it as a voter");
         else
                 return 0;
         return -EBUSY;
 }
 
-/* What is not given stays as it is. */
+/* Updates *ret from the command line. Options that were not given keep their values, except `hold`. */
 static int read_options(const struct change_flags *f, struct declared_options *ret, struct error *e) {
         uint64_t us = (uint64_t)ret->settle_us;
 
         if (f->settle && (duration_parse(f->settle, &us) < 0 || us < SETTLE_MIN_US || us > SETTLE_MAX_US))
-                return error_set(e, EXIT_INPUT, "--settle: \"%s\" is no time from 1s to 10m, such as 30s",
-                                 f->settle);
+                return error_set(
+                        e, EXIT_INPUT,
+                        "--settle: invalid duration \"%s\": expected a value from 1s to 10m, such as 30s",
+                        f->settle);
         if (f->archive && !realpath(f->archive, ret->archive))
                 return error_at(e, f->archive, 0, 0,
-                                "cannot be read: %s; `triarch config images save` makes one",
+                                "failed to read the image archive: %s. Run `triarch config images save` to "
+                                "create one",
                                 strerror(errno));
         ret->settle_us = (int64_t)us;
         ret->overwrite |= f->overwrite;
@@ -69,7 +72,7 @@ static int read_options(const struct change_flags *f, struct declared_options *r
         return 0;
 }
 
-/* ---- before it begins ---- */
+/* ---- starting a rollout ---- */
 
 static int preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
                    const struct declared_options *options, json_t **ret, struct error *e) {
@@ -89,8 +92,8 @@ static int preview(const struct session *s, const struct proposal *p, const stru
         fflush(stdout);
         if (!(errors = preview_errors(*ret)))
                 return 0;
-        error_set(e, EXIT_PREFLIGHT, "%zu %s against it; nothing was changed", errors,
-                  errors == 1 ? "thing stands" : "things stand");
+        error_set(e, EXIT_PREFLIGHT, "%zu %s the change; nothing was changed", errors,
+                  errors == 1 ? "error blocks" : "errors block");
         return -EPERM;
 }
 
@@ -110,11 +113,12 @@ static int confirm(const struct change_flags *f, struct error *e) {
                 return 0;
         if (!isatty(STDIN_FILENO))
                 return error_set(e, EXIT_INPUT,
-                                 "nothing was changed: without a terminal to ask on, give --yes");
-        fputs("Go on? [y/N] ", stdout);
+                                 "cannot ask for confirmation without a terminal; nothing was changed. Use "
+                                 "--yes to confirm");
+        fputs("Continue? [y/N] ", stdout);
         fflush(stdout);
         if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))
-                return error_set(e, EXIT_FAILED, "nothing was changed");
+                return error_set(e, EXIT_FAILED, "canceled; nothing was changed");
         return 0;
 }
 
@@ -135,8 +139,9 @@ static void replace(json_t **list, json_t *new) {
         *list = new;
 }
 
-/* What the turn remembers of earlier generations holds nothing back, and would only confuse. */
-static void forget_refuted(struct session *s) {
+/* Removes the failures of earlier generations from the maintenance lock's record. They block nothing, and
+ * would only confuse the operator. */
+static void clear_old_failures(struct session *s) {
         char text[LOCK_RECORD_MAX];
         struct lock_record r;
         struct error unused;
@@ -163,7 +168,7 @@ static int declare(struct session *s, const struct proposal *p, const struct dec
         int64_t id;
 
         if (getrandom(&id, sizeof id, 0) != sizeof id)
-                return error_errno(e, -errno, NULL, "there is no randomness");
+                return error_errno(e, -errno, NULL, "failed to generate a random ID for the change");
         d->kind = p->kind;
         d->options = *options;
         d->options.undoes = p->undoes;
@@ -174,17 +179,19 @@ static int declare(struct session *s, const struct proposal *p, const struct dec
         replace(&d->witnesses, names_with(masters, "witness"));
         replace(&d->late, names_with(masters, "late"));
         progress_begin(d, (id & INT64_MAX) | 1);
-        forget_refuted(s);
+        clear_old_failures(s);
         return session_store(s, e);
 }
 
-/* shown: the preview; NULL where another command has begun the change. */
-static int go_on(struct session *s, const struct change_flags *f, const json_t *shown, struct error *e) {
+/* Follows the rollout unless --no-wait is set, then lists the workers that need action. `shown` is the
+ * preview, or NULL if another command started the change. */
+static int follow_rollout(struct session *s, const struct change_flags *f, const json_t *shown,
+                          struct error *e) {
         CLEANUP(jread_decref) json_t *now = NULL;
         int r;
 
         if (f->no_wait) {
-                puts("the masters go on by themselves; `triarch status` tells how far they are");
+                puts("the rollout continues in the background. Run `triarch status` to see the progress");
                 return 0;
         }
         if ((r = change_follow(s, e)) < 0 || s->declared.result != DECLARED_VERIFIED)
@@ -204,15 +211,16 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
             json_array_size(p->route) == 0 || (r = confirm(f, e)) < 0 ||
             (r = declare(s, p, &options, shown, e)) < 0)
                 return r;
-        return go_on(s, f, shown, e);
+        return follow_rollout(s, f, shown, e);
 }
 
-/* ---- while it is under way ---- */
+/* ---- controlling a rollout in progress ---- */
 
-/* The masters write the record, too: so it is read anew, and the same is said again. */
-static int steer(struct session *s, const struct change_flags *f,
-                 int (*say)(struct session *s, const struct change_flags *f, struct error *e),
-                 struct error *e) {
+/* Applies `update` to the record and follows the rollout. The masters also write the record, so after a
+ * conflict it is reloaded and the update is repeated. */
+static int update_rollout(struct session *s, const struct change_flags *f,
+                          int (*update)(struct session *s, const struct change_flags *f, struct error *e),
+                          struct error *e) {
         const int64_t id = s->declared.id;
         int r = -EAGAIN;
 
@@ -220,43 +228,47 @@ static int steer(struct session *s, const struct change_flags *f,
                 if ((r = session_refresh(s, e)) < 0)
                         return r;
                 if (s->declared.id != id || !declared_wanted(&s->declared))
-                        return error_set(e, EXIT_FAILED, "that change has ended just now; look again");
-                if ((r = read_options(f, &s->declared.options, e)) == 0 && (r = say(s, f, e)) == 0)
+                        return error_set(
+                                e, EXIT_FAILED,
+                                "the rollout has just finished. Run `triarch status` to see the result");
+                if ((r = read_options(f, &s->declared.options, e)) == 0 && (r = update(s, f, e)) == 0)
                         r = session_store(s, e);
         }
-        return r < 0 ? r : go_on(s, f, NULL, e);
+        return r < 0 ? r : follow_rollout(s, f, NULL, e);
 }
 
-static int say_again(struct session *s, const struct change_flags *f, struct error *e) {
+static int request_retry(struct session *s, const struct change_flags *f, struct error *e) {
         struct declared *d = &s->declared;
 
         if (f->again)
                 progress_again(d);
         else if (d->stage == DECLARED_HALTED || (d->back && *d->refuter))
-                return error_set(e, EXIT_FAILED, "%s has refuted this: %.700s. Mend that, and give --again",
+                return error_set(e, EXIT_FAILED,
+                                 "rollout failed on %s: %.700s. Fix the cause, then retry with --again",
                                  d->refuter, d->why);
         else if (d->back)
-                return error_set(e, EXIT_FAILED, "this is being undone; --again turns round once more");
+                return error_set(e, EXIT_FAILED,
+                                 "this change is being rolled back. Use --again to roll it out again");
         return 0;
 }
 
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e) {
-        return steer(s, f, say_again, e);
+        return update_rollout(s, f, request_retry, e);
 }
 
-static int say_undo(struct session *s, const struct change_flags *f, struct error *e) {
+static int request_rollback(struct session *s, const struct change_flags *f, struct error *e) {
         CLEANUP(jread_decref) json_t *plan = plan_load();
         struct declared *d = &s->declared;
 
         (void)f;
-        /* While it is halted, no master looks. */
+        /* Check for the point of no return here, because no master checks it while the rollout is halted. */
         if (!d->back || d->stage == DECLARED_HALTED)
                 d->passed |= plan_is_of(plan, d) && no_return_is_passed(plan, &s->etcd.client, e) > 0;
         if (d->passed && json_array_size(d->route) == 1)
                 return error_set(
                         e, EXIT_FAILED,
-                        "the last member of etcd has got its new minor version, and etcd does not go "
-                        "back. Go on by `triarch upgrade apply`");
+                        "cannot roll back: the last etcd member already has the new minor version, and etcd "
+                        "cannot be downgraded. Run `triarch upgrade apply` to continue the upgrade");
         if (!d->passed) {
                 if (!d->back || d->alone || d->stage == DECLARED_HALTED)
                         progress_undo(d, s->listed);
@@ -266,12 +278,12 @@ static int say_undo(struct session *s, const struct change_flags *f, struct erro
                 json_array_remove(d->route, 1);
         if (d->stage == DECLARED_HALTED)
                 progress_again(d);
-        progress_note(d, "etcd has its bridge, and keeps it; the rest of the upgrade was not begun");
+        progress_note(d, "etcd stays at the intermediate version; the rest of the upgrade was not started");
         return 0;
 }
 
 int change_turn_back(struct session *s, const struct change_flags *f, struct error *e) {
-        return steer(s, f, say_undo, e);
+        return update_rollout(s, f, request_rollback, e);
 }
 
 int change_undo(struct session *s, const struct change_flags *f, struct error *e) {

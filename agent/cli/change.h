@@ -1,4 +1,5 @@
-/* What `triarch config` and `triarch upgrade` share: a change is shown, agreed to, declared, and followed. */
+/* The workflow shared by `triarch config` and `triarch upgrade`: it previews a change, asks for
+ * confirmation, records the change in etcd, and follows the rollout. */
 #ifndef AGENT_CLI_CHANGE_H
 #define AGENT_CLI_CHANGE_H
 
@@ -6,19 +7,19 @@
 #include "agent/rollout/preview.h"
 #include "agent/rollout/session.h"
 
-/* Of the command line; borrowed. */
+/* The command-line options. The strings are borrowed. */
 struct change_flags {
         bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull;
         const char *settle, *archive;
 };
-/* Rows of a table of options (agent/base/opt.h). */
+/* Entries for an option table (agent/base/opt.h). */
 // clang-format off
 #define CHANGE_OPTIONS(f)                                                                                    \
-        { "yes", 'y', OPT_FLAG, &(f)->yes, NULL, "do not ask" },                                             \
-        { "settle", 0, OPT_STRING, &(f)->settle, "TIME", "how long each step must be well; default 2m" },    \
-        { "no-wait", 0, OPT_FLAG, &(f)->no_wait, NULL, "end once it has begun" },                            \
-        { "again", 0, OPT_FLAG, &(f)->again, NULL, "go on with what was refuted, or is being undone" },      \
-        { "overwrite", 0, OPT_FLAG, &(f)->overwrite, NULL, "what others have changed gives way; copies stay" }
+        { "yes", 'y', OPT_FLAG, &(f)->yes, NULL, "do not ask for confirmation" },                            \
+        { "settle", 0, OPT_STRING, &(f)->settle, "TIME", "time each step must stay healthy; default: 2m" },  \
+        { "no-wait", 0, OPT_FLAG, &(f)->no_wait, NULL, "exit as soon as the rollout has started" },          \
+        { "again", 0, OPT_FLAG, &(f)->again, NULL, "retry a change that failed or is being rolled back" },   \
+        { "overwrite", 0, OPT_FLAG, &(f)->overwrite, NULL, "overwrite drift and keep backup copies" }
 // clang-format on
 
 struct proposal {
@@ -29,22 +30,24 @@ struct proposal {
 };
 void proposal_done(struct proposal *p);
 
-/* For root on a master. */
+/* Opens a session. Requires root on a master. */
 int change_open(struct session *s, struct error *e);
-/* -EBUSY with *e: something is under way. */
+/* Returns -EBUSY and sets *e if a rollout or a join is in progress. */
 int change_check_idle(const struct session *s, struct error *e);
 
-/* Asks the masters and prints what would happen. -EPERM with *e (EXIT_PREFLIGHT): something stands against
- * it. */
+/* Queries the masters and prints a preview of the change. Returns -EPERM and sets *e (EXIT_PREFLIGHT) if
+ * an error blocks the change. */
 int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
                 struct error *e);
-/* The same, then asks the person, declares it, and follows it to its end. */
+/* Prints the preview like change_show(), asks the operator for confirmation, records the change in etcd,
+ * and follows the rollout to its end. */
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e);
-/* The change that is under way is asked for once more: it gets these options, and is followed. */
+/* Handles a repeated request for the change in progress: updates its options and follows the rollout. */
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
-/* It goes back. */
+/* Rolls back the change in progress, and follows the rollback. */
 int change_turn_back(struct session *s, const struct change_flags *f, struct error *e);
-/* `undo` while something is under way: the same, but what an `undo` has begun is followed until it halts. */
+/* Handles `undo` during a rollout. It acts like change_turn_back(), except that a rollout started by an
+ * earlier `undo` is only followed, unless it has halted. */
 int change_undo(struct session *s, const struct change_flags *f, struct error *e);
 
 #endif

@@ -51,55 +51,57 @@ static const char *noun(const json_t *status) {
         return strstr(json_text(status, "kind"), "grade") ? "upgrade" : "config";
 }
 
-static const char *doing(const json_t *status) {
+static const char *stage_text(const json_t *status) {
         static const char *const stages[][2] = {
-                { "prepare", "makes its files ready, and gets the images" },
-                { "snapshot", "takes a snapshot" },
-                { "publish", "writes ConfigMaps and add-ons" },
-                { "kubelets", "is next, with its kubelet" },
+                { "prepare", "is preparing its files and pulling images" },
+                { "snapshot", "is taking a snapshot" },
+                { "publish", "is updating ConfigMaps and add-ons" },
+                { "kubelets", "is next to update its kubelet" },
         };
 
         for (size_t i = 0; i < ARRAY_SIZE(stages); i++)
                 if (!strcmp(json_text(status, "stage"), stages[i][0]))
                         return stages[i][1];
-        return flag(status, "back") ? "goes back" : "is next";
+        return flag(status, "back") ? "is rolling back" : "is next";
 }
 
-/* Of the master that is waited for. */
+/* Describes the progress of the master that the rollout is waiting for. */
 static void progress_text(const json_t *status, char out[LINE]) {
         const char *step = strrchr(json_text(status, "step"), ':'), *why = json_text(status, "why");
 
         if (step)
                 snprintf(out, LINE, "%s: %s%s%s%s", json_text(status, "master"), step + 2,
-                         flag(status, "back") ? ", back" : "", *why ? ": " : "", why);
+                         flag(status, "back") ? " (rollback)" : "", *why ? ": " : "", why);
         else if (*why)
                 snprintf(out, LINE, "%s: %s", json_text(status, "master"), why);
         else
-                snprintf(out, LINE, "%s %s", json_text(status, "master"), doing(status));
+                snprintf(out, LINE, "%s %s", json_text(status, "master"), stage_text(status));
 }
 
 static void halted_text(const json_t *status, char out[LINE]) {
-        snprintf(out, LINE, "it is halted: mend that and repeat the command with --again%s%s%s",
-                 flag(status, "passed") ? "" : ", or go back by `triarch ",
+        snprintf(out, LINE,
+                 "the rollout is halted. Fix the cause, then repeat the command with --again%s%s%s",
+                 flag(status, "passed") ? "" : ", or roll back with `triarch ",
                  flag(status, "passed") ? "" : noun(status), flag(status, "passed") ? "" : " undo`");
 }
 
 void change_status_text(FILE *f, const char *label, const json_t *status) {
-        const json_t *refuted = json_object_get(status, "refuted");
+        const json_t *failure = json_object_get(status, "refuted");
         char line[LINE];
 
         if (!json_is_object(status))
                 return;
         if (number(status, "wanted"))
-                fprintf(f, "%sgeneration %lld is proven, %lld is %s%s\n", label, number(status, "proven"),
-                        number(status, "wanted"), flag(status, "back") ? "taken back" : "wanted",
-                        flag(status, "passed") ? "; etcd does not go back any more" : "");
+                fprintf(f, "%sgeneration %lld is current, generation %lld is %s%s\n", label,
+                        number(status, "proven"), number(status, "wanted"),
+                        flag(status, "back") ? "being rolled back" : "being rolled out",
+                        flag(status, "passed") ? "; etcd can no longer be rolled back" : "");
         else
-                fprintf(f, "%sgeneration %lld is proven\n", label, number(status, "proven"));
-        if (json_is_object(refuted))
-                clean_line(f, "%s%s was refuted on %s: %s", label,
-                           number(status, "wanted") ? "it" : "the last change", json_text(refuted, "node"),
-                           json_text(refuted, "why"));
+                fprintf(f, "%sgeneration %lld is current\n", label, number(status, "proven"));
+        if (json_is_object(failure))
+                clean_line(f, "%s%s failed on %s: %s", label,
+                           number(status, "wanted") ? "the rollout" : "the last change",
+                           json_text(failure, "node"), json_text(failure, "why"));
         if (*json_text(status, "master"))
                 progress_text(status, line);
         else if (!strcmp(json_text(status, "stage"), "halted"))
@@ -109,16 +111,17 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
         clean_line(f, "%s%s", label, line);
 }
 
-/* ---- who waits ---- */
+/* ---- following a rollout ---- */
 
-struct told {
+struct printed {
         char line[LINE];
         long long proven;
-        bool refuted, passed;
+        bool failed, passed;
 };
 
-/* Between two steps, and at the end of one, a master says less than it has said. */
-static bool is_news(const struct told *t, const json_t *status, const char *line) {
+/* Returns true if the line adds information. At the end of a step and between steps, a master reports less
+ * detail than was already printed. */
+static bool has_new_progress(const struct printed *t, const json_t *status, const char *line) {
         size_t n = strlen(json_text(status, "master"));
         bool between = !strcmp(json_text(status, "stage"), "masters") && line[n] == ' ';
 
@@ -126,22 +129,23 @@ static bool is_news(const struct told *t, const json_t *status, const char *line
                !(between && !strncmp(t->line, line, n) && t->line[n] == ':');
 }
 
-static void tell(struct told *t, const json_t *status) {
-        const json_t *refuted = json_object_get(status, "refuted");
+static void print_progress(struct printed *t, const json_t *status) {
+        const json_t *failure = json_object_get(status, "refuted");
         char line[LINE];
 
         if (number(status, "proven") != t->proven)
-                printf("generation %lld is proven on all masters\n", t->proven = number(status, "proven"));
-        if (json_is_object(refuted) && !t->refuted)
-                clean_line(stdout, "refuted on %s: %s", json_text(refuted, "node"),
-                           json_text(refuted, "why"));
+                printf("generation %lld is verified on all masters\n", t->proven = number(status, "proven"));
+        if (json_is_object(failure) && !t->failed)
+                clean_line(stdout, "rollout failed on %s: %s", json_text(failure, "node"),
+                           json_text(failure, "why"));
         if (flag(status, "passed") && !t->passed)
-                puts("the last member of etcd gets its new minor version: etcd does not go back from here");
-        t->refuted = json_is_object(refuted);
+                puts("upgrading the last etcd member to the new minor version: etcd can no longer be rolled "
+                     "back");
+        t->failed = json_is_object(failure);
         t->passed = flag(status, "passed");
         if (*json_text(status, "master")) {
                 progress_text(status, line);
-                if (is_news(t, status, line)) {
+                if (has_new_progress(t, status, line)) {
                         clean_line(stdout, "%s", line);
                         memcpy(t->line, line, sizeof line);
                 }
@@ -149,47 +153,51 @@ static void tell(struct told *t, const json_t *status) {
         fflush(stdout);
 }
 
-static int conclude(const struct declared *d, const json_t *status, bool sent_back, struct error *e) {
+static int conclude(const struct declared *d, const json_t *status, bool rollback_requested,
+                    struct error *e) {
         char line[LINE];
 
         for (size_t i = 0; i < json_array_size(d->notes); i++)
                 clean_line(stdout, "note: %s", json_string_value(json_array_get(d->notes, i)));
         if (d->result == DECLARED_OPEN) {
                 halted_text(status, line);
-                return error_set(e, EXIT_FAILED, "%s has refuted it, and no other master begins; %.600s",
+                return error_set(e, EXIT_FAILED,
+                                 "the change failed on %s and will not start on any other master; %.600s",
                                  d->refuter, line);
         }
         if (d->result == DECLARED_FAILED)
                 return error_set(e, EXIT_FAILED,
-                                 "%s has refuted it: %.700s. All masters have generation %lld", d->refuter,
-                                 d->why, number(status, "proven"));
+                                 "rollout failed on %s: %.700s. All masters are at generation %lld",
+                                 d->refuter, d->why, number(status, "proven"));
         if (d->result == DECLARED_VERIFIED)
                 return 0;
-        if (!sent_back)
-                return error_set(e, EXIT_FAILED, "somebody has undone it");
-        printf("undone: all masters have generation %lld\n", number(status, "proven"));
+        if (!rollback_requested)
+                return error_set(e, EXIT_FAILED, "the change was rolled back by another command");
+        printf("rolled back: all masters are at generation %lld\n", number(status, "proven"));
         return 0;
 }
 
 int change_follow(struct session *s, struct error *e) {
-        struct told told = { .proven = generation_number(s->declared.proven), .passed = s->declared.passed };
+        struct printed printed = { .proven = generation_number(s->declared.proven),
+                                   .passed = s->declared.passed };
         const struct declared *d = &s->declared;
-        const bool sent_back = d->back;
+        const bool rollback_requested = d->back;
         const int64_t id = d->id;
 
-        told.refuted = *d->refuter != '\0';
+        printed.failed = *d->refuter != '\0';
         if (declared_wanted(d))
-                puts("the masters go on by themselves, also when this command ends");
+                puts("the rollout continues in the background even if you interrupt this command");
         for (;; wait_pause(PAUSE_MS)) {
                 CLEANUP(jread_decref) json_t *status = NULL;
 
-                if (session_refresh(s, e) < 0) /* this master's etcd may be what restarts */
+                if (session_refresh(s, e) < 0) /* the local etcd member may be restarting */
                         continue;
                 if (d->id != id)
-                        return error_set(e, EXIT_FAILED, "it has ended, and another change has begun");
-                tell(&told, status = change_status_json(s));
+                        return error_set(e, EXIT_FAILED,
+                                         "this rollout has finished, and another one has already started");
+                print_progress(&printed, status = change_status_json(s));
                 if (!declared_wanted(d) || d->stage == DECLARED_HALTED)
-                        return conclude(d, status, sent_back, e);
+                        return conclude(d, status, rollback_requested, e);
                 if (d->options.hold && !strncmp(json_text(status, "why"), STAGE_HOLDS, strlen(STAGE_HOLDS)))
                         return 0;
         }

@@ -1,19 +1,24 @@
-/* How far a change is, for `status`, and for who has begun it and waits. */
+/* The progress of a rollout, for `triarch status` and for the command that started the rollout and waits
+ * for it. */
 #ifndef AGENT_CLI_CHANGE_FOLLOW_H
 #define AGENT_CLI_CHANGE_FOLLOW_H
 
 #include "agent/rollout/session.h"
 
-/* {"proven": 3, "wanted": 4 or null, "kind", "stage", "back", "passed", "master", "step", "why", "result",
- *  "refuted": {"node", "why"} or null, "notes"}. "master" is waited for, and says "step" and "why". */
+/* Returns the rollout's status:
+ *
+ *      {"proven": 3, "wanted": 4 or null, "kind", "stage", "back", "passed", "master", "step", "why",
+ *       "result", "refuted": {"node", "why"} or null, "notes"}
+ *
+ * "master" is the master that the rollout is waiting for; "step" and "why" are reported by that master. */
 json_t *change_status_json(const struct session *s);
-/* The same for `triarch status`; null where there is no record, or it cannot be read. */
+/* Returns the same object for `triarch status`, or JSON null if the record is missing or cannot be read. */
 json_t *change_status_of(const char *config_file);
-/* Lines that begin with `label`. Nothing of null. */
+/* Prints the status, starting each line with `label`. Prints nothing for JSON null. */
 void change_status_text(FILE *f, const char *label, const json_t *status);
 
-/* Tells each step until the change of s->declared ends, halts or holds. 0: it has come where it was sent. To
- * end this program does not end the change. */
+/* Prints each step until the rollout in s->declared finishes, halts, or stops because of --hold. Returns 0
+ * if the rollout reached the requested state. Terminating this process does not stop the rollout. */
 int change_follow(struct session *s, struct error *e);
 
 #endif

@@ -9,7 +9,8 @@
 
 enum { START_S = 10 };
 
-/* By its text: that of an upgrade may be no configuration, which the masters then tell. */
+/* Reads the versions from the YAML text, because an upgrade's generation may not be a valid configuration.
+ * The masters report that case. */
 json_t *preview_versions(const json_t *generation) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(generation), *version, *etcd;
@@ -26,7 +27,8 @@ json_t *preview_versions(const json_t *generation) {
                          "kubernetesVersion", version, "etcd", etcd);
 }
 
-/* This master first, where the person is; then the witnesses, so that the last member of etcd comes late. */
+/* Sorts the masters into rollout order: first this master, where the operator is, then the witnesses, so
+ * that the last etcd member changes as late as possible. */
 static json_t *in_order(const json_t *answers, const char *own) {
         json_t *list = json_array(), *a;
         size_t i;
@@ -41,7 +43,7 @@ static json_t *in_order(const json_t *answers, const char *own) {
         return list;
 }
 
-static json_t *way_back(const json_t *preview, enum declared_kind kind) {
+static json_t *rollback_hint(const json_t *preview, enum declared_kind kind) {
         const json_t *route = json_object_get(preview, "route"),
                      *masters = json_object_get(preview, "masters");
         size_t n = json_array_size(route);
@@ -50,19 +52,20 @@ static json_t *way_back(const json_t *preview, enum declared_kind kind) {
         unsigned minor = rendered_minor(json_text(last, "etcd"));
 
         if (kind == DECLARED_ADOPT)
-                return json_string("`triarch config undo`, unless a version is taken in");
+                return json_string("run `triarch config undo`, unless this change adopts a new version");
         if (kind == DECLARED_CONFIG)
-                return json_string("`triarch config undo`, also afterwards");
+                return json_string("run `triarch config undo`, during or after the rollout");
         if (kind == DECLARED_DOWNGRADE)
                 return json_string(
-                        "`triarch upgrade apply` with the version of now, also while it is under way");
+                        "run `triarch upgrade apply` with the current version, during or after the rollout");
         if (minor == rendered_minor(json_text(before, "etcd")))
-                return json_string("`triarch upgrade undo`, also afterwards: etcd keeps its minor version");
+                return json_string("run `triarch upgrade undo`, during or after the rollout (etcd keeps its "
+                                   "minor version)");
         return json_sprintf(
-                "`triarch upgrade undo` until the last member of etcd gets 3.%u, on %s. That is the "
-                "point of no return; --hold stops before it.%s",
+                "run `triarch upgrade undo` before the last etcd member is upgraded to 3.%u, on %s. That is "
+                "the point of no return; use --hold to stop before it.%s",
                 minor, json_text(json_array_get(masters, json_array_size(masters) - 1), "node"),
-                n > 1 ? " A bridge that all members have stays." : "");
+                n > 1 ? " An intermediate etcd version is not rolled back once all members run it." : "");
 }
 
 static bool restarts(const json_t *masters, const char *name) {
@@ -72,15 +75,16 @@ static bool restarts(const json_t *masters, const char *name) {
         return false;
 }
 
-/* Rule 5 lets a command do it; the person should know. */
-static void warn_of_few(const json_t *masters, json_t *findings) {
+/* Warns that restarts interrupt the API if there are too few masters. Lock rule 5 allows such restarts
+ * when a command requests them. */
+static void warn_of_downtime(const json_t *masters, json_t *findings) {
         size_t n = json_array_size(masters);
 
         if (n < 3 && (restarts(masters, "etcd") || restarts(masters, "triarch-agent") ||
                       (n == 1 && restarts(masters, "kube-apiserver"))))
                 finding_add(
                         findings, FINDING_WARNING,
-                        "with %zu master%s nobody takes over: the API is away for a moment at these restarts",
+                        "with only %zu master%s, these restarts make the Kubernetes API briefly unavailable",
                         n, n == 1 ? "" : "s");
 }
 
@@ -102,7 +106,7 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         if ((r = preview_ask(&s->etcd.client, q, s->listed, &answers, e)) < 0)
                 return r;
         survey_make(s, q, &survey);
-        warn_of_few(answers, findings);
+        warn_of_downtime(answers, findings);
         change_files_compare(answers, findings);
         if (!(o = preview_versions(q->from)))
                 return error_memory(e);
@@ -115,7 +119,8 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         json_object_set_new(o, "addons", finding_string(survey.addons ? survey.addons : ""));
         json_object_set_new(o, "workers", survey.workers ? json_incref(survey.workers) : json_array());
         json_object_set(o, "findings", findings);
-        json_object_set_new(o, "wayBack", json_array_size(q->route) ? way_back(o, q->kind) : json_string(""));
+        json_object_set_new(o, "wayBack",
+                            json_array_size(q->route) ? rollback_hint(o, q->kind) : json_string(""));
         *ret = o;
         return 0;
 }
@@ -160,7 +165,7 @@ static void print_route(const json_t *preview, FILE *f) {
         size_t i;
 
         if (json_array_size(route) == 0)
-                fprintf(f, "generation %lld is proven, and nothing is to change\n",
+                fprintf(f, "generation %lld is current, and there is nothing to change\n",
                         (long long)json_integer_value(json_object_get(preview, "generation")));
         json_array_foreach(route, i, hop) {
                 static const char *const keys[][2] = { { "kubernetesVersion", "Kubernetes" },
@@ -174,8 +179,9 @@ static void print_route(const json_t *preview, FILE *f) {
                                 fprintf(f, ", %s %s -> %s", keys[k][1], json_text(before, keys[k][0]),
                                         json_text(hop, keys[k][0]));
                 if (i + 1 < json_array_size(route))
-                        fputs(is_upgrade(preview) ? ": etcd's bridge, member by member"
-                                                  : ": the new address or name is served beside the old one",
+                        fputs(is_upgrade(preview)
+                                      ? ": intermediate etcd version, one member at a time"
+                                      : ": the new address or name is served alongside the old one",
                               f);
                 fputc('\n', f);
                 before = hop;
@@ -189,14 +195,14 @@ static void print_master(const json_t *master, bool versions, FILE *f) {
                 return;
         fputc('\n', f);
         clean_print(f, json_text(master, "node"), false);
-        fputs(json_array_size(list) ? ": restarts " : ": nothing restarts", f);
+        fputs(json_array_size(list) ? ": restarts " : ": no restarts", f);
         for (size_t i = 0; i < json_array_size(list); i++) {
                 fputs(i ? ", " : "", f);
                 clean_print(f, json_string_value(json_array_get(list, i)), false);
         }
         fputc('\n', f);
         if (versions)
-                clean_line(f, "  has API server %s, etcd %s, kubelet %s, %s",
+                clean_line(f, "  currently runs API server %s, etcd %s, kubelet %s, %s",
                            *json_text(runs, "apiServer") ? json_text(runs, "apiServer") : "none",
                            *json_text(runs, "etcd") ? json_text(runs, "etcd") : "none",
                            json_text(runs, "kubelet"), json_text(runs, "runtime"));
@@ -205,17 +211,19 @@ static void print_master(const json_t *master, bool versions, FILE *f) {
 
 void preview_print_workers(const json_t *preview, bool due, FILE *f) {
         const json_t *w;
-        bool said = false;
+        bool has_heading = false;
         size_t i;
 
         json_array_foreach(json_object_get(preview, "workers"), i, w) {
                 if (due && !*json_text(w, "command"))
                         continue;
-                if (!said)
-                        fputs("\nworkers are not touched. Due on each, once the masters are done:\n", f);
-                said = true;
+                if (!has_heading)
+                        fputs("\nworkers are not changed automatically. After the rollout, do this on each "
+                              "worker:\n",
+                              f);
+                has_heading = true;
                 clean_line(f, "  %s (%s): %s", json_text(w, "name"), json_text(w, "kubelet"),
-                           *json_text(w, "command") ? json_text(w, "command") : "nothing");
+                           *json_text(w, "command") ? json_text(w, "command") : "no action needed");
         }
 }
 
@@ -235,7 +243,7 @@ static void print_findings(const json_t *o, const char *level, FILE *f) {
 }
 
 void preview_print(const json_t *preview, FILE *f) {
-        static const char *const levels[] = { "note", "warning", "error" }; /* the worst is read last */
+        static const char *const levels[] = { "note", "warning", "error" }; /* most severe last */
         const json_t *masters = json_object_get(preview, "masters"), *master;
         size_t i;
 
@@ -244,7 +252,7 @@ void preview_print(const json_t *preview, FILE *f) {
                 print_master(master, is_upgrade(preview), f);
         }
         if (*json_text(preview, "addons")) {
-                fputs("\nadd-ons, last of all:\n", f);
+                fputs("\nadd-ons, updated last:\n", f);
                 print_indented(json_text(preview, "addons"), f);
         }
         preview_print_workers(preview, !is_upgrade(preview), f);
@@ -256,5 +264,5 @@ void preview_print(const json_t *preview, FILE *f) {
                 print_findings(preview, levels[k], f);
         }
         if (*json_text(preview, "wayBack"))
-                clean_line(f, "way back: %s", json_text(preview, "wayBack"));
+                clean_line(f, "rollback: %s", json_text(preview, "wayBack"));
 }

@@ -1,18 +1,20 @@
-/* The subcommands: each file NAME.c defines one function cmd_NAME, main.c has the table. */
+/* The entry points of the subcommands. Each file NAME.c defines cmd_NAME(), and main.c has the command
+ * table. */
 #ifndef AGENT_CLI_COMMAND_H
 #define AGENT_CLI_COMMAND_H
 
 #include <stdbool.h>
 
-/* argv[0] is the subcommand's name. Returns the exit status; has printed its own error. */
+/* Runs a subcommand, whose name is argv[0]. Prints any error itself, and returns the exit status. */
 typedef int (*command_fn)(int argc, char **argv);
 
 int cmd_version(int argc, char **argv);
 int cmd_config(int argc, char **argv);
 int cmd_config_validate(const char *file, bool json);
-/* NULL: standard input, standard output. */
+/* Runs `config migrate`. A NULL file means standard input or standard output. */
 int cmd_config_migrate(const char *old_file, const char *new_file);
-/* config show, diff, apply, undo, adopt; argv[0] is that verb. */
+/* Returns true if cmd_config_change() handles the verb: show, diff, apply, undo or adopt. That function
+ * expects the verb in argv[0]. */
 bool config_change_has(const char *verb);
 int cmd_config_change(int argc, char **argv);
 int cmd_upgrade(int argc, char **argv);

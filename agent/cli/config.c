@@ -8,19 +8,20 @@ static const char usage[] =
         "       triarch config validate FILE [-o json]\n"
         "       triarch config migrate [--old-config FILE] [--new-config FILE]\n"
         "       triarch config images list|pull|save|load ...\n\n"
-        "show, diff, apply, undo and adopt change the configuration of all masters: see config apply "
-        "--help;\n"
-        "print-defaults prints a commented configuration with every default;\n"
-        "validate says whether FILE is a configuration, and where not; init and agent say the same;\n"
-        "migrate writes kubeadm's v1beta3 as v1beta4, from standard input to standard output where no files\n"
-        "are given. Comments are lost; images --help tells of the images.";
+        "show, diff, apply, undo and adopt manage the configuration of all masters; see\n"
+        "`triarch config apply --help`.\n"
+        "print-defaults prints a commented configuration with all default values.\n"
+        "validate checks FILE as init and the agent do, and reports the location of an error.\n"
+        "migrate converts kubeadm's v1beta3 to v1beta4. Comments are not preserved.\n"
+        "images manages container images; see `triarch config images --help`.";
 
 int cmd_config(int argc, char **argv) {
         const char *old_file = NULL, *new_file = NULL;
         const struct opt table[] = {
-                { "old-config", 0, OPT_STRING, &old_file, "FILE", "migrate: what is read" },
+                { "old-config", 0, OPT_STRING, &old_file, "FILE",
+                  "migrate: input file; default: standard input" },
                 { "new-config", 0, OPT_STRING, &new_file, "FILE",
-                  "migrate: what is written; must not exist" },
+                  "migrate: output file, which must not exist; default: standard output" },
                 { 0 },
         };
         struct common common;
@@ -38,11 +39,14 @@ int cmd_config(int argc, char **argv) {
         if (n == 1 && !strcmp(common.args[0], "migrate") && !common.json)
                 return cmd_config_migrate(old_file, new_file);
         if (n == 2 && !strcmp(common.args[0], "migrate")) {
-                error_set(&e, EXIT_INPUT, "config migrate: give the files by --old-config and --new-config");
+                error_set(&e, EXIT_INPUT,
+                          "config migrate takes no arguments. Specify the files with --old-config and "
+                          "--new-config");
                 return error_print(&e);
         }
         if (old_file || new_file) {
-                error_set(&e, EXIT_INPUT, "--old-config and --new-config belong to `config migrate`");
+                error_set(&e, EXIT_INPUT,
+                          "--old-config and --new-config can only be used with `config migrate`");
                 return error_print(&e);
         }
         if (n == 1 && !strcmp(common.args[0], "print-defaults") && !common.json) {

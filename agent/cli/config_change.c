@@ -13,13 +13,13 @@ static const char usage[] =
         "       triarch config diff [-f FILE] [--overwrite] [-o json]\n"
         "       triarch config apply -f FILE [--yes] [--overwrite] [--settle TIME] [--no-wait] [--again]\n"
         "       triarch config undo | adopt [--yes] [--overwrite] [--settle TIME] [--no-wait]\n\n"
-        "One configuration for all masters. They change one after the other, each proven before the next.\n\n"
-        "  show    prints the generation that is proven, to be edited\n"
-        "  diff    what FILE would change on each master, and what restarts; without it, what others "
-        "changed\n"
-        "  apply   shows the same, asks, and goes through the masters\n"
-        "  undo    goes back to the generation before, or takes back what is under way\n"
-        "  adopt   takes in what kubeadm, or a person on this master, has changed";
+        "Manages the configuration that all masters share. A change is rolled out to one master at a\n"
+        "time, and each master is verified before the next one starts.\n\n"
+        "  show    prints the current generation, ready for editing\n"
+        "  diff    shows what FILE would change and restart on each master; without FILE, shows drift\n"
+        "  apply   shows the diff, asks for confirmation, and rolls out the change\n"
+        "  undo    rolls back to the previous generation, or rolls back the change in progress\n"
+        "  adopt   imports the changes that were made with kubeadm, or manually on this master";
 
 struct input {
         struct change_flags flags;
@@ -40,12 +40,12 @@ static int show(struct session *s, const struct input *in, struct error *e) {
         if (declared_wanted(d))
                 change_status_text(stdout, "# ", status);
         if (generation_patches_dir(patches, dir))
-                printf("# Its patches are in %s. For others, give patches.directory in the "
+                printf("# The patches are in %s. To use different patches, set patches.directory in the "
                        "InitConfiguration.\n",
                        dir);
         else if (!patches && s->own->patches_dir)
-                puts("# Each master has patches of its own. With patches.directory in the InitConfiguration "
-                     "all get those.");
+                puts("# Each master has its own patches. To use the same patches on all masters, set "
+                     "patches.directory in the InitConfiguration.");
         fputs(generation_text(d->proven), stdout);
         return 0;
 }
@@ -57,16 +57,19 @@ static int read_file(const struct session *s, const json_t *base, const char *fi
         int r = config_read_file(file, &text, &size, e);
 
         if (r == 0 && strlen(text) != size)
-                r = error_at(e, config_file_name(file), 0, 0, "has a NUL byte; save it as text in UTF-8");
+                r = error_at(e, config_file_name(file), 0, 0,
+                             "the file contains a NUL byte. Save it as UTF-8 text");
         return r < 0 ? r : desired_parse(text, config_file_name(file), base, s->own, ret, findings, e);
 }
 
-static int wish_of(const struct session *s, const json_t *generation, struct desired *ret, struct error *e) {
+static int desired_of_generation(const struct session *s, const json_t *generation, struct desired *ret,
+                                 struct error *e) {
         ret->patches = json_incref(generation_patches(generation));
         return generation_config(generation, s->own, &ret->config, e);
 }
 
-/* With --overwrite the same generation is worth another round: files may come back. */
+/* Builds the route to the desired configuration. With --overwrite, even an unchanged configuration gets a
+ * new generation, so that files with drift are restored. */
 static int propose(const struct session *s, const struct input *in, struct desired *w, struct proposal *p,
                    struct error *e) {
         const struct declared *d = &s->declared;
@@ -88,16 +91,17 @@ static int diff(struct session *s, const struct input *in, struct error *e) {
         int r;
 
         if ((r = change_check_idle(s, e)) < 0 ||
-            (r = in->file ? read_file(s, proven, in->file, &w, p.findings, e) : wish_of(s, proven, &w, e)) <
-                    0 ||
+            (r = in->file ? read_file(s, proven, in->file, &w, p.findings, e)
+                          : desired_of_generation(s, proven, &w, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
 }
 
-/* A route of two may be past its first generation, and the file is from before. */
-static bool is_under_way(const struct session *s, const struct input *in) {
-        struct declared before = s->declared; /* borrows all */
+/* Returns true if the file describes the change in progress. In a route of two generations, the first may
+ * already be current, while the file is still based on the generation before the route. */
+static bool is_in_progress(const struct session *s, const struct input *in) {
+        struct declared before = s->declared; /* a shallow copy: owns nothing */
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(desired_done) struct desired w = { 0 };
         const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
@@ -114,8 +118,9 @@ static bool is_under_way(const struct session *s, const struct input *in) {
         return generation_same(last ? last : before.proven, goal);
 }
 
-/* The way to call off an `undo`, which the same command only follows. */
-static bool is_called_off(const struct session *s, const struct input *in) {
+/* Returns true if an `undo` is in progress and the file matches the current generation. Applying such a
+ * file cancels the `undo`; repeating `undo` would only follow it. */
+static bool cancels_undo(const struct session *s, const struct input *in) {
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(desired_done) struct desired w = { 0 };
         const struct declared *d = &s->declared;
@@ -131,9 +136,9 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(desired_done) struct desired w = { 0 };
         int r;
 
-        if (is_called_off(s, in))
+        if (cancels_undo(s, in))
                 return change_turn_back(s, &in->flags, e);
-        if (is_under_way(s, in))
+        if (is_in_progress(s, in))
                 return change_rejoin(s, &in->flags, e);
         if ((r = change_check_idle(s, e)) < 0 ||
             (r = read_file(s, s->declared.proven, in->file, &w, p.findings, e)) < 0 ||
@@ -152,7 +157,7 @@ static int check_undo(const struct session *s, const struct config *before, stru
              rendered_minor(rendered_etcd_tag(now, new)) == rendered_minor(rendered_etcd_tag(before, old))))
                 return r;
         return error_set(e, EXIT_FAILED,
-                         "the last change was one of versions: that is for `triarch upgrade undo`");
+                         "the last change was a version change. Run `triarch upgrade undo` to roll it back");
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
@@ -166,12 +171,14 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
         if ((r = change_check_idle(s, e)) < 0)
                 return r;
         if (!d->previous)
-                return error_set(e, EXIT_FAILED, "there is no generation before %lld",
+                return error_set(e, EXIT_FAILED,
+                                 "cannot roll back: there is no generation before generation %lld",
                                  (long long)generation_number(d->proven));
-        if ((r = wish_of(s, d->previous, &w, e)) < 0 || (r = check_undo(s, w.config, e)) < 0 ||
+        if ((r = desired_of_generation(s, d->previous, &w, e)) < 0 || (r = check_undo(s, w.config, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
-        printf("back to the configuration of generation %lld\n", (long long)generation_number(d->previous));
+        printf("rolling back to the configuration of generation %lld\n",
+               (long long)generation_number(d->previous));
         return change_apply(s, &p, &in->flags, e);
 }
 
@@ -186,10 +193,9 @@ static int adopt(struct session *s, const struct input *in, struct error *e) {
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         if (json_array_size(p.route) == 0 && s->declared.revision == 0)
-                finding_add(
-                        p.findings, FINDING_NOTE,
-                        "the cluster was never changed, so this master's file counts as generation 1; with "
-                        "--overwrite the other masters get what it has");
+                finding_add(p.findings, FINDING_NOTE,
+                            "the cluster's configuration has never been changed, so this master's file "
+                            "counts as generation 1. Use --overwrite to apply it to the other masters");
         return change_apply(s, &p, &in->flags, e);
 }
 
@@ -222,10 +228,13 @@ static int run(const struct verb *v, const struct common *common, struct input *
                 return r;
         if (common->n_args > 0 || (in->file && !v->takes_file) || (!in->file && v->run == apply))
                 return error_set(e, EXIT_INPUT, "config %s %s", v->name,
-                                 v->takes_file ? "takes its file by -f FILE" : "takes no file");
+                                 v->takes_file ? "expects its file as -f FILE, and takes no other arguments"
+                                               : "takes no file or other arguments");
         if (!v->changes &&
             (f->yes || f->no_wait || f->again || f->settle || (f->overwrite && v->run == show)))
-                return error_set(e, EXIT_INPUT, "config %s changes nothing, and has no such option", v->name);
+                return error_set(e, EXIT_INPUT,
+                                 "config %s is read-only and does not accept --yes, --no-wait, --again%s",
+                                 v->name, v->run == show ? ", --settle or --overwrite" : " or --settle");
         in->flags.json = common->json;
         return (r = change_open(&s, e)) < 0 ? r : v->run(&s, in, e);
 }
@@ -236,7 +245,7 @@ int cmd_config_change(int argc, char **argv) {
         struct change_flags *f = &in.flags;
         struct common common;
         const struct opt table[] = {
-                { "file", 'f', OPT_STRING, &in.file, "FILE", "the configuration; - is standard input" },
+                { "file", 'f', OPT_STRING, &in.file, "FILE", "configuration file, or - for standard input" },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };

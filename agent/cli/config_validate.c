@@ -1,4 +1,4 @@
-/* triarch config validate: no less than what init, or the agent that is given the file, would say. */
+/* `triarch config validate`: the checks that init or the agent would run on a configuration file. */
 #include "agent/base/clean.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
@@ -10,7 +10,7 @@
 
 struct report {
         const char *file;
-        json_t *warnings; /* NULL: as text */
+        json_t *warnings; /* NULL: print warnings as text */
 };
 
 static void take_warning(void *userdata, const char *text) {
@@ -22,7 +22,8 @@ static void take_warning(void *userdata, const char *text) {
                 clean_line(stdout, "%s: warning: %s", r->file, text);
 }
 
-/* A file name or a cut-off message need not be UTF-8, which JSON wants. */
+/* Returns a JSON string. JSON requires UTF-8, but a file name or a truncated message may be invalid; its
+ * non-ASCII bytes are then replaced with '?'. */
 static json_t *json_ascii(const char *s) {
         CLEANUP(freep) char *ascii = NULL;
         json_t *text = json_string(s);
@@ -49,8 +50,8 @@ static int invalid(const char *file, bool json, const struct error *e) {
         return (int)e->status;
 }
 
-/* An AgentConfiguration alone may be for an agent without a cluster, or for init, which has the rest by
- * itself. */
+/* Loads the file. A lone AgentConfiguration may be meant for an agent without a cluster, or for init,
+ * which uses defaults for the other documents. */
 static int load(const char *file, struct report *report, struct config **ret, struct error *e) {
         const struct config_flags agent = { .join_alone = true, .any_address = true, .judge = true };
         const struct config_flags init = { .cluster = true, .any_address = true };
@@ -64,7 +65,8 @@ static int load(const char *file, struct report *report, struct config **ret, st
         r = config_parse(text, size, config_file_name(file), &agent, ret, e);
         if (r == -EINVAL && config_parse(text, size, config_file_name(file), &init, ret, &unused) == 0) {
                 snprintf(why, sizeof why,
-                         "this is for `triarch init`; an agent without a cluster would say: %.900s",
+                         "this file is valid only for `triarch init`. An agent without a cluster would "
+                         "reject it: %.900s",
                          e->message);
                 take_warning(report, why);
                 r = 0;
@@ -79,7 +81,8 @@ static int set(char **target, const char *value) {
         return value && !*target ? -ENOMEM : 0;
 }
 
-/* The machine that it is for is another one: some address of its network will do. */
+/* Sets a placeholder node IP if there is none. The file may be for another machine, so any address in the
+ * VIP's network is sufficient. */
 static int guess_address(struct config *c) {
         const struct vip_config *vip = config_vip(c);
         struct vrrp_ip ip;
@@ -93,7 +96,8 @@ static int guess_address(struct config *c) {
         return set(&c->advertise_address, vrrp_ip_text(&ip).v);
 }
 
-/* The configuration may be for another machine, so only a missing shared file is certain to be an error. */
+/* Checks the files that the configuration refers to. It may be for another machine, so only a missing
+ * shared file is certain to be an error. */
 static int check_files(const struct phase_ctx *ctx, struct report *report, struct error *e) {
         CLEANUP(named_files_done) struct named_files list = { 0 };
         char text[NAMED_TEXT_SIZE];
@@ -123,7 +127,7 @@ static int read_files(struct config *c, struct report *report, struct file_set *
         return 0;
 }
 
-/* All that init would write. */
+/* Renders everything that init would write, to find errors and warnings. */
 static int render(struct config *c, struct report *report, struct error *e) {
         struct phase_ctx ctx = { .config = c, .root = "", .guess = true };
         CLEANUP(file_set_done) struct file_set files = { 0 };
@@ -134,7 +138,8 @@ static int render(struct config *c, struct report *report, struct error *e) {
                 return error_memory(e);
         if (c->patches_dir && access(c->patches_dir, F_OK) < 0) {
                 snprintf(text, sizeof text,
-                         "patches.directory: %s is not on this machine; its patches were not looked at",
+                         "patches.directory: %s does not exist on this machine, so its patches were not "
+                         "checked",
                          c->patches_dir);
                 take_warning(report, text);
                 set(&c->patches_dir, NULL);

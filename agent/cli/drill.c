@@ -15,15 +15,16 @@
 static const char usage[] =
         "Usage: triarch drill [--group N] [--rounds N] [--url URL --ca-file FILE] [-o text|json]\n"
         "                     [--config FILE] [--socket PATH]\n\n"
-        "Walks the virtual address over all masters and back to where it was, while this machine asks the\n"
-        "API through it every 10 ms, each time over a new connection. After each move it must answer, and\n"
-        "everything must be healthy again. Prints for each move the longest time without an answer. It\n"
-        "refuses to begin (status 2) unless every master is healthy and heard, and every member of etcd has\n"
-        "started and votes. Without Kubernetes --url and --ca-file say what is asked.";
+        "Tests failover by moving the VIP to each master and back to its original owner. Meanwhile, this\n"
+        "machine sends an API request to the VIP every 10 ms, each on a new connection. After each move,\n"
+        "the API must respond and the cluster must become healthy again. The command prints the longest\n"
+        "gap between responses for each move.\n"
+        "It refuses to start (exit status 2) unless every master is healthy and reachable, and every etcd\n"
+        "member is a started voter. Without Kubernetes, specify the endpoint with --url and --ca-file.";
 
 enum {
-        RHYTHM_MS = 10,
-        QUESTION_MS = 1000,
+        INTERVAL_MS = 10,
+        REQUEST_TIMEOUT_MS = 1000,
         SETTLE_MS = 2000,
         MOVE_MS = 5000,
         POLL_MS = 20,
@@ -40,7 +41,7 @@ struct drill {
         char url[512], ca_file[PATH_MAX];
         struct drill_plan plan;
         struct gap_meter *probe;
-        char owner[256]; /* now */
+        char owner[256]; /* the current VIP owner */
         int64_t longest_us;
         unsigned n_moves;
         json_t *moves; /* for -o json */
@@ -52,7 +53,7 @@ static void drill_done(struct drill *d) {
         json_decref(d->moves);
 }
 
-/* ---- what is asked ---- */
+/* ---- the endpoint to probe ---- */
 
 static int choose_url(struct drill *d, struct error *e) {
         const struct config *c = d->config;
@@ -60,7 +61,8 @@ static int choose_url(struct drill *d, struct error *e) {
 
         if (!d->url_given && !c->cluster)
                 return error_set(e, EXIT_INPUT,
-                                 "there is no Kubernetes here: --url and --ca-file say what answers at %s",
+                                 "this configuration has no Kubernetes API to probe. Use --url and --ca-file "
+                                 "to specify a service at %s",
                                  d->plan.address);
         if (d->url_given)
                 snprintf(d->url, sizeof d->url, "%s", d->url_given);
@@ -72,7 +74,8 @@ static int choose_url(struct drill *d, struct error *e) {
         else
                 snprintf(d->ca_file, sizeof d->ca_file, "%s/ca.crt", c->cluster ? c->cert_dir : "");
         if (access(d->ca_file, R_OK) < 0)
-                return error_at(e, d->ca_file, 0, 0, "the CA cannot be read: %s", strerror(errno));
+                return error_at(e, d->ca_file, 0, 0, "failed to read the CA certificate: %s",
+                                strerror(errno));
         return 0;
 }
 
@@ -99,7 +102,7 @@ static int plan(struct drill *d, struct drill_plan *ret, struct error *e) {
         return r;
 }
 
-/* After a move the reports of the others take their time. */
+/* Waits until the cluster is healthy. After a move, the other masters' status reports take time to arrive. */
 static int wait_until_healthy(struct drill *d, struct error *e) {
         struct waiting w = wait_begin(HEALTH_MS * UINT64_C(1000), 5 * POLL_MS);
         struct drill_plan now;
@@ -110,22 +113,22 @@ static int wait_until_healthy(struct drill *d, struct error *e) {
         return r;
 }
 
-/* ---- a move ---- */
+/* ---- moving the VIP ---- */
 
 static int wait_for_owner(struct drill *d, const char *want, struct error *e) {
         struct waiting w = wait_begin(MOVE_MS * UINT64_C(1000), POLL_MS);
         struct drill_plan now = { 0 };
         struct error later;
 
-        do { /* in the middle of a move not everybody is heard: only the owner counts here */
+        do { /* some masters may be unreachable during a move, so check only the owner */
                 if (plan(d, &now, &later) < 0 && !*now.owner)
                         continue;
                 snprintf(d->owner, sizeof d->owner, "%s", now.owner);
                 if (!strcmp(now.owner, want))
                         return 0;
         } while (wait_more(&w));
-        return error_set(e, EXIT_FAILED, "%s did not get %s within %d s; it is at %s now", want,
-                         d->plan.address, MOVE_MS / 1000, *d->owner ? d->owner : "nobody");
+        return error_set(e, EXIT_FAILED, "%s did not acquire the VIP %s within %d s; %s holds it now", want,
+                         d->plan.address, MOVE_MS / 1000, *d->owner ? d->owner : "no node");
 }
 
 static int post_move(const struct drill *d, const char *to, struct error *e) {
@@ -147,20 +150,20 @@ static int report_move(struct drill *d, const char *from, const char *to, const 
                 return json_array_append_new(
                         d->moves, json_pack("{s:s, s:s, s:f, s:i, s:i}", "from", from, "to", to, "longestMs",
                                             ms, "asked", (int)m->asked, "answered", (int)m->answered));
-        clean_line(stdout, "%s -> %s: longest time without an answer %.1f ms, %u answers", from, to, ms,
+        clean_line(stdout, "%s -> %s: longest gap between responses %.1f ms, %u responses", from, to, ms,
                    m->answered);
         fflush(stdout);
         return 0;
 }
 
-static int answers(const struct drill *d, struct error *e) {
+static int check_responds(const struct drill *d, struct error *e) {
         struct gap_meter_measure m;
 
         wait_pause(SETTLE_MS / 4);
         gap_meter_take(d->probe, &m);
         return m.answered > 0 ? 0
-                              : error_set(e, EXIT_FAILED, "%s does not answer through %s: %s", d->url,
-                                          d->owner, *m.problem ? m.problem : "no answer yet");
+                              : error_set(e, EXIT_FAILED, "%s does not respond while %s holds the VIP: %s",
+                                          d->url, d->owner, *m.problem ? m.problem : "no response yet");
 }
 
 static int move_to(struct drill *d, const char *to, struct error *e) {
@@ -175,31 +178,32 @@ static int move_to(struct drill *d, const char *to, struct error *e) {
         wait_pause(SETTLE_MS);
         gap_meter_take(d->probe, &m);
         report_move(d, from, to, &m);
-        if ((r = answers(d, e)) < 0)
+        if ((r = check_responds(d, e)) < 0)
                 return r;
         return wait_until_healthy(d, e);
 }
 
-/* ---- the whole ---- */
+/* ---- running the drill ---- */
 
-/* What follows a failed step: the operator finds the address where it was, if that can be had. */
-static void go_home(struct drill *d, struct error *e) {
+/* Tries to move the VIP back to its original owner after a failed step, and appends the result to *e. */
+static void restore_owner(struct drill *d, struct error *e) {
         struct error unused;
         size_t used = strlen(e->message);
 
         if (!strcmp(d->owner, d->plan.owner))
                 return;
-        snprintf(e->message + used, sizeof e->message - used, "; the address is %s %s",
+        snprintf(e->message + used, sizeof e->message - used, "; the VIP %s %s",
                  post_move(d, d->plan.owner, &unused) == 0 && wait_for_owner(d, d->plan.owner, &unused) == 0
-                         ? "back at"
-                         : "not back at",
+                         ? "was moved back to"
+                         : "could not be moved back to",
                  d->plan.owner);
 }
 
 static int measure_before(struct drill *d, struct error *e) {
-        struct gap_meter_question q = {
-                .url = d->url, .ca_file = d->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
-        };
+        struct gap_meter_question q = { .url = d->url,
+                                        .ca_file = d->ca_file,
+                                        .rhythm_ms = INTERVAL_MS,
+                                        .timeout_ms = REQUEST_TIMEOUT_MS };
         struct gap_meter_measure m;
         int r;
 
@@ -208,23 +212,24 @@ static int measure_before(struct drill *d, struct error *e) {
         wait_pause(SETTLE_MS);
         gap_meter_take(d->probe, &m);
         if (m.answered == 0) {
-                error_set(e, EXIT_PREFLIGHT, "not healthy enough for a drill: %s does not answer: %s", d->url,
-                          *m.problem ? m.problem : "no answer yet");
+                error_set(e, EXIT_PREFLIGHT,
+                          "the cluster is not healthy enough for a drill: %s does not respond: %s", d->url,
+                          *m.problem ? m.problem : "no response yet");
                 return -EPERM;
         }
         if (!d->common.json)
-                clean_line(stdout, "%s is at %s; %s answers, longest time without an answer %.1f ms",
+                clean_line(stdout, "VIP %s is held by %s; %s responds, longest gap between responses %.1f ms",
                            d->plan.address, d->plan.owner, d->url, (double)m.gap_us / 1000);
         return 0;
 }
 
-static int walk(struct drill *d, struct error *e) {
+static int run_rounds(struct drill *d, struct error *e) {
         int r;
 
         for (uint64_t round = 0; round < d->rounds; round++)
                 for (size_t i = 0; i < d->plan.n; i++)
                         if ((r = move_to(d, d->plan.to[i], e)) < 0) {
-                                go_home(d, e);
+                                restore_owner(d, e);
                                 return r;
                         }
         return 0;
@@ -234,12 +239,12 @@ static int print_end(const struct drill *d, struct error *e) {
         json_t *o;
 
         if (!d->common.json) {
-                printf("%u moves, longest time without an answer %.1f ms; a question every %d ms\n",
-                       d->n_moves, (double)d->longest_us / 1000, RHYTHM_MS);
+                printf("%u moves, longest gap between responses %.1f ms; one request every %d ms\n",
+                       d->n_moves, (double)d->longest_us / 1000, INTERVAL_MS);
                 return 0;
         }
         o = json_pack("{s:s, s:s, s:s, s:i, s:O, s:f}", "address", d->plan.address, "owner", d->owner, "url",
-                      d->url, "rhythmMs", RHYTHM_MS, "moves", d->moves, "longestMs",
+                      d->url, "rhythmMs", INTERVAL_MS, "moves", d->moves, "longestMs",
                       (double)d->longest_us / 1000);
         return print_json(o, e);
 }
@@ -251,7 +256,7 @@ static int drill(struct drill *d, struct error *e) {
             (r = choose_url(d, e)) < 0)
                 return r;
         snprintf(d->owner, sizeof d->owner, "%s", d->plan.owner);
-        if ((r = measure_before(d, e)) < 0 || (r = walk(d, e)) < 0)
+        if ((r = measure_before(d, e)) < 0 || (r = run_rounds(d, e)) < 0)
                 return r;
         return print_end(d, e);
 }
@@ -261,17 +266,20 @@ static int check(struct drill *d, struct error *e) {
         if (d->common.n_args > 0)
                 return error_set(e, EXIT_INPUT, "drill: unexpected argument \"%s\"", d->common.args[0]);
         if (*d->common.root)
-                return error_set(e, EXIT_INPUT, "drill moves the running address: --root is not for it");
+                return error_set(e, EXIT_INPUT,
+                                 "drill does not support --root: it operates on the running machine");
         if (d->group && !decimal_parse(d->group, 1, 255, &d->vrid))
-                return error_set(e, EXIT_INPUT, "--group: \"%s\" must be a virtualRouterID, 1 to 255",
+                return error_set(e, EXIT_INPUT,
+                                 "--group: invalid virtualRouterID \"%s\": expected a number from 1 to 255",
                                  d->group);
         if (d->rounds_text && !decimal_parse(d->rounds_text, 1, MAX_ROUNDS, &d->rounds))
-                return error_set(e, EXIT_INPUT, "--rounds: \"%s\" must be a number, 1 to %d", d->rounds_text,
-                                 MAX_ROUNDS);
+                return error_set(e, EXIT_INPUT,
+                                 "--rounds: invalid value \"%s\": expected a number from 1 to %d",
+                                 d->rounds_text, MAX_ROUNDS);
         if (d->url_given && strncmp(d->url_given, "https://", 8) != 0)
                 return error_set(e, EXIT_INPUT, "--url: \"%s\" must begin with https://", d->url_given);
         if (geteuid() != 0)
-                return error_set(e, EXIT_FAILED, "only root may move the address; run this as root");
+                return error_set(e, EXIT_FAILED, "only root can move the VIP. Run the command as root");
         return 0;
 }
 
@@ -283,12 +291,17 @@ int cmd_drill(int argc, char **argv) {
         struct error e;
         int r;
         const struct opt table[] = {
-                { "group", 0, OPT_STRING, &d.group, "N", "the address of this virtualRouterID" },
-                { "rounds", 0, OPT_STRING, &d.rounds_text, "N", "how often round; default 1" },
-                { "url", 0, OPT_STRING, &d.url_given, "URL", "default https://ADDRESS:PORT/livez" },
-                { "ca-file", 0, OPT_STRING, &d.ca_given, "FILE", "default the cluster's" },
-                { "config", 0, OPT_STRING, &d.config_file, "FILE", "default " TRIARCH_CONFIG_FILE },
-                { "socket", 0, OPT_STRING, &d.socket_path, "PATH", "the agent's; default " TRIARCH_SOCKET },
+                { "group", 0, OPT_STRING, &d.group, "N", "test the VIP that has this virtualRouterID" },
+                { "rounds", 0, OPT_STRING, &d.rounds_text, "N",
+                  "number of rounds through all masters; default: 1" },
+                { "url", 0, OPT_STRING, &d.url_given, "URL",
+                  "URL to probe; default: https://VIP:PORT/livez" },
+                { "ca-file", 0, OPT_STRING, &d.ca_given, "FILE",
+                  "CA certificate for the URL; default: the cluster CA" },
+                { "config", 0, OPT_STRING, &d.config_file, "FILE",
+                  "configuration file; default: " TRIARCH_CONFIG_FILE },
+                { "socket", 0, OPT_STRING, &d.socket_path, "PATH",
+                  "the agent's control socket; default: " TRIARCH_SOCKET },
                 { 0 },
         };
 

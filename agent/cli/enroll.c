@@ -11,14 +11,15 @@
 #include <sys/socket.h>
 #include <systemd/sd-daemon.h>
 
-enum { IDLE_S = 60, MAX_IDLE_S = 86400, MAX_SOCKETS = 8, TURN_AWAY_MS = 2000 };
+enum { IDLE_S = 60, MAX_IDLE_S = 86400, MAX_SOCKETS = 8, REJECT_MS = 2000 };
 
 static const char usage[] =
         "Usage: triarch enroll [--listen ADDRESS:PORT] [--idle-timeout SECONDS]\n\n"
-        "Hands the cluster's keys to machines that join and prove a token. Run by triarch-enroll.service,\n"
-        "which gets its socket from systemd and leaves when nobody asks.";
+        "Runs the enrollment server, which sends the cluster's keys to joining machines that authenticate\n"
+        "with a token. triarch-enroll.service runs it by socket activation, and it exits when it is idle.";
 
-/* "127.0.0.1:7644", "[::1]:7644"; any address, loopback and "[::]", too. */
+/* Parses an address such as "127.0.0.1:7644" or "[::1]:7644". Loopback and wildcard addresses ("[::]") are
+ * allowed. */
 static int parse_listen(const char *where, struct vrrp_ip *ip, uint16_t *ret_port) {
         const char *colon = strrchr(where, ':');
         bool bracket = colon && *where == '[' && colon[-1] == ']';
@@ -44,7 +45,9 @@ static int open_socket(const char *where, int *ret, struct error *e) {
 
         if (parse_listen(where, &ip, &port) < 0)
                 return error_set(e, EXIT_INPUT,
-                                 "--listen \"%s\": want ADDRESS:PORT, an IPv6 address in brackets", where);
+                                 "--listen: invalid address \"%s\": expected ADDRESS:PORT, with an IPv6 "
+                                 "address in brackets",
+                                 where);
         size = vrrp_ip_sockaddr(&ip, port, 0, &sa);
         fd = socket(sa.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
@@ -55,7 +58,7 @@ static int open_socket(const char *where, int *ret, struct error *e) {
         return 0;
 }
 
-/* The sockets that systemd passes, or the one that --listen names. */
+/* Gets the sockets that systemd passed, or opens the one that --listen specifies. */
 static int get_sockets(const char *where, int fds[MAX_SOCKETS], size_t *ret_n, struct error *e) {
         int n = sd_listen_fds(1), flags;
 
@@ -68,22 +71,26 @@ static int get_sockets(const char *where, int fds[MAX_SOCKETS], size_t *ret_n, s
         }
         if (n <= 0 || n > MAX_SOCKETS)
                 return error_set(e, EXIT_INPUT,
-                                 "no socket was passed: started by hand, this command needs --listen "
-                                 "ADDRESS:PORT");
+                                 "no socket was received from systemd. To run this command manually, use "
+                                 "--listen ADDRESS:PORT");
         for (int i = 0; i < n; i++) {
                 fds[i] = SD_LISTEN_FDS_START + i;
-                /* systemd hands them over blocking; who is gone before accept() must not stop the rest. */
+                /* systemd passes blocking sockets. A client that disconnects before accept() must not
+                 * block the others. */
                 if ((flags = fcntl(fds[i], F_GETFL)) < 0 || fcntl(fds[i], F_SETFL, flags | O_NONBLOCK) < 0)
-                        return error_set(e, EXIT_FAILED, "the socket from systemd: %s", strerror(errno));
+                        return error_set(e, EXIT_FAILED,
+                                         "failed to make the socket from systemd non-blocking: %s",
+                                         strerror(errno));
         }
         *ret_n = (size_t)n;
         return 0;
 }
 
-/* A service that cannot start leaves its callers in the queue, and systemd starts it again for them at once,
- * for ever. So they are turned away, for a while: that is also how often it can be made to start. */
-static void turn_away(const int *fds, size_t n) {
-        int64_t end_us = monotonic_us() + TURN_AWAY_MS * INT64_C(1000), left_us;
+/* Accepts and closes connections for a short time. If the service failed to start and left clients in the
+ * queue, systemd would restart it immediately, in an endless loop. The delay also limits how often clients
+ * can make the service start. */
+static void reject_clients(const int *fds, size_t n) {
+        int64_t end_us = monotonic_us() + REJECT_MS * INT64_C(1000), left_us;
         struct pollfd p[MAX_SOCKETS];
         int fd;
 
@@ -120,16 +127,16 @@ static int run(const char *root, const char *listen_on, unsigned idle_s, struct 
         if ((r = get_sockets(listen_on, fds, &n, e)) < 0 || (r = serve(root, fds, n, idle_s, e)) == 0)
                 return r;
         if (!listen_on)
-                turn_away(fds, n);
+                reject_clients(fds, n);
         return r;
 }
 
 int cmd_enroll(int argc, char **argv) {
         const char *listen_on = NULL, *idle = NULL;
         const struct opt table[] = {
-                { "listen", 0, OPT_STRING, &listen_on, "ADDRESS:PORT", "listen there (for tests)" },
+                { "listen", 0, OPT_STRING, &listen_on, "ADDRESS:PORT", "listen on this address (for tests)" },
                 { "idle-timeout", 0, OPT_STRING, &idle, "SECONDS",
-                  "leave after so long without a joiner (60)" },
+                  "exit after this long without a client; default: 60" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
@@ -140,7 +147,8 @@ int cmd_enroll(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         if (r == 0 && idle && !decimal_parse(idle, 1, MAX_IDLE_S, &idle_s))
-                r = error_set(&e, EXIT_INPUT, "--idle-timeout \"%s\": want 1 to %d seconds", idle,
+                r = error_set(&e, EXIT_INPUT,
+                              "--idle-timeout: invalid value \"%s\": expected 1 to %d seconds", idle,
                               MAX_IDLE_S);
         if (r == 0)
                 r = run(common.root, listen_on, (unsigned)idle_s, &e);

@@ -17,11 +17,11 @@ void expiration_sort(struct expiration *v, size_t n) {
                 qsort(v, n, sizeof *v, by_name);
 }
 
-static bool is_there(const struct expiration *x) {
+static bool is_readable(const struct expiration *x) {
         return !x->problem && !x->leaf.missing;
 }
 
-static bool serves_it(const struct expiration *x) {
+static bool is_served(const struct expiration *x) {
         return x->served.state == SERVED_CERT &&
                memcmp(x->served.hash, x->leaf.hash, sizeof x->leaf.hash) == 0;
 }
@@ -35,7 +35,7 @@ struct table {
         char (*cells)[COLUMNS][CELL];
 };
 
-/* As a Go program aligns a table: the last column has no width. */
+/* Aligns the table as Go's tabwriter does: the last column is not padded. */
 static void print_table(FILE *f, const struct table *t) {
         int widths[COLUMNS] = { 0 };
 
@@ -59,7 +59,7 @@ static void date_text(time_t t, char out[CELL]) {
                 snprintf(out, CELL, "%lld", (long long)t);
 }
 
-/* A number of the unit, and what is left of it in the next one where that is something. */
+/* Formats a duration as a number of `unit`, followed by the remainder in `part` if that is not zero. */
 static void two_units(time_t s, time_t unit, char name, time_t part, char part_name, char out[CELL]) {
         long long rest = s % unit / part;
 
@@ -69,7 +69,8 @@ static void two_units(time_t s, time_t unit, char name, time_t part, char part_n
                 snprintf(out, CELL, "%lld%c", (long long)(s / unit), name);
 }
 
-/* As kubectl and kubeadm write durations: the longer, the coarser. A second too late is none yet. */
+/* Formats a duration as kubectl and kubeadm do: longer durations are less precise. Up to one second in the
+ * past still counts as zero. */
 static void residual_text(time_t s, char out[CELL]) {
         if (s < -1)
                 snprintf(out, CELL, "<invalid>");
@@ -98,7 +99,7 @@ static void served_text(const struct expiration *x, char out[CELL]) {
 
         if (!x->port)
                 return;
-        if (serves_it(x)) {
+        if (is_served(x)) {
                 snprintf(out, CELL, "yes");
                 return;
         }
@@ -107,11 +108,11 @@ static void served_text(const struct expiration *x, char out[CELL]) {
                 snprintf(out, CELL, "nothing listens on port %u", x->port);
                 break;
         case SERVED_SILENT:
-                snprintf(out, CELL, "port %u does not answer", x->port);
+                snprintf(out, CELL, "port %u does not respond", x->port);
                 break;
         case SERVED_CERT:
                 date_text(x->served.ends, date);
-                snprintf(out, CELL, "no, port %u serves one that ends %.60s", x->port, date);
+                snprintf(out, CELL, "no, port %u serves a certificate that expires %.60s", x->port, date);
                 break;
         }
 }
@@ -121,7 +122,7 @@ static void fill_line(const struct expiration *x, time_t now, char cells[COLUMNS
 
         if (x->leaf.signer)
                 served_text(x, cells[COLUMNS - 1]);
-        if (!is_there(x)) {
+        if (!is_readable(x)) {
                 snprintf(cells[0], CELL, "!%s! %s", x->problem ? "UNREADABLE" : "MISSING", x->leaf.name);
                 return;
         }
@@ -179,7 +180,7 @@ static json_t *served_json(const struct expiration *x) {
         };
         char hash[2 * sizeof x->served.hash + 1];
         json_t *o = json_pack("{s:i, s:s}", "port", (int)x->port, "certificate",
-                              serves_it(x) ? "same" : states[x->served.state]);
+                              is_served(x) ? "same" : states[x->served.state]);
 
         if (x->served.state != SERVED_CERT)
                 return o;
@@ -189,9 +190,10 @@ static json_t *served_json(const struct expiration *x) {
         return o;
 }
 
-/* Of one that is missing kubeadm's document has the name alone: the rest is empty. */
+/* Builds one entry. As in kubeadm's document, a missing certificate has only its name, and the other
+ * values are empty. */
 static json_t *one_json(const struct expiration *x, time_t now) {
-        bool there = is_there(x);
+        bool there = is_readable(x);
         json_t *o = json_pack("{s:s, s:o, s:I, s:b}", "name", x->leaf.name, "expirationDate",
                               there ? date_json(x->leaf.ends) : json_null(), "residualTime",
                               there ? (json_int_t)(x->leaf.ends - now) : 0, "externallyManaged",

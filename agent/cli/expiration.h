@@ -1,6 +1,6 @@
-/* When certificates end, as `kubeadm certs check-expiration` shows it: its table and its document. Who reads
- * those finds the same columns and fields here; what is triarch's own stands behind them. Pure: no clock and
- * no file is read. */
+/* The certificate expiration report, in the table and document formats of `kubeadm certs
+ * check-expiration`. It has the same columns and fields, followed by triarch's own. Pure: it reads no
+ * clock and no file. */
 #ifndef AGENT_CLI_EXPIRATION_H
 #define AGENT_CLI_EXPIRATION_H
 
@@ -11,19 +11,19 @@
 
 struct expiration {
         struct pki_leaf leaf;
-        const char *problem; /* why it cannot be read, borrowed; NULL: it can, or it is missing */
-        uint16_t port;       /* which was asked for it; 0: none */
+        const char *problem; /* the read error, borrowed; NULL if readable or missing */
+        uint16_t port;       /* the port that was probed for it; 0: none */
         struct served served;
 };
 
-/* By name, as kubeadm. */
+/* Sorts by name, as kubeadm does. */
 void expiration_sort(struct expiration *v, size_t n);
 
-/* with_ports: with a column for what they serve. */
+/* Prints the tables. with_ports adds a column that shows whether each certificate is being served. */
 void expiration_text(FILE *f, const struct expiration *v, size_t n, bool with_ports, time_t now);
 
-/* CertificateExpirationInfo of output.kubeadm.k8s.io/v1alpha3. Of triarch are the fields `file`, `error` and
- * `served`. A new reference; NULL: no memory. */
+/* Returns a CertificateExpirationInfo of output.kubeadm.k8s.io/v1alpha3 as a new reference, or NULL if out
+ * of memory. triarch adds the fields `file`, `error` and `served`. */
 json_t *expiration_json(const struct expiration *v, size_t n, time_t now);
 
 #endif

@@ -14,12 +14,11 @@ static const char usage[] =
         "       triarch config images pull [OPTIONS] [IMAGE...]\n"
         "       triarch config images save FILE [OPTIONS] [IMAGE...]\n"
         "       triarch config images load FILE [OPTIONS] [IMAGE...]\n\n"
-        "The images of a cluster, or those named. list prints them; pull has the container runtime get "
-        "those\n"
-        "that it lacks; save writes them to an archive (OCI image layout in a tar), which load puts into a\n"
-        "containerd that no registry is in reach of.";
+        "Manages the cluster's container images, or only the specified images. list prints them. pull makes\n"
+        "the container runtime pull the missing ones. save writes them to a tar archive in the OCI image\n"
+        "layout. load imports such an archive into containerd, for example on an air-gapped machine.";
 
-/* The command line, parsed. The strings are argv's. */
+/* The parsed command line. The strings point into argv. */
 struct images {
         struct common common;
         struct config_flags flags;
@@ -31,13 +30,14 @@ static int parse(int argc, char **argv, struct images *in, struct error *e) {
         struct config_flags *f = &in->flags;
         const struct opt table[] = {
                 { "config", 0, OPT_STRING, &in->config_file, "FILE",
-                  "configuration; default: " TRIARCH_CONFIG_FILE ", where there is one" },
+                  "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists" },
                 { "kubernetes-version", 0, OPT_STRING, &f->kubernetes_version, "VERSION",
-                  "of the control plane" },
-                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME", "where images come from" },
+                  "Kubernetes version of the control plane" },
+                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME",
+                  "registry to pull the images from" },
                 { "cri-socket", 0, OPT_STRING, &f->cri_socket, "URI", "the container runtime's socket" },
                 { "auth-file", 0, OPT_STRING, &in->auth_file, "FILE",
-                  "credentials for registries; default: the kubelet's, " REGISTRY_AUTH_FILE },
+                  "registry credentials; default: the kubelet's, " REGISTRY_AUTH_FILE },
                 { 0 },
         };
 
@@ -56,11 +56,10 @@ static int find_own_config(struct images *in, const char **ret, struct error *e)
         if (errno != EACCES)
                 return 0;
         if (!in->flags.kubernetes_version)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "cannot read %s: permission denied. Run the command as root for this cluster's "
-                        "images, or give --config or --kubernetes-version",
-                        in->default_config);
+                return error_set(e, EXIT_INPUT,
+                                 "cannot read %s: permission denied. Run the command as root for this "
+                                 "cluster's images, or specify --config or --kubernetes-version",
+                                 in->default_config);
         clean_line(stderr,
                    "triarch: warning: cannot read %s: permission denied. This cluster's image settings are "
                    "ignored",
@@ -68,7 +67,7 @@ static int find_own_config(struct images *in, const char **ret, struct error *e)
         return 0;
 }
 
-/* The configuration of this machine's cluster, when none is given. */
+/* Loads the file given with --config, or else the configuration of this machine's cluster. */
 static int load_config(struct images *in, struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
         struct config_flags flags = in->flags;
@@ -79,7 +78,7 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
         if (!file && (r = find_own_config(in, &file, e)) < 0)
                 return r;
         flags.cluster = true;
-        flags.any_address = true; /* the images do not depend on the address that a cluster has to have */
+        flags.any_address = true; /* the images do not depend on the VIP, so none is required */
         flags.runs = file == in->default_config;
         if (!flags.runs && !flags.kubernetes_version &&
             !*in->common.root) /* the version that init will use */
@@ -111,7 +110,7 @@ static int list(const struct str_list *images, bool json) {
 
 static int pull(const struct config *c, const struct str_list *images, const char *auth_file) {
         CLEANUP(freep) struct image_result *results = calloc(images->n + 1, sizeof *results);
-        /* Whoever asks for it means it: Never is for what comes by itself. */
+        /* An explicit pull overrides the policy Never, which applies only to automatic pulls. */
         struct images_pull q = { .config = c,
                                  .policy = c->image_pull_policy == IMAGE_PULL_ALWAYS
                                                    ? IMAGE_PULL_ALWAYS
@@ -135,7 +134,8 @@ static int pull(const struct config *c, const struct str_list *images, const cha
         return error_print(&e);
 }
 
-/* The images named on the command line from the i-th argument on; without any: the cluster's, or none. */
+/* Collects the images named on the command line, starting at argument i. If there are none, returns the
+ * cluster's images if or_all is set, and otherwise an empty list. */
 static int take_names(const struct images *in, int i, const struct config *c, bool or_all,
                       struct str_list *ret, struct error *e) {
         char full[OCI_NAME];
@@ -147,7 +147,8 @@ static int take_names(const struct images *in, int i, const struct config *c, bo
                 return error_memory(e);
         for (; i < in->common.n_args; i++) {
                 if (!oci_name_full(in->common.args[i], full))
-                        return error_set(e, EXIT_INPUT, "\"%s\" is no name of an image", in->common.args[i]);
+                        return error_set(e, EXIT_INPUT, "\"%s\" is not a valid image name",
+                                         in->common.args[i]);
                 if (!(ret->items[ret->n++] = strdup(full)))
                         return error_memory(e);
         }
@@ -171,7 +172,7 @@ static int act(const struct images *in, const struct config *c, const char *verb
         return r < 0 ? error_print(e) : EXIT_DONE;
 }
 
-/* What each verb wants: a file, and whether images may be named. */
+/* The arguments of each verb: whether it requires a file, and whether it accepts image names. */
 static const struct {
         const char *name;
         bool file, names;

@@ -14,17 +14,16 @@
 #define USAGE                                                                                                \
         "Usage: triarch init [OPTIONS]\n"                                                                    \
         "       triarch init phase [NAME [SUB-PHASE]] [OPTIONS]\n\n"                                         \
-        "Makes this machine the first master. A second run changes nothing; a run that was interrupted\n"    \
-        "is completed by running it again. `triarch init phase` lists the phases. On a master that is "      \
-        "made\n"                                                                                             \
-        "a phase needs no options: it goes by " TRIARCH_CONFIG_FILE "."
+        "Sets up this machine as the first master. A second run changes nothing. To complete an\n"           \
+        "interrupted run, run the command again. `triarch init phase` lists the phases. On an existing\n"    \
+        "master, a phase needs no options, because it uses " TRIARCH_CONFIG_FILE "."
 
-/* The command line, parsed. The strings are argv's. */
+/* The parsed command line. The strings point into argv. */
 struct init {
         struct common common;
         struct config_flags flags;
         const char *config_file;
-        char own_file[PATH_MAX]; /* what config_file is where a phase goes by this master's own */
+        char own_file[PATH_MAX]; /* backs config_file if a phase uses this master's own file */
         bool skip_token;
 };
 
@@ -32,37 +31,43 @@ static int parse(int argc, char **argv, struct init *in, struct error *e) {
         struct config_flags *f = &in->flags;
         const struct opt table[] = {
                 { "config", 0, OPT_STRING, &in->config_file, "FILE",
-                  "configuration (triarch config print-defaults)" },
+                  "configuration file (see `triarch config print-defaults`)" },
                 { "vip", 0, OPT_STRING, &f->vip, "ADDR/PREFIX",
-                  "the virtual address and the prefix of its network" },
-                { "interface", 0, OPT_STRING, &f->interface, "IF", "interface that carries it" },
-                { "node-name", 0, OPT_STRING, &f->node_name, "NAME", "default: the host name" },
+                  "virtual IP (VIP) and the prefix length of its network" },
+                { "interface", 0, OPT_STRING, &f->interface, "IF", "network interface for the VIP" },
+                { "node-name", 0, OPT_STRING, &f->node_name, "NAME", "node name; default: the host name" },
                 { "apiserver-advertise-address", 0, OPT_STRING, &f->advertise_address, "ADDR",
-                  "this machine's own address" },
+                  "node IP: this machine's own address" },
                 { "apiserver-bind-port", 0, OPT_STRING, &f->bind_port, "PORT",
-                  "default " PORT_TEXT(PORT_API_SERVER) },
+                  "API server port; default: " PORT_TEXT(PORT_API_SERVER) },
                 { "apiserver-cert-extra-sans", 0, OPT_LIST, &f->cert_sans, "NAME,...",
-                  "more names and addresses for the API server's certificate" },
+                  "additional DNS names and IP addresses for the API server's certificate" },
                 { "control-plane-endpoint", 0, OPT_STRING, &f->control_plane_endpoint, "HOST[:PORT]",
-                  "default: the virtual address" },
+                  "endpoint that clients use to reach the API; default: the VIP" },
                 { "kubernetes-version", 0, OPT_STRING, &f->kubernetes_version, "VERSION",
-                  "of the control plane" },
-                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME", "where images come from" },
-                { "pod-network-cidr", 0, OPT_STRING, &f->pod_subnet, "CIDR", "network of the pods" },
-                { "service-cidr", 0, OPT_STRING, &f->service_subnet, "CIDR", "network of the services" },
-                { "service-dns-domain", 0, OPT_STRING, &f->dns_domain, "NAME", "default cluster.local" },
-                { "cert-dir", 0, OPT_STRING, &f->cert_dir, "DIR", "default /etc/kubernetes/pki" },
+                  "Kubernetes version of the control plane" },
+                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME",
+                  "registry to pull the images from" },
+                { "pod-network-cidr", 0, OPT_STRING, &f->pod_subnet, "CIDR", "IP address range for pods" },
+                { "service-cidr", 0, OPT_STRING, &f->service_subnet, "CIDR",
+                  "IP address range for services" },
+                { "service-dns-domain", 0, OPT_STRING, &f->dns_domain, "NAME",
+                  "DNS domain for services; default: cluster.local" },
+                { "cert-dir", 0, OPT_STRING, &f->cert_dir, "DIR",
+                  "certificate directory; default: /etc/kubernetes/pki" },
                 { "cri-socket", 0, OPT_STRING, &f->cri_socket, "URI", "the container runtime's socket" },
                 { "patches", 0, OPT_STRING, &f->patches, "DIR",
-                  "patches of the static pods and of the kubelet" },
-                { "dry-run", 0, OPT_FLAG, &f->dry_run, NULL, "print what would be done, and do nothing" },
+                  "directory of patches for the static pods and the kubelet" },
+                { "dry-run", 0, OPT_FLAG, &f->dry_run, NULL,
+                  "print what would be done without changing anything" },
                 { "skip-phases", 0, OPT_LIST, &f->skip_phases, "NAME,...",
-                  "phases or phase/sub-phase to leave out" },
+                  "phases to skip, each as PHASE or PHASE/SUB-PHASE" },
                 { "ignore-preflight-errors", 0, OPT_LIST, &f->ignore_preflight_errors, "NAME,...",
-                  "checks that only warn, or all" },
+                  "checks whose errors are reported as warnings, or \"all\"" },
                 { "token-ttl", 0, OPT_STRING, &f->token_ttl, "DURATION",
-                  "of the token that is printed; default 2h" },
-                { "skip-token-print", 0, OPT_FLAG, &in->skip_token, NULL, "make and print no token" },
+                  "lifetime of the printed join token; default: 2h" },
+                { "skip-token-print", 0, OPT_FLAG, &in->skip_token, NULL,
+                  "do not create or print a join token" },
                 { 0 },
         };
         int r = opt_parse(argc, argv, USAGE, table, &in->common, e);
@@ -73,7 +78,7 @@ static int parse(int argc, char **argv, struct init *in, struct error *e) {
 static void list_phases(void) {
         const struct phase *p;
 
-        puts("The phases of init, in their order; `triarch init phase NAME [SUB-PHASE]` runs one:\n");
+        puts("init runs these phases in order. Use `triarch init phase NAME [SUB-PHASE]` to run only one:\n");
         for (size_t i = 0; (p = phase_at(i)); i++) {
                 char sub[64];
 
@@ -89,7 +94,7 @@ static int unknown_phase(const char *name, struct error *e) {
 
         for (size_t i = 0; (p = phase_at(i)); i++)
                 snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", i ? ", " : "", p->name);
-        return error_set(e, EXIT_INPUT, "there is no phase \"%s\"; there are %s", name, list);
+        return error_set(e, EXIT_INPUT, "unknown phase \"%s\". Available phases: %s", name, list);
 }
 
 static const char *sub_phases(const struct phase *p, char out[512]) {
@@ -101,7 +106,8 @@ static const char *sub_phases(const struct phase *p, char out[512]) {
         return out;
 }
 
-/* args: "phase", name, sub-phase. *ret_p stays NULL for the list. */
+/* Selects the phase from the arguments "phase", NAME and SUB-PHASE. Without a NAME, *ret_p stays NULL and
+ * the caller lists the phases. */
 static int pick_phase(const struct init *in, const struct phase **ret_p, const char **ret_sub,
                       struct error *e) {
         const struct phase *p;
@@ -114,11 +120,11 @@ static int pick_phase(const struct init *in, const struct phase **ret_p, const c
         if (in->common.n_args > 3)
                 return error_set(e, EXIT_INPUT, "unexpected argument \"%s\"", in->common.args[3]);
         if (in->common.n_args == 3 && !phase_has_sub(p, in->common.args[2]))
-                return error_set(e, EXIT_INPUT, "phase %s has no sub-phase \"%s\"; it has %s", p->name,
-                                 in->common.args[2], sub_phases(p, list));
+                return error_set(e, EXIT_INPUT, "phase %s has no sub-phase \"%s\". Available sub-phases: %s",
+                                 p->name, in->common.args[2], sub_phases(p, list));
         if (in->common.n_args == 2 && p->sub)
-                return error_set(e, EXIT_INPUT, "which sub-phase of %s? One of: %s", p->name,
-                                 sub_phases(p, list));
+                return error_set(e, EXIT_INPUT, "phase %s requires a sub-phase. Available sub-phases: %s",
+                                 p->name, sub_phases(p, list));
         *ret_p = p;
         *ret_sub = in->common.n_args == 3 ? in->common.args[2] : NULL;
         return 0;
@@ -129,9 +135,10 @@ static void warn(void *userdata, const char *text) {
         clean_line(stderr, "triarch: warning: %s", text);
 }
 
-/* A phase alone, without a word on the address, goes by what this master was made with. What an agent has
- * without Kubernetes makes no master. */
-static int go_by_own_configuration(struct init *in, struct error *e) {
+/* Makes a single phase use this master's stored configuration, unless the command line specifies a file, a
+ * VIP or an endpoint. The configuration of an agent without Kubernetes is not used, because it does not
+ * describe a master. */
+static int use_own_config(struct init *in, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         const struct config_flags *f = &in->flags;
         int r;
@@ -161,7 +168,7 @@ static const char *replace_default_version(char out[TMPL_VERSION_SIZE], bool *re
         return out;
 }
 
-/* Everything that can be wrong with the input is found here, before anything is written. */
+/* Loads and validates the configuration, so that invalid input is rejected before anything is written. */
 static int load(const struct init *in, bool placeless, struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct config_flags flags = in->flags;
@@ -171,7 +178,7 @@ static int load(const struct init *in, bool placeless, struct config **ret, stru
 
         flags.any_address = placeless;
         flags.runs = in->config_file == in->own_file;
-        if (!*in->common.root && !flags.kubernetes_version) /* a tree may be for another machine */
+        if (!*in->common.root && !flags.kubernetes_version) /* --root may be for another machine */
                 flags.kubelet_version = replace_default_version(version, &stored);
         if ((r = config_load(in->config_file, &flags, &c, e)) < 0)
                 return r;
@@ -201,11 +208,11 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
         if (p || r < 0)
                 return r;
         if (!ctx->made && !ctx->unit_changes)
-                printf("This machine was initialised before: nothing was changed, %u files are as they "
-                       "should be.\n",
+                printf("This machine is already initialized: nothing was changed, and %u files are up to "
+                       "date.\n",
                        ctx->kept);
         else if (*ctx->root)
-                printf("Files under %s: %u made, %u were there.\n", ctx->root, ctx->made, ctx->kept);
+                printf("Files under %s: %u created, %u already existed.\n", ctx->root, ctx->made, ctx->kept);
         return 0;
 }
 
@@ -219,15 +226,15 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         bool placeless = p && phase_placeless(p, sub);
         int r;
 
-        if (p && !placeless && (r = go_by_own_configuration(in, e)) < 0)
+        if (p && !placeless && (r = use_own_config(in, e)) < 0)
                 return r;
         if ((r = load(in, placeless, &c, e)) < 0 ||
             (!placeless && (r = file_set_import(ctx.root, c, &files, e)) < 0))
                 return r;
         if (c->witness && !p)
                 return error_set(e, EXIT_INPUT,
-                                 "witness: true: a witness cannot begin a cluster; run `triarch init` on a "
-                                 "master, then `triarch join --witness` here");
+                                 "a witness (witness: true) cannot initialize a cluster. Run `triarch init` "
+                                 "on a master, then run `triarch join --witness` on this machine");
         ctx.config = c;
         ctx.files = &files;
         ctx.placeless = placeless;
@@ -237,9 +244,10 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                 return r;
         if ((r = retired_refuse(ctx.root, e)) < 0)
                 return r;
-        if (c->dry_run) /* not even the lock is made */
+        if (c->dry_run) /* a dry run does not even create the lock file */
                 return run_phases(&ctx, p, sub, e);
-        /* Who may not lock may not write either: preflight says so, under its name. */
+        /* A user who cannot take the lock cannot write files either. Continue, so that preflight reports
+         * this under the check's name. */
         if ((r = phase_lock(ctx.root, &lock, e)) < 0 && (p || r != -EACCES))
                 return r;
         if (lock >= 0)

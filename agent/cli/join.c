@@ -14,11 +14,10 @@
 
 static const char usage[] =
         "Usage: triarch join [--worker | --witness] HOST[:PORT] --token-file - "
-        "--discovery-token-ca-cert-hash sha256:HEX "
-        "[OPTIONS]\n\n"
-        "Makes this machine one more master, or a worker, of the cluster that HOST is a master of. `triarch\n"
-        "token create [--worker] --print-join-command` there prints the whole command. A run that was\n"
-        "interrupted is completed by running it again; `triarch join --undo` takes it back.";
+        "--discovery-token-ca-cert-hash sha256:HEX [OPTIONS]\n\n"
+        "Joins this machine to a cluster as a master, witness or worker. HOST is an existing master. To get\n"
+        "the full join command, run `triarch token create [--worker] --print-join-command` on that master.\n"
+        "To complete an interrupted join, run the command again. To roll it back, run `triarch join --undo`.";
 
 struct args {
         struct common common;
@@ -28,13 +27,13 @@ struct args {
         char host[256], secret[PKI_TOKEN_SIZE];
 };
 
-/* HOST, HOST:PORT, [IPv6]:PORT. */
+/* Parses HOST, HOST:PORT or [IPv6]:PORT. */
 static int parse_host(const char *text, char host[256], uint16_t *ret_port, struct error *e) {
         *ret_port = 0;
         if (config_parse_host_port(text, host, ret_port))
                 return error_set(e, EXIT_INPUT,
-                                 "\"%s\": want HOST or HOST:PORT, with the name (in lower case) or address "
-                                 "(IPv6 in brackets) of a master",
+                                 "invalid host \"%s\": expected HOST or HOST:PORT, where HOST is a master's "
+                                 "name (in lower case) or IP address (IPv6 in brackets)",
                                  text);
         if (!*ret_port)
                 *ret_port = PORT_ENROLL;
@@ -50,16 +49,16 @@ static int parse_positional(struct args *a, struct join *j, struct error *e) {
         return parse_host(a->common.args[0], a->host, &j->port, e);
 }
 
-/* From the command line or the file that it names, where either is given. */
+/* Reads the token from --token or --token-file, if either is given. */
 static int take_token(struct args *a, int argc, char **argv, struct error *e) {
         int r;
 
         if (a->token && a->token_file)
-                return error_set(e, EXIT_INPUT, "--token and --token-file are the same; give one");
+                return error_set(e, EXIT_INPUT, "--token and --token-file cannot be used together");
         if (a->token && pki_token_check(a->token) < 0)
                 return error_set(e, EXIT_INPUT,
-                                 "the token: want six letters and digits, a dot, and sixteen more, all "
-                                 "lower case");
+                                 "invalid token: expected 6 characters, a dot and 16 characters, using only "
+                                 "lowercase letters and digits");
         if (a->token_file && (r = join_token_read(a->token_file, a->secret, e)) < 0)
                 return r;
         if (a->token) {
@@ -84,8 +83,8 @@ static int take_pins(const struct str_list *from, struct enroll_pins *to, struct
         return from->n ? enroll_pins_parse(text, to, e) : 0;
 }
 
-/* What the file says where no flag does. Its apiServerEndpoint is the way to the API server; the master that
- * answers there enrols on a port of its own. */
+/* Reads the JoinConfiguration; flags take precedence over it. Only the host of apiServerEndpoint is used,
+ * because its port is the API server's and the enrollment server has its own. */
 static int take_file(struct args *a, struct join *j, bool worker, struct error *e) {
         const struct join_config *said;
         int r = config_join_load(a->config_file, &a->file, e);
@@ -94,8 +93,10 @@ static int take_file(struct args *a, struct join *j, bool worker, struct error *
                 return r;
         said = &a->file.said->join;
         if (worker && said->control_plane)
-                return error_set(e, EXIT_INPUT, "--worker: %s has controlPlane, which makes a master",
-                                 a->config_file);
+                return error_set(
+                        e, EXIT_INPUT,
+                        "--worker conflicts with %s: its controlPlane section makes this machine a master",
+                        a->config_file);
         j->worker = !a->control_plane && !j->flags.witness && !said->control_plane;
         j->overlay = a->file.overlay;
         if (!a->token)
@@ -116,30 +117,33 @@ static int take_file(struct args *a, struct join *j, bool worker, struct error *
 
 static int parse(int argc, char **argv, struct args *a, struct join *j, struct error *e) {
         const struct opt table[] = {
-                { "token", 0, OPT_STRING, &a->token, "TOKEN", "made by `triarch token create` on a master" },
+                { "token", 0, OPT_STRING, &a->token, "TOKEN",
+                  "join token from `triarch token create` on a master" },
                 { "token-file", 0, OPT_STRING, &a->token_file, "FILE",
-                  "the token in a file; -: on standard input. No list of processes shows it" },
+                  "read the token from FILE, or - for standard input; keeps it out of process listings" },
                 { "discovery-token-ca-cert-hash", 0, OPT_LIST, &a->pins, "sha256:HEX[,...]",
                   "hash of the cluster CA's public key" },
                 { "config", 0, OPT_STRING, &a->config_file, "FILE",
-                  "a JoinConfiguration; without controlPlane in it this machine becomes a worker" },
-                { "node-name", 0, OPT_STRING, &j->flags.node_name, "NAME", "default: the host name" },
+                  "JoinConfiguration file; without controlPlane, this machine joins as a worker" },
+                { "node-name", 0, OPT_STRING, &j->flags.node_name, "NAME",
+                  "node name; default: the host name" },
                 { "apiserver-advertise-address", 0, OPT_STRING, &j->flags.advertise_address, "ADDR",
-                  "this machine's own address; default: the one it reaches HOST from" },
+                  "node IP; default: the source address used to reach HOST" },
                 { "cri-socket", 0, OPT_STRING, &j->flags.cri_socket, "URI",
                   "the container runtime's socket" },
                 { "patches", 0, OPT_STRING, &j->flags.patches, "DIR",
-                  "patches of the static pods and of the kubelet" },
-                { "undo", 0, OPT_FLAG, &a->undo, NULL, "take back a join that has not finished" },
+                  "directory of patches for the static pods and the kubelet" },
+                { "undo", 0, OPT_FLAG, &a->undo, NULL, "roll back an unfinished join" },
                 { "dry-run", 0, OPT_FLAG, &j->flags.dry_run, NULL,
-                  "print what would be done, and do nothing; the token is not used" },
+                  "print what would be done without changing anything or using up the token" },
                 { "ignore-preflight-errors", 0, OPT_LIST, &j->flags.ignore_preflight_errors, "NAME,...",
-                  "checks that only warn, or all" },
-                { "worker", 0, OPT_FLAG, &j->worker, NULL, "join as a worker; the token must be a worker's" },
+                  "checks whose errors are reported as warnings, or \"all\"" },
+                { "worker", 0, OPT_FLAG, &j->worker, NULL, "join as a worker; requires a worker token" },
                 { "witness", 0, OPT_FLAG, &j->flags.witness, NULL,
-                  "only vote, in etcd and on the address: no API server; the token must be a master's" },
+                  "join as a witness, which votes in etcd and on the VIP but runs no API server; requires a "
+                  "master token" },
                 { "control-plane", 0, OPT_FLAG, &a->control_plane, NULL,
-                  "accepted for kubeadm's users: without --worker join makes a master" },
+                  "accepted for compatibility with kubeadm; joining as a master is the default" },
                 { 0 },
         };
         int r = opt_parse(argc, argv, usage, table, &a->common, e);
@@ -147,14 +151,17 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
         if (r != 0 || (r = opt_refuse(&a->common, OPT_NO_JSON | OPT_NO_ROOT, "join", e)) < 0)
                 return r;
         if (j->worker && a->control_plane)
-                return error_set(e, EXIT_INPUT, "--worker and --control-plane are opposites; give one");
+                return error_set(e, EXIT_INPUT, "--worker and --control-plane cannot be used together");
         j->root = a->common.root;
-        if (a->undo) { /* it may be added to the line of the join, of which nothing else counts then */
+        if (a->undo) { /* may be appended to the join command, whose other arguments are then ignored */
                 join_token_hide(argc, argv);
-                return j->flags.dry_run ? error_set(e, EXIT_INPUT, "--undo has no --dry-run; give one") : 0;
+                return j->flags.dry_run
+                               ? error_set(e, EXIT_INPUT, "--undo and --dry-run cannot be used together")
+                               : 0;
         }
         if (j->flags.witness && (j->worker || a->control_plane))
-                return error_set(e, EXIT_INPUT, "--witness and %s: a witness runs no %s; give one",
+                return error_set(e, EXIT_INPUT,
+                                 "--witness and %s cannot be used together: a witness runs no %s",
                                  j->worker ? "--worker" : "--control-plane",
                                  j->worker ? "workloads" : "control plane");
         if ((r = take_token(a, argc, argv, e)) < 0)

@@ -29,7 +29,7 @@ enum { LOCK_PAUSE_MS = 500, LOCK_MS = 30000 };
 struct maintenance {
         const char *node;
         bool again, json, drain, no_eviction;
-        char **command; /* behind "--"; NULL: there is none */
+        char **command; /* the arguments after "--", or NULL */
 };
 
 struct work {
@@ -37,7 +37,8 @@ struct work {
         struct command *command;
 };
 
-/* The runner calls this with the lock held, and calls it again after LOCK_ERROR. */
+/* Vacates the node and starts the command. The runner calls this with the lock held, and calls it again
+ * after LOCK_ERROR. */
 static enum lock_result begin_work(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                    struct error *e) {
         struct work *w = userdata;
@@ -53,8 +54,9 @@ static int has_begun(struct runner *r, const struct lock_action *a, enum lock_re
         return c->refused ? -EIO : c->begun;
 }
 
-/* The name that the masters know it by: refuted on one, it begins on no other. Without its arguments, which
- * may have a password in them: everybody who opens etcd reads it, for years. */
+/* Builds the change name that identifies this work on all masters: if it fails on one, it starts on no
+ * other. The arguments are omitted because they may contain a password, which would stay readable in etcd
+ * for years. */
 static void name_change(const struct command *c, char out[LOCK_CHANGE]) {
         const char *slash = c->argv ? strrchr(c->argv[0], '/') : NULL;
 
@@ -94,7 +96,7 @@ static int run(const struct maintenance *m, struct error *e) {
 
         if (!m->command || !*m->command)
                 return error_set(e, EXIT_INPUT,
-                                 "maintenance run: the command is missing; it stands behind \"--\"");
+                                 "maintenance run: missing command. Specify the command after \"--\"");
         if ((r = command_check(*m->command, e)) < 0 || (r = begin(m, &c, e)) < 0)
                 return r;
         return command_wait(&c);
@@ -105,11 +107,11 @@ static int begin_alone(const struct maintenance *m, struct error *e) {
         int r = begin(m, &c, e);
 
         if (r == 0)
-                puts("this machine has the turn; `triarch maintenance end` gives it back");
+                puts("this machine holds the maintenance lock. Run `triarch maintenance end` to release it");
         return r;
 }
 
-/* Of a master that is not there to do it. */
+/* Releases the lock on behalf of a master that cannot release it itself. */
 static int end_other(const struct config *config, const char *node, struct error *e) {
         char text[LOCK_RECORD_MAX];
         struct upkeep_etcd etcd;
@@ -121,15 +123,17 @@ static int end_other(const struct config *config, const char *node, struct error
         if ((r = upkeep_journal_load(&own, e)) < 0 || (r = upkeep_etcd_init(&etcd, config, e)) < 0)
                 return r;
         if (facts_record(&etcd, &record, &revision) != LOCK_RECORD_READ)
-                return error_set(e, EXIT_FAILED, "etcd does not tell who has the turn");
+                return error_set(e, EXIT_FAILED, "failed to read the maintenance lock from etcd");
         if (lock_record_clear(&record, node, own.seen) < 0)
-                return error_set(e, EXIT_FAILED, "%s does not have the turn", node);
+                return error_set(e, EXIT_FAILED, "%s does not hold the maintenance lock", node);
         if ((n = lock_record_render(&record, text, sizeof text)) < 0)
                 return error_memory(e);
         if ((r = etcd_put_if(&etcd.client, LOCK_KEY, revision, text, (size_t)n, e)) == 0)
-                return error_set(e, EXIT_FAILED, "the turn has changed just now; look again");
+                return error_set(e, EXIT_FAILED,
+                                 "the maintenance lock has just changed, so it was not released. Run "
+                                 "`triarch maintenance status` to see its state");
         if (r > 0)
-                clean_line(stdout, "%s has the turn no more", node);
+                clean_line(stdout, "%s no longer holds the maintenance lock", node);
         return r < 0 ? r : 0;
 }
 
@@ -146,7 +150,7 @@ static int end_own(const struct config *config, struct error *e) {
         if (k < 0 || (k = upkeep_note_load(&note, e)) < 0)
                 return k;
         if (r.lock_state.journal.phase == LOCK_IDLE || r.lock_state.journal.phase == LOCK_LATER) {
-                puts("this machine is in no maintenance");
+                puts("this machine is not in maintenance");
                 return 0;
         }
         if (note.id != r.lock_state.journal.id)
@@ -155,7 +159,7 @@ static int end_own(const struct config *config, struct error *e) {
         if ((k = upkeep_note_store(&note, e)) < 0)
                 return k;
         runner_unlock(&r);
-        puts("the next master follows when this one has been well for two minutes");
+        puts("the maintenance lock will be released after this master has been healthy for two minutes");
         return upkeep_start_service(e);
 }
 
@@ -178,7 +182,7 @@ static int status(const struct maintenance *m, struct error *e) {
 
 static const struct verb {
         const char *name;
-        int (*run)(const struct maintenance *m, struct error *e); /* the exit status, or negative with *e */
+        int (*run)(const struct maintenance *m, struct error *e); /* exit status, or < 0 with *e */
         bool node, begins, command, json;
 } verbs[] = {
         { "run", run, false, true, true, false },
@@ -200,8 +204,8 @@ static int dispatch(const struct common *common, const struct maintenance *m, st
                     (verbs[i].command || !m->command) && (verbs[i].json || !m->json))
                         return verbs[i].run(m, e);
         return error_set(e, EXIT_INPUT,
-                         "maintenance: want run -- COMMAND, begin, end or status; `triarch maintenance "
-                         "--help` tells more");
+                         "maintenance: expected `run -- COMMAND`, `begin`, `end` or `status`, each with its "
+                         "own options. Run `triarch maintenance --help` for details");
 }
 
 int cmd_maintenance(int argc, char **argv) {
@@ -210,17 +214,18 @@ int cmd_maintenance(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int own = argc, r;
         const struct opt table[] = {
-                { "again", 0, OPT_FLAG, &m.again, NULL, "also what another master found to be bad" },
+                { "again", 0, OPT_FLAG, &m.again, NULL,
+                  "proceed even if the same work failed on another master" },
                 { "drain", 0, OPT_FLAG, &m.drain, NULL,
                   "evict this node's pods first, and uncordon it afterwards" },
                 { "disable-eviction", 0, OPT_FLAG, &m.no_eviction, NULL,
                   "with --drain: delete the pods, ignoring disruption budgets" },
                 { "node", 0, OPT_STRING, &m.node, "NAME",
-                  "end: the turn of that master, which is dead or was looked at" },
+                  "end: release the lock of this master, if it is dead or you have inspected it" },
                 { 0 },
         };
 
-        for (int i = 1; i < argc && own == argc; i++) /* behind it nothing is ours */
+        for (int i = 1; i < argc && own == argc; i++) /* arguments after "--" belong to COMMAND */
                 if (!strcmp(argv[i], "--"))
                         own = i;
         if (own < argc)

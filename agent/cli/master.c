@@ -16,8 +16,8 @@ static const char usage[] =
         "Usage: triarch master list [-o json]\n"
         "       triarch master remove NODE [--dry-run] [--old-machine-destroyed]\n"
         "       triarch master replace NODE [--ttl DURATION] [--old-machine-destroyed]\n\n"
-        "Run it on a living master. NODE is a name, an address or an ID of the list. `replace` only prints\n"
-        "the line for the new machine: that join takes NODE out.";
+        "Lists, removes or replaces masters. Run it on a working master. NODE is a name, node IP or ID from\n"
+        "the list. `replace` only prints the join command for the new machine; that join removes NODE.";
 
 struct master {
         struct common common;
@@ -35,7 +35,8 @@ static int list(struct master *m, struct error *e) {
         return 0;
 }
 
-/* An unfinished removal comes first: a successor may have the name already. */
+/* Finds the master that NODE refers to. An unfinished removal takes precedence, because a replacement may
+ * already use the same name. */
 static bool find(const struct master *m, struct leaver *ret) {
         const struct roster_master *listed = roster_find(&m->r.roster, m->node);
         const struct leaver *found = listed ? &listed->who : NULL;
@@ -56,8 +57,8 @@ static int unknown(const struct master *m, struct error *e) {
         for (size_t i = 0, at = 0; i < m->r.roster.n; i++, at = strlen(names))
                 snprintf(names + at, sizeof names - at, "%s%s", i ? ", " : "", m->r.roster.v[i].who.name);
         return error_set(e, EXIT_INPUT,
-                         "there is no master \"%.253s\"; name one of %s. `triarch token create "
-                         "--print-join-command` adds one",
+                         "master \"%.253s\" not found. The masters are: %s. To add a master, run `triarch "
+                         "token create --print-join-command`",
                          m->node, names);
 }
 
@@ -66,16 +67,17 @@ static int forget_lost(struct master *m, struct error *e) {
 
         if (!m->destroyed)
                 return error_set(e, EXIT_FAILED,
-                                 "%s was lost in a recovery. Once it is forgotten, nothing stops its old "
-                                 "cluster when it is switched on; wipe it, then give --old-machine-destroyed",
+                                 "%s was removed by a recovery. Once its record is deleted, nothing stops it "
+                                 "from running the old cluster when it is powered on. Wipe the machine, then "
+                                 "retry with --old-machine-destroyed",
                                  m->node);
         if (!m->dry_run && (r = gone_forget(&m->r.x.client, m->node, e)) < 0)
                 return r;
-        clean_line(stdout, "%s %s forgotten.", m->node, m->dry_run ? "would be" : "is");
+        clean_line(stdout, "The record of %s %s deleted.", m->node, m->dry_run ? "would be" : "was");
         return 0;
 }
 
-static int take_out(struct master *m, const struct leaver *old, struct error *e) {
+static int remove_member(struct master *m, const struct leaver *old, struct error *e) {
         struct error why = { 0 };
         int r = removal_take_out(&m->r, old, &why);
 
@@ -85,9 +87,9 @@ static int take_out(struct master *m, const struct leaver *old, struct error *e)
         }
         if (r < 0 || (r = removal_finish(&m->r, old, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,
-                                  "%.700s; `triarch master remove %s` again goes on from here", why.message,
-                                  old->name);
-        clean_line(stdout, "%s is removed.", old->name);
+                                  "%.700s. Run `triarch master remove %s` again to resume the removal",
+                                  why.message, old->name);
+        clean_line(stdout, "%s was removed.", old->name);
         return 0;
 }
 
@@ -103,21 +105,21 @@ static int remove_one(struct master *m, struct error *e) {
                 return unknown(m, e);
         listed = roster_by_id(&m->r.roster, old.id);
         if (listed && listed->self)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "%s is this machine; run the command on another master, or `triarch reset` here",
-                        old.name);
+                return error_set(e, EXIT_FAILED,
+                                 "cannot remove %s because it is this machine. Run the command on another "
+                                 "master, or run `triarch reset` here",
+                                 old.name);
         if (listed && listed->answers && m->destroyed)
                 return error_set(e, EXIT_FAILED,
-                                 "%s is not destroyed: it answers at %s; to remove this living master, leave "
-                                 "--old-machine-destroyed out",
+                                 "%s is not destroyed: it responds at %s. To remove a running master, omit "
+                                 "--old-machine-destroyed",
                                  old.name, old.address);
         removal_print_quorum(&m->r, listed, stdout);
         if ((r = roster_may_remove(&m->r.roster, listed, e)) < 0 ||
             (listed && (r = removal_check_turn(&m->r, &old, e)) < 0))
                 return r;
         if (!m->dry_run)
-                return take_out(m, &old, e);
+                return remove_member(m, &old, e);
         clean_line(stdout, "%s would be removed. Nothing was changed.", old.name);
         return 0;
 }
@@ -141,31 +143,32 @@ static void list_required_files(const struct config *c) {
         }
 }
 
-/* Standard output has the line alone, for scripts. */
+/* Prints the join command for a replacement. Everything else goes to standard error, so that scripts can
+ * capture the command. */
 static int replace(struct master *m, struct error *e) {
         struct token_terms terms = { .role = ENROLL_MASTER, .ttl_s = m->ttl_s, .uses = 1 };
         const struct roster_master *listed;
         char ttl[DURATION_SIZE];
-        bool lives;
+        bool is_up;
         int r;
 
         if (!find(m, &terms.replaces))
                 return unknown(m, e);
         listed = roster_by_id(&m->r.roster, terms.replaces.id);
-        lives = listed && listed->up;
-        removal_print_quorum(&m->r, lives ? NULL : listed, stderr);
+        is_up = listed && listed->up;
+        removal_print_quorum(&m->r, is_up ? NULL : listed, stderr);
         if ((r = roster_may_replace(&m->r.roster, listed, m->destroyed, e)) < 0)
                 return r;
         if (listed)
                 clean_line(stderr, "%s stays a member until the new machine %s.", listed->who.name,
-                           lives ? "serves" : "has passed its checks and has its images");
+                           is_up ? "is serving" : "has passed its checks and pulled its images");
         if (!m->destroyed)
-                fputs("The new machine needs another name and another address, unless you give "
+                fputs("The new machine needs a different name and node IP, unless you use "
                       "--old-machine-destroyed.\n",
                       stderr);
         list_required_files(m->r.x.config);
         duration_format(m->ttl_s * UINT64_C(1000000), ttl);
-        fprintf(stderr, "On the new machine, as root, within %s:\n\n", ttl);
+        fprintf(stderr, "Run this command as root on the new machine within %s:\n\n", ttl);
         return token_print_new("", m->r.x.config, &terms, "", true, e);
 }
 
@@ -191,19 +194,20 @@ static int run(struct master *m, struct error *e) {
 
         if (!verb)
                 return error_set(e, EXIT_INPUT,
-                                 "master: want list, remove NODE or replace NODE, each with its own options; "
-                                 "`triarch master --help` tells them");
+                                 "master: expected `list`, `remove NODE` or `replace NODE`, each with its "
+                                 "own options. Run `triarch master --help` for details");
         m->node = m->common.args[m->common.n_args - 1];
         if ((r = opt_refuse(&m->common, OPT_NO_ROOT, "master", e)) < 0 ||
             (r = token_parse_ttl(m->ttl, &m->ttl_s, e)) < 0)
                 return r;
         if (access(TRIARCH_CONFIG_FILE, F_OK) < 0 && errno == ENOENT)
-                return error_set(e, EXIT_FAILED, "this machine is no master; run the command on one");
+                return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
         if ((r = upkeep_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
                 return r;
         if ((r = removal_probe(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,
-                                  "%.900s; run the command on a master whose etcd answers", why.message);
+                                  "%.900s. Run the command on a master whose etcd member responds",
+                                  why.message);
         if (m->r.roster.agreed && (r = gone_read(&m->r.x.client, &m->lost, NULL, e)) < 0)
                 return r;
         return verb(m, e);
@@ -213,10 +217,11 @@ int cmd_master(int argc, char **argv) {
         struct master m = { 0 };
         const struct opt table[] = {
                 { "old-machine-destroyed", 0, OPT_FLAG, &m.destroyed, NULL,
-                  "NODE never runs again: its name and address are free" },
+                  "confirm that NODE will never run again, so its name and node IP can be reused" },
                 { "ttl", 0, OPT_STRING, &m.ttl, "DURATION",
-                  "replace: how long the line is good for; default 30m" },
-                { "dry-run", 0, OPT_FLAG, &m.dry_run, NULL, "remove: count the quorum, and change nothing" },
+                  "replace: how long the join command is valid; default: 30m" },
+                { "dry-run", 0, OPT_FLAG, &m.dry_run, NULL,
+                  "remove: check the quorum without changing anything" },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

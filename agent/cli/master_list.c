@@ -46,16 +46,17 @@ void master_list_text(const struct removal *r, const struct gone *lost) {
         print_table(&r->roster);
         removal_print_quorum(r, NULL, stdout);
         if (!r->roster.agreed)
-                puts("This is the list as this machine last knew it. If most masters are lost for good: "
-                     "triarch recover");
+                puts("This is the last member list known to this machine, and it may be out of date. If most "
+                     "masters are permanently lost, run: triarch recover");
         for (const struct leaver *l = r->open; l < r->open + r->n_open; l++)
                 clean_line(stdout,
-                           "%s at %s is on its way out. If that was interrupted: triarch master remove %s",
+                           "%s at %s is being removed. If the removal was interrupted, run: triarch master "
+                           "remove %s",
                            l->name, l->address, l->name);
         for (const struct gone_machine *g = lost->v; g < lost->v + lost->n; g++)
                 clean_line(stdout,
-                           "%s at %s was lost in a recovery. When it is wiped: triarch master remove %s "
-                           "--old-machine-destroyed",
+                           "%s at %s was removed by a recovery. After you have wiped that machine, run: "
+                           "triarch master remove %s --old-machine-destroyed",
                            g->member.name, vrrp_ip_text(&g->member.address).v,
                            vrrp_ip_text(&g->member.address).v);
 }

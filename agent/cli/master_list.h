@@ -1,4 +1,4 @@
-/* What `triarch master list` prints. */
+/* The text and JSON output of `triarch master list`. */
 #ifndef AGENT_CLI_MASTER_LIST_H
 #define AGENT_CLI_MASTER_LIST_H
 
@@ -6,6 +6,6 @@
 #include "agent/remove/removal.h"
 
 void master_list_text(const struct removal *r, const struct gone *lost);
-json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL: no memory */
+json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL if out of memory */
 
 #endif

@@ -31,6 +31,19 @@ int host_swap_unit(const char *path, char out[256]) {
         return 0;
 }
 
+/* Decodes the octal escapes of fstab(5) and /proc/swaps, such as \040 for a space, in place. */
+static void unescape(char *path) {
+        char *out = path;
+
+        for (const char *s = path; *s; s++)
+                if (*s == '\\' && s[1] <= '3' && strspn(s + 1, "01234567") >= 3) {
+                        *out++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
+                        s += 3;
+                } else
+                        *out++ = *s;
+        *out = '\0';
+}
+
 static void source_path(const char *what, size_t n, char path[256]) {
         static const struct {
                 const char *tag, *dir;
@@ -53,6 +66,7 @@ static void source_path(const char *what, size_t n, char path[256]) {
                 }
         }
         snprintf(path, 256, "%.*s", (int)n, what);
+        unescape(path);
 }
 
 /* The fields are device, mount point, type and options. "noauto" entries are not enabled at boot; systemd
@@ -147,6 +161,7 @@ static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         for (const char *s = strchr(text, '\n'); s && s[1] && r >= 0; s = strchr(s + 1, '\n')) {
                 if (sscanf(s + 1, "%255s %*s %*s %*s %15s", path, priority) != 2)
                         continue;
+                unescape(path);
                 if ((r = off(ctx, path, priority, e)) == 0)
                         r = mask(ctx, path, "in use", e);
                 *ret_changed |= r == MANAGED_MADE;

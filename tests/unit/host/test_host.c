@@ -45,6 +45,8 @@ static void test_swap_in_fstab(void **state) {
         assert_true(host_fstab_swap(fstab, 2, &line, path));
         assert_string_equal(path, "/dev/disk/by-label/s");
         assert_false(host_fstab_swap(fstab, 3, &line, path));
+        assert_true(host_fstab_swap("/my\\040swap none swap\n", 0, &line, path));
+        assert_string_equal(path, "/my swap");
 }
 
 static void test_block_of_hosts(void **state) {

@@ -112,7 +112,7 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
         rotated = is_rotated(p, row, path);
         snprintf(ret->path, sizeof ret->path, "%s", path + strlen(p->root));
         r = row->dir == PKI_KUBE_DIR ? load_conf(p, row, path, ret, &crt, e) : pki_load_cert(path, &crt, e);
-        ret->external = foreign || rotated || pki_signed_elsewhere(p, row, crt);
+        ret->external = foreign || rotated || pki_has_foreign_issuer(p, row, crt);
         ret->optional = r == -ENOENT && row->flags & PKI_OPTIONAL;
         if (r < 0)
                 return r == -ENOENT ? 1 : r;

@@ -23,10 +23,12 @@ static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_
 
         if (r == -EINVAL)
                 return pki_fail(e, r, path, NULL, "not a regular file");
-        if (r == 0 && !pki_text_is_plain(*ret, *ret_size)) /* kube-apiserver would not find the PEM in it */
+        if (r == 0 && !pki_text_is_plain(*ret, *ret_size)) { /* kube-apiserver would not find the PEM in it */
+                secret_wipe(*ret, *ret_size);                /* the caller wipes only up to the first NUL */
                 return pki_fail(e, -EINVAL, path, "save it as ASCII, or as UTF-8 without a byte-order mark",
                                 "the file starts with a byte-order mark or is UTF-16, which is common for "
                                 "files saved on Windows");
+        }
         return r < 0 && r != -ENOENT ? pki_fail_errno(e, r, path, "read") : r;
 }
 

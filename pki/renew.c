@@ -232,8 +232,8 @@ static int check_signer(const struct renewal *r, struct pki_error *e) {
                         "the certificate was not signed by %s", r->ca.pair.crt_path);
 }
 
-int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
-               struct pki_error *e) {
+int pki_update_sans(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
+                    struct pki_error *e) {
         struct pki_params of_running = *p;
         CLEANUP(renewal_done)
         struct renewal r = { .x = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };

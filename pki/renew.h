@@ -40,8 +40,8 @@ int pki_renew_watched(const struct pki_params *p, const char *name, const struct
  * `dropped` (NULL-terminated). If the SANs differ, the certificate is reissued regardless of its remaining
  * validity. With `dry`, nothing is written. Returns PKI_RENEW_KEPT, PKI_RENEW_DONE, or an error like
  * pki_renew(); -EREMOTE also means that the CA is external. */
-int pki_rename(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
-               struct pki_error *e);
+int pki_update_sans(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
+                    struct pki_error *e);
 
 /* Writes the path of the certificate's CSR, without the root. Returns 0, -ENOENT or -ENAMETOOLONG. */
 int pki_renew_request(const struct pki_params *p, const char *name, char out[PATH_MAX]);

@@ -10,8 +10,8 @@ enum { DAY_S = 86400 };
 static int fail_missing(const struct renewal *r, struct pki_error *e) {
         char remedy[256], request[PATH_MAX];
 
-        if (pki_signed_elsewhere(r->x.p, r->row, NULL) && pki_row_path(r->row, r->x.p, "csr", request) == 0 &&
-            access(request, F_OK) == 0)
+        if (pki_has_foreign_issuer(r->x.p, r->row, NULL) &&
+            pki_row_path(r->row, r->x.p, "csr", request) == 0 && access(request, F_OK) == 0)
                 snprintf(remedy, sizeof remedy, "have the external CA sign %.200s", request);
         else
                 snprintf(remedy, sizeof remedy, "run `triarch init phase %s %s` to create it",

@@ -20,7 +20,7 @@ struct renewal {
         size_t size;
         struct pki_pair pair;       /* the existing pair; empty if the kubelet's rotated pair was deleted */
         struct pki_credential conf; /* kubeconfigs only; its pair is moved to `pair` */
-        const char *const *dropped; /* from pki_rename(); NULL for a renewal */
+        const char *const *dropped; /* from pki_update_sans(); NULL for a renewal */
         bool unfit;                 /* the key does not match the certificate */
         bool holds_crt;             /* the file to replace is a PEM file, not a kubeconfig */
         bool backed_up;             /* PKI_BEFORE_DIR already has the file as it was before this renewal */

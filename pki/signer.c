@@ -30,7 +30,7 @@ bool pki_signed_by_kubelet(X509 *crt) {
                common_name(X509_get_issuer_name(crt), "-ca", issuer) && strcmp(subject, issuer) == 0;
 }
 
-bool pki_signed_elsewhere(const struct pki_params *p, const struct pki_row *row, X509 *crt) {
+bool pki_has_foreign_issuer(const struct pki_params *p, const struct pki_row *row, X509 *crt) {
         const struct pki_row *signer = row->signer ? pki_row_find(row->signer) : row;
         char path[PATH_MAX];
 

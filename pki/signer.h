@@ -12,6 +12,6 @@ bool pki_signed_by_kubelet(X509 *crt);
 
 /* Returns true if the row's certificate is signed externally: the key of its CA is not on this machine, or
  * another CA issued `crt`. `crt` is NULL if it is unknown. */
-bool pki_signed_elsewhere(const struct pki_params *p, const struct pki_row *row, X509 *crt);
+bool pki_has_foreign_issuer(const struct pki_params *p, const struct pki_row *row, X509 *crt);
 
 #endif

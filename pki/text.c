@@ -33,7 +33,7 @@ int pki_text_settle(char *text, size_t *size) {
         return 0;
 }
 
-const char *pki_text_why(int r) {
+const char *pki_text_strerror(int r) {
         return r == -EILSEQ   ? "the file is encoded as UTF-16. Save it as UTF-8"
                : r == -EINVAL ? "not a regular file"
                               : strerror(-r);

@@ -18,6 +18,6 @@ int pki_text_settle(char *text, size_t *size);
  * less tolerant programs. */
 bool pki_text_is_plain(const char *text, size_t size);
 /* Describes the error r of a reader, with a remedy, as text to follow "FILE: failed to read: ". */
-const char *pki_text_why(int r);
+const char *pki_text_strerror(int r);
 
 #endif

@@ -14,8 +14,8 @@ static int address_option(struct keepalived_parsing *p, const struct kstatement 
                 if (!strcmp(w, with_value[k]))
                         *ret_skip = 2;
         if (!strcmp(w, "label")) {
-                keepalived_say(p, s, NULL, "label %.20s: triarch does not label VIPs",
-                               i + 1 < s->n_words ? s->words[i + 1] : "");
+                keepalived_add_note(p, s, NULL, "label %.20s: triarch does not label VIPs",
+                                    i + 1 < s->n_words ? s->words[i + 1] : "");
                 *ret_skip = 2;
         } else if (!strcmp(w, "dev")) {
                 *ret_skip = 2;
@@ -25,14 +25,15 @@ static int address_option(struct keepalived_parsing *p, const struct kstatement 
                         snprintf(p->instance->interface, sizeof p->instance->interface, "%.15s",
                                  s->words[i + 1]);
                 else if (strcmp(s->words[i + 1], p->instance->interface) != 0)
-                        keepalived_say(p, s, "AddressInterface",
-                                       "%.64s is on %.15s, but triarch adds a VIP to the interface of its "
-                                       "virtual router, %s",
-                                       s->words[0], s->words[i + 1], p->instance->interface);
+                        keepalived_add_note(
+                                p, s, "AddressInterface",
+                                "%.64s is on %.15s, but triarch adds a VIP to the interface of its "
+                                "virtual router, %s",
+                                s->words[0], s->words[i + 1], p->instance->interface);
         } else if (!strcmp(w, "peer")) {
-                keepalived_say(p, s, "PeerAddress",
-                               "%.64s is a point-to-point address, which triarch does not support",
-                               s->words[0]);
+                keepalived_add_note(p, s, "PeerAddress",
+                                    "%.64s is a point-to-point address, which triarch does not support",
+                                    s->words[0]);
                 *ret_skip = 2;
         } else if (vrrp_ip_parse(w, &other) == 0)
                 keepalived_read_as(
@@ -89,7 +90,7 @@ static int take_address(struct keepalived_parsing *p, const struct kstatement *s
                 return 0;
         }
         if (is_duplicate(i, &a.ip)) {
-                keepalived_say(
+                keepalived_add_note(
                         p, s, "RepeatedAddress",
                         "%.64s is listed twice, so it also appears twice in the advertisements that the "
                         "other routers compare with their lists. Remove the duplicate on all routers",

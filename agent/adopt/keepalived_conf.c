@@ -21,8 +21,8 @@ static void put_note(struct keepalived_conf *c, const struct kstatement *s, cons
         vsnprintf(n->text, sizeof n->text, fmt, ap);
 }
 
-void keepalived_say(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
-                    const char *fmt, ...) {
+void keepalived_add_note(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
+                         const char *fmt, ...) {
         va_list ap;
 
         va_start(ap, fmt);
@@ -38,7 +38,7 @@ void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s
         va_end(ap);
 }
 
-int keepalived_wrong(const struct keepalived_parsing *p, const struct kstatement *s, const char *what) {
+int keepalived_error(const struct keepalived_parsing *p, const struct kstatement *s, const char *what) {
         return error_at(p->e, s->file, s->line, 0, "%s \"%.100s\": %s", s->words[0],
                         s->n_words > 1 ? s->words[1] : "", what);
 }
@@ -53,7 +53,7 @@ int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement
                 return 0;
         snprintf(text, sizeof text, "must be an integer from %llu to %llu", (unsigned long long)min,
                  (unsigned long long)max);
-        return keepalived_wrong(p, s, text);
+        return keepalived_error(p, s, text);
 }
 
 /* Parses seconds such as "1" or "0.25". Digits after the sixth decimal place are ignored. */
@@ -91,7 +91,7 @@ int keepalived_truth(const struct kstatement *s) {
 
 int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]) {
         if (s->n_words < 2 || !*s->words[1] || strlen(s->words[1]) > 15)
-                return keepalived_wrong(p, s, "must be an interface name of at most 15 bytes");
+                return keepalived_error(p, s, "must be an interface name of at most 15 bytes");
         snprintf(out, 16, "%s", s->words[1]);
         return 0;
 }
@@ -187,13 +187,13 @@ static int read_one(struct keepalived_parsing *p, const struct kstatement *s,
         const struct keepalived_keyword *k = find_keyword(table, n, s->words[0]);
 
         if (!k) {
-                keepalived_say(p, s, NULL, "%.60s: unknown to triarch", s->words[0]);
+                keepalived_add_note(p, s, NULL, "%.60s: unknown to triarch", s->words[0]);
                 return 0;
         }
         if (k->meaning == LEFT)
-                keepalived_say(p, s, NULL, "%s: %s", k->word, k->why);
+                keepalived_add_note(p, s, NULL, "%s: %s", k->word, k->why);
         if (k->meaning == REFUSED)
-                keepalived_say(p, s, k->word, "%s: %s", k->word, k->why);
+                keepalived_add_note(p, s, k->word, "%s: %s", k->word, k->why);
         return k->meaning == TAKEN ? k->take(p, s) : 0;
 }
 
@@ -247,9 +247,10 @@ static int read_sync_group(struct keepalived_parsing *p, const struct kstatement
         for (size_t i = 0; i < s->n_block; i++)
                 if (!strcmp(s->block[i]->words[0], "group"))
                         n += s->block[i]->n_block;
-        keepalived_say(p, s, n > 1 ? "vrrp_sync_group" : NULL,
-                       "vrrp_sync_group: with transport ip, triarch elects the owner of each virtual router "
-                       "independently");
+        keepalived_add_note(
+                p, s, n > 1 ? "vrrp_sync_group" : NULL,
+                "vrrp_sync_group: with transport ip, triarch elects the owner of each virtual router "
+                "independently");
         return 0;
 }
 

@@ -46,14 +46,14 @@ struct keepalived_keyword {
 
 /* Adds a note for the operator. With `refusal`, the note is a preflight error that can be ignored by this
  * name. */
-void keepalived_say(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
-                    const char *fmt, ...) PRINTF_LIKE(4, 5);
+void keepalived_add_note(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
+                         const char *fmt, ...) PRINTF_LIKE(4, 5);
 /* Adds a note that keepalived interprets a statement differently from how it is written. triarch uses
  * keepalived's interpretation. */
 void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s, const char *fmt, ...)
         PRINTF_LIKE(3, 4);
 /* Reports an invalid statement. Returns -EINVAL with *p->e. */
-int keepalived_wrong(const struct keepalived_parsing *p, const struct kstatement *s, const char *what);
+int keepalived_error(const struct keepalived_parsing *p, const struct kstatement *s, const char *what);
 
 /* Parse a value from the statement's second word, or from a string. */
 int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement *s, uint64_t min,

@@ -63,7 +63,7 @@ static int take_strict(struct keepalived_parsing *p, const struct kstatement *s)
         int v = keepalived_truth(s);
 
         if (v < 0)
-                return keepalived_wrong(p, s, "must be on or off");
+                return keepalived_error(p, s, "must be on or off");
         p->strict = v;
         return 0;
 }
@@ -71,7 +71,7 @@ static int take_strict(struct keepalived_parsing *p, const struct kstatement *s)
 static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
         p->instance->use_vmac = true;
         if (s->n_words > 2)
-                keepalived_say(
+                keepalived_add_note(
                         p, s, "VirtualMAC",
                         "a custom virtual MAC is not supported; triarch uses the standard VRRP MAC address");
         return 0;
@@ -79,7 +79,7 @@ static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
 
 static int take_source(struct keepalived_parsing *p, const struct kstatement *s) {
         if (s->n_words < 2 || vrrp_ip_parse(s->words[1], &p->instance->source) < 0)
-                return keepalived_wrong(p, s, "must be an IP address");
+                return keepalived_error(p, s, "must be an IP address");
         p->source = s;
         return 0;
 }
@@ -210,10 +210,11 @@ static void finish_interval(struct keepalived_parsing *p) {
                                    p->interval->words[1], (double)us / KEEPALIVED_SECOND_US, i->version);
         i->interval_us = (uint32_t)us;
         if (us > INTERVAL_MAX_US)
-                keepalived_say(p, p->interval, "AdvertisementInterval",
-                               "advert_int %.20s: triarch supports at most 40.95 s. Reduce it on all routers "
-                               "of this VRID first",
-                               p->interval->words[1]);
+                keepalived_add_note(
+                        p, p->interval, "AdvertisementInterval",
+                        "advert_int %.20s: triarch supports at most 40.95 s. Reduce it on all routers "
+                        "of this VRID first",
+                        p->interval->words[1]);
 }
 
 /* keepalived authenticates only in version 2, outside strict mode, and with both auth_type and auth_pass. */
@@ -243,11 +244,12 @@ static void finish_authentication(struct keepalived_parsing *p) {
                 keepalived_read_as(p, s, "authentication: %s, so keepalived does not authenticate either",
                                    why);
         else
-                keepalived_say(p, s, "Authentication",
-                               "authentication %.20s: triarch does not support VRRP version 2 authentication "
-                               "(a password sent in clear text gives no protection). Remove it on all "
-                               "routers of this VRID first, or switch to version 3",
-                               type);
+                keepalived_add_note(
+                        p, s, "Authentication",
+                        "authentication %.20s: triarch does not support VRRP version 2 authentication "
+                        "(a password sent in clear text gives no protection). Remove it on all "
+                        "routers of this VRID first, or switch to version 3",
+                        type);
 }
 
 /* Applies strict mode, which implies no_accept except for the VRRP address owner. */
@@ -269,7 +271,7 @@ int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstate
         if (!p->vrid_given)
                 return error_at(p->e, s->file, s->line, 0, "%.60s has no virtual_router_id", i->name);
         if (i->n_addresses == 0) {
-                keepalived_say(p, s, NULL, "%.60s has no virtual_ipaddress", i->name);
+                keepalived_add_note(p, s, NULL, "%.60s has no virtual_ipaddress", i->name);
                 p->conf->n_instances--;
                 if (!p->no_address)
                         p->no_address = s;
@@ -279,9 +281,9 @@ int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstate
                 keepalived_read_as(p, s, "%.60s: unicast_peer is empty, so keepalived uses multicast",
                                    i->name);
         if (i->n_peers == 0 && !vrrp_ip_none(&i->source))
-                keepalived_say(p, p->source, NULL,
-                               "%s: triarch sends advertisements from the interface's own address",
-                               p->source->words[0]);
+                keepalived_add_note(p, p->source, NULL,
+                                    "%s: triarch sends advertisements from the interface's own address",
+                                    p->source->words[0]);
         if (!*i->interface)
                 snprintf(i->interface, sizeof i->interface, "%s", p->global.interface);
         if (i->addresses[0].ip.family == AF_INET6 && !p->version_given)

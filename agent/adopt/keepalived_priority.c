@@ -91,8 +91,8 @@ static int add_weight(struct keepalived_parsing *p, const struct kstatement *s, 
                 return error_at(p->e, s->file, s->line, 0,
                                 "weight \"%.20s\" must be a number from -253 to 253", text);
         if (i + 2 < s->n_words && !strcmp(s->words[i + 2], "reverse") && v > 0)
-                keepalived_say(p, s, "ReverseWeight",
-                               "triarch cannot determine the effective priority with a reverse weight");
+                keepalived_add_note(p, s, "ReverseWeight",
+                                    "triarch cannot determine the effective priority with a reverse weight");
         else if (!negative)
                 p->weights += (int)(v < WEIGHT_MAX ? v : WEIGHT_MAX);
         return 0;
@@ -122,8 +122,8 @@ static int take_one_tracked(struct keepalived_parsing *p, const struct tracked *
                                    t->words[0], k->definition);
                 return 0;
         }
-        keepalived_say(p, t, NULL, "%s %.60s: triarch has its own health checks (docs/health.md)", k->list,
-                       t->words[0]);
+        keepalived_add_note(p, t, NULL, "%s %.60s: triarch has its own health checks (docs/health.md)",
+                            k->list, t->words[0]);
         if (t->n_words > 1 && !strcmp(t->words[1], "weight"))
                 return add_weight(p, t, 1);
         return definition ? add_defined_weight(p, definition) : 0;
@@ -151,16 +151,17 @@ static void finish_priority(struct keepalived_parsing *p, const struct kstatemen
                 p->priority = p->master ? KEEPALIVED_OWNER : PRIORITY_DEFAULT;
         effective = (int)p->priority + p->weights;
         if (p->priority == KEEPALIVED_OWNER)
-                keepalived_say(p,
-                               p->priority_at ? p->priority_at
-                               : p->state     ? p->state
-                                              : s,
-                               "AddressOwner",
-                               "%s makes this router the VRRP address owner, which reclaims the VIP "
-                               "regardless of its health. Set a priority of at most 254. If you ignore this "
-                               "error, triarch uses 254",
-                               p->priority_at ? "priority 255"
-                                              : "state MASTER without a priority (which means 255)");
+                keepalived_add_note(
+                        p,
+                        p->priority_at ? p->priority_at
+                        : p->state     ? p->state
+                                       : s,
+                        "AddressOwner",
+                        "%s makes this router the VRRP address owner, which reclaims the VIP "
+                        "regardless of its health. Set a priority of at most 254. If you ignore this "
+                        "error, triarch uses 254",
+                        p->priority_at ? "priority 255"
+                                       : "state MASTER without a priority (which means 255)");
         else if (p->weights > 0)
                 p->priority = (unsigned)(effective < PRIORITY_MAX ? effective : PRIORITY_MAX);
         p->instance->priority = (uint8_t)p->priority;

@@ -98,10 +98,10 @@ int adopt_state_save(const char *root, const struct adopt_state *s, struct error
 void adopt_state_remove(const char *root);
 
 /* supervisor.c: `unit` is as in struct adopt_state. adopt_supervisor_state() reports states such as
- * "active", like unit_state(). adopt_supervisor_end() stops keepalived permanently and waits until it has
+ * "active", like unit_state(). adopt_supervisor_stop() stops keepalived permanently and waits until it has
  * exited. If the agent holds the VIP (`active`), keepalived is killed so that it cannot notify its peers. */
 int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32], struct error *e);
-int adopt_supervisor_end(struct unit_bus *bus, const char *unit, bool active, struct error *e);
+int adopt_supervisor_stop(struct unit_bus *bus, const char *unit, bool active, struct error *e);
 int adopt_supervisor_start(struct unit_bus *bus, const struct adopt_state *s, struct error *e);
 
 /* run.c: both functions resume the work of an interrupted run. */
@@ -110,6 +110,6 @@ int adopt_undo(const struct adopt_input *in, struct error *e);
 
 /* Tells the user of `triarch reset` that keepalived stays disabled, because this machine no longer has an
  * API server, and how to enable it again. Must be called before triarch's files are removed. */
-void adopt_tell_reset(const char *root);
+void adopt_print_reset_note(const char *root);
 
 #endif

@@ -17,7 +17,7 @@ static int read_file(const char *root, const char *file, char **ret, size_t *ret
         if (r == -ENOENT)
                 return 0;
         if (r < 0)
-                return error_at(e, file, 0, 0, "failed to read: %s", pki_text_why(r)), -EINVAL;
+                return error_at(e, file, 0, 0, "failed to read: %s", pki_text_strerror(r)), -EINVAL;
         return 1;
 }
 

@@ -44,10 +44,10 @@ static void handover_done(struct handover *h) {
 
 static int measure_begin(struct handover *h, const struct config *c, struct error *e) {
         const struct vip_config *v = config_vip(c);
-        struct gap_meter_question q = { .url = h->url,
-                                        .ca_file = h->ca_file,
-                                        .rhythm_ms = PROBE_INTERVAL_MS,
-                                        .timeout_ms = PROBE_TIMEOUT_MS };
+        struct gap_meter_request q = { .url = h->url,
+                                       .ca_file = h->ca_file,
+                                       .interval_ms = PROBE_INTERVAL_MS,
+                                       .timeout_ms = PROBE_TIMEOUT_MS };
         char host[CONFIG_HOST_PORT_SIZE];
         struct gap_meter_measure m;
         int r;
@@ -208,7 +208,7 @@ static int stop_keepalived(struct handover *h, struct error *e) {
 
         s->step = ADOPT_MASKED;
         r = adopt_state_save(h->a->root, s, e);
-        return r < 0 ? r : adopt_supervisor_end(h->bus, s->unit, h->active, e);
+        return r < 0 ? r : adopt_supervisor_stop(h->bus, s->unit, h->active, e);
 }
 
 /* Removes the addresses that keepalived left behind, which have its prefix length. The agent's own

@@ -69,7 +69,7 @@ void adopt_state_remove(const char *root) {
                 file_remove(path);
 }
 
-void adopt_tell_reset(const char *root) {
+void adopt_print_reset_note(const char *root) {
         struct adopt_state s;
         struct error unused;
 

@@ -109,7 +109,7 @@ int adopt_supervisor_state(struct unit_bus *bus, const char *unit, char out[32],
         return 0;
 }
 
-int adopt_supervisor_end(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
+int adopt_supervisor_stop(struct unit_bus *bus, const char *unit, bool active, struct error *e) {
         return adopt_is_pod(unit) ? stop_pod(unit, active, e) : stop_unit(bus, unit, active, e);
 }
 

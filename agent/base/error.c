@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/lookalike.h"
 #include "pki/proof.h"
+#include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
 
@@ -115,7 +116,9 @@ int error_memory(struct error *e) {
 }
 
 int error_from_pki(struct error *e, enum exit_status status, const struct pki_error *p) {
-        int r = error_set(e, status, "%s%s%s", p->reason, *p->remedy ? "; " : "", p->remedy);
+        int r = *p->remedy ? error_set(e, status, "%s. %c%s", p->reason, toupper((unsigned char)*p->remedy),
+                                       p->remedy + 1)
+                           : error_set(e, status, "%s", p->reason);
 
         if (e)
                 memcpy(e->file, p->file, sizeof e->file);

@@ -4,27 +4,27 @@
 #ifndef AGENT_BASE_PATHS_H
 #define AGENT_BASE_PATHS_H
 
-#define TRIARCH_CONFIG_DIR   "/etc/triarch"
-#define TRIARCH_CONFIG_FILE  "/etc/triarch/config.yaml"
-#define TRIARCH_PKI_DIR      "/etc/triarch/pki"
-#define TRIARCH_ENROLL_CRT   TRIARCH_PKI_DIR "/enroll.crt"
-#define TRIARCH_ENROLL_KEY   TRIARCH_PKI_DIR "/enroll.key"
-#define TRIARCH_HEALTH_CRT   TRIARCH_PKI_DIR "/healthcheck-client.crt"
-#define TRIARCH_HEALTH_CSR   TRIARCH_PKI_DIR "/healthcheck-client.csr"
-#define TRIARCH_HEALTH_KEY   TRIARCH_PKI_DIR "/healthcheck-client.key"
-#define TRIARCH_PATCHES_DIR  "/etc/triarch/generations" /* their patches: agent/generation/document.h */
-#define TRIARCH_STATE_DIR    "/var/lib/triarch"
-#define TRIARCH_TOKEN_DIR    TRIARCH_STATE_DIR "/tokens"
-#define TRIARCH_SNAPSHOT_DIR TRIARCH_STATE_DIR "/snapshots"
-#define TRIARCH_MEMBER_ID    "/etc/triarch/member.id"    /* a joining node's ID in the next member list */
-#define TRIARCH_MEMBERS_FILE "/etc/triarch/members.json" /* the VIP's member list: lease rule 12 */
-#define TRIARCH_GONE_FILE    "/etc/triarch/gone.json"    /* agent/members/gone.h */
-#define TRIARCH_MASTER_ID    "/etc/triarch/master.id"    /* this machine's ID as etcd last listed it */
-#define TRIARCH_RETIRED_FILE "/etc/triarch/retired.json" /* no longer a master; kept until `reset` */
-#define TRIARCH_VIP_KEY      "/etc/triarch/vip.key"
-#define TRIARCH_VIP_BOX_KEY  "/etc/triarch/vip.box.key" /* decrypts the VIP key sent through etcd */
-#define TRIARCH_AGENT_DIR    "/var/lib/triarch-agent"
-#define TRIARCH_SOCKET       "/run/triarch/agent.sock"
+#define TRIARCH_CONFIG_DIR       "/etc/triarch"
+#define TRIARCH_CONFIG_FILE      "/etc/triarch/config.yaml"
+#define TRIARCH_PKI_DIR          "/etc/triarch/pki"
+#define TRIARCH_ENROLL_CRT       TRIARCH_PKI_DIR "/enroll.crt"
+#define TRIARCH_ENROLL_KEY       TRIARCH_PKI_DIR "/enroll.key"
+#define TRIARCH_HEALTH_CRT       TRIARCH_PKI_DIR "/healthcheck-client.crt"
+#define TRIARCH_HEALTH_CSR       TRIARCH_PKI_DIR "/healthcheck-client.csr"
+#define TRIARCH_HEALTH_KEY       TRIARCH_PKI_DIR "/healthcheck-client.key"
+#define TRIARCH_PATCHES_DIR      "/etc/triarch/generations" /* their patches: agent/generation/document.h */
+#define TRIARCH_STATE_DIR        "/var/lib/triarch"
+#define TRIARCH_TOKEN_DIR        TRIARCH_STATE_DIR "/tokens"
+#define TRIARCH_SNAPSHOT_DIR     TRIARCH_STATE_DIR "/snapshots"
+#define TRIARCH_MEMBER_ID        "/etc/triarch/member.id"    /* a joining node's ID in the next member list */
+#define TRIARCH_MEMBERS_FILE     "/etc/triarch/members.json" /* the VIP's member list: lease rule 12 */
+#define TRIARCH_GONE_FILE        "/etc/triarch/gone.json"    /* agent/members/gone.h */
+#define TRIARCH_MASTER_ID        "/etc/triarch/master.id"    /* this machine's ID as etcd last listed it */
+#define TRIARCH_RETIRED_FILE     "/etc/triarch/retired.json" /* no longer a master; kept until `reset` */
+#define TRIARCH_VIP_KEY          "/etc/triarch/vip.key"
+#define TRIARCH_VIP_ENVELOPE_KEY "/etc/triarch/vip.box.key" /* decrypts the VIP key sent through etcd */
+#define TRIARCH_AGENT_DIR        "/var/lib/triarch-agent"
+#define TRIARCH_SOCKET           "/run/triarch/agent.sock"
 /* The systemd drop-in for an enrollPort that differs from the socket unit's default. */
 #define TRIARCH_ENROLL_DROPIN_DIR "/etc/systemd/system/triarch-enroll.socket.d"
 #define TRIARCH_ENROLL_DROPIN     "/etc/systemd/system/triarch-enroll.socket.d/10-triarch.conf"

@@ -25,7 +25,7 @@ static bool is_name(struct text name, const char *s) {
         return name.n == strlen(s) && !strncasecmp(name.v, s, name.n);
 }
 
-bool scrub_says_secret(struct text name) {
+bool scrub_names_secret(struct text name) {
         static const char *const words[] = { "password", "passwd",      "passphrase",  "secret",
                                              "token",    "credential",  "key-data",    "private-key",
                                              "apikey",   "private_key", "privatekey",  "api-key",
@@ -45,7 +45,7 @@ bool scrub_says_secret(struct text name) {
 
 /* Recognizes names such as "passwordFile" and "tokenTTL", which describe a secret's location, lifetime or
  * rotation. A path, number or digest under such a name is not a secret. */
-bool scrub_tells_of_one(struct text name) {
+bool scrub_refers_to_secret(struct text name) {
         static const char *const endings[] = { "file",     "path",       "dir",      "config",
                                                "hash",     "ttl",        "timeout",  "period",
                                                "interval", "expiration", "duration", "size",
@@ -56,7 +56,7 @@ bool scrub_tells_of_one(struct text name) {
 
 /* Recognizes an error message, as in "failed to fetch anonymous token: unexpected status ...". A report
  * exists to show such messages. */
-bool scrub_tells_an_error(struct text t) {
+bool scrub_is_error_text(struct text t) {
         static const char *const beginnings[] = {
                 "unexpected ", "connection ", "dial tcp",  "failed ",   "context ",   "x509:",   "tls:",
                 "Get \"",      "Post \"",     "secrets ",  "rpc error", "error ",     "cannot ", "could not ",

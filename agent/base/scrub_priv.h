@@ -23,9 +23,9 @@ static inline bool scrub_in(const char *set, char c) {
 bool scrub_is_token(struct text t); /* abcdef.0123456789abcdef */
 
 /* scrub_names.c */
-bool scrub_says_secret(struct text name);
-bool scrub_tells_of_one(struct text name); /* only describes a secret: tokenTTL, passwordFile */
-bool scrub_tells_an_error(struct text t);  /* judged by its beginning */
+bool scrub_names_secret(struct text name);
+bool scrub_refers_to_secret(struct text name); /* only describes a secret: tokenTTL, passwordFile */
+bool scrub_is_error_text(struct text t);       /* judged by its beginning */
 /* Returns the name that decides whether the value after `key` is a secret. For "name: event-ttl, value:" that
  * is the flag or well-known variable, for a taint an empty name, otherwise the key itself. `key` lies within
  * `before`. */

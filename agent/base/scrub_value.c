@@ -82,15 +82,15 @@ static bool continues_gates(struct text v) {
 static bool begins_harmless(struct text rest, char quote, struct text name, struct text before) {
         bool first = scrub_first_on_line(before, name);
 
-        if (scrub_tells_of_one(name) && (rest.v[0] == '/' || scrub_starts(rest, "sha256:")))
+        if (scrub_refers_to_secret(name) && (rest.v[0] == '/' || scrub_starts(rest, "sha256:")))
                 return true;
         return !quote &&
-               (is_structure(rest) || continues_gates(rest) || (!first && scrub_tells_an_error(rest)));
+               (is_structure(rest) || continues_gates(rest) || (!first && scrub_is_error_text(rest)));
 }
 
 static bool is_harmless(const struct value *v, struct text name) {
         return is_empty(v->text) || (!v->quote && is_block(v->text)) ||
-               (scrub_tells_of_one(name) && is_number(v->text));
+               (scrub_refers_to_secret(name) && is_number(v->text));
 }
 
 /* Recognizes a PEM key. It is left to its own rule, which knows where the key ends. */
@@ -296,7 +296,7 @@ size_t scrub_named_value(struct text t, struct text before, size_t *keep) {
         if (t.v[0] != ':' && t.v[0] != '=')
                 return 0;
         key = name_before(before);
-        if (!scrub_says_secret(name = scrub_name_of_value(before, key, t)))
+        if (!scrub_names_secret(name = scrub_name_of_value(before, key, t)))
                 return 0;
         v.at = skip(t, v.at, " \t");
         take_quotes(t, &v);
@@ -344,7 +344,7 @@ size_t scrub_option_value(struct text t, struct text before, size_t *keep) {
         struct text name;
 
         if (!scrub_in(" \t\\\"',\r\n", t.v[0]) || before.n == 0 || !scrub_is_word(before.v[before.n - 1]) ||
-            !scrub_says_secret(name = name_before(before)) || !is_option(before, name, t) ||
+            !scrub_names_secret(name = name_before(before)) || !is_option(before, name, t) ||
             (v.at = option_gap(t)) == 0 || v.at == t.n)
                 return 0;
         take_quotes(t, &v);

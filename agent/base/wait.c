@@ -24,7 +24,7 @@ bool wait_more(const struct waiting *w) {
         return true;
 }
 
-bool wait_tells(struct waiting *w) {
+bool wait_should_report(struct waiting *w) {
         int64_t now = monotonic_us();
 
         if (w->told_us && now - w->told_us <= PROGRESS_US)

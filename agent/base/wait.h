@@ -18,7 +18,7 @@ bool wait_is_over(const struct waiting *w);
  * && wait_more(&w));`. */
 bool wait_more(const struct waiting *w);
 /* Returns true if a progress message is due, which is every ten seconds, and records it as printed. */
-bool wait_tells(struct waiting *w);
+bool wait_should_report(struct waiting *w);
 double wait_seconds(const struct waiting *w); /* the time since wait_begin() */
 unsigned wait_left_s(const struct waiting *w);
 

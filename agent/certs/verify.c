@@ -9,7 +9,7 @@
 enum { PAUSE_MS = 500 };
 
 static void ask(struct serving_cert *x) {
-        served_ask(&x->port, 1, SERVED_TIMEOUT_MS, &x->served);
+        served_fetch(&x->port, 1, SERVED_TIMEOUT_MS, &x->served);
 }
 
 static void read_again(const struct serving *t, struct serving_cert *x) {
@@ -65,7 +65,7 @@ static int on_signed(void *userdata, const unsigned char hash[32], struct pki_er
         if (verify_begin(&x->verification, &x->leaf, b->t->due, &x->served, hash))
                 r = verify_store(b->t->p->root, x->leaf.name, &x->verification);
         return r < 0 && b->t->p->now < x->verification.last_weeks_s
-                       ? pki_fail_errno(e, r, UPKEEP_DIR, "written")
+                       ? pki_fail_errno(e, r, UPKEEP_DIR, "write")
                        : 0;
 }
 

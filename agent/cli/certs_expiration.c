@@ -83,7 +83,7 @@ static int probe_ports(struct check *k, const struct config *c, struct error *e)
         for (size_t i = 0; i < k->n; i++)
                 if (served_port_of(c, k->v[i].leaf.name, &ports[n]))
                         of[n++] = i;
-        served_ask(ports, n, SERVED_TIMEOUT_MS, served);
+        served_fetch(ports, n, SERVED_TIMEOUT_MS, served);
         for (size_t i = 0; i < n; i++) {
                 if (!should_show_port(&k->v[of[i]], &served[i]))
                         continue;

@@ -76,8 +76,9 @@ static int read_options(const struct change_flags *f, struct declared_options *r
 
 static int preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
                    const struct declared_options *options, json_t **ret, struct error *e) {
-        const struct preview_request q = { p->kind,          f->overwrite,       f->pull,
-                                           options->archive, s->declared.proven, p->route };
+        const struct preview_request q = {
+                p->kind, f->overwrite, f->pull, options->archive, s->declared.current_gen, p->route
+        };
         size_t errors;
         int r = 0;
 
@@ -152,8 +153,8 @@ static void clear_old_failures(struct session *s) {
         if (facts_record(&s->etcd, &r, &revision) != LOCK_RECORD_READ || *r.node)
                 return;
         for (size_t i = 0; i < r.n_failures; i++)
-                if (strncmp(r.refuted[i].change, STAGE_CHANGE, strlen(STAGE_CHANGE)) != 0)
-                        r.refuted[kept++] = r.refuted[i];
+                if (strncmp(r.failures[i].change, STAGE_CHANGE, strlen(STAGE_CHANGE)) != 0)
+                        r.failures[kept++] = r.failures[i];
         if (kept == r.n_failures)
                 return;
         r.n_failures = kept;
@@ -242,10 +243,10 @@ static int request_retry(struct session *s, const struct change_flags *f, struct
 
         if (f->again)
                 progress_again(d);
-        else if (d->stage == DECLARED_HALTED || (d->back && *d->refuter))
+        else if (d->stage == DECLARED_HALTED || (d->back && *d->failed_on))
                 return error_set(e, EXIT_FAILED,
                                  "rollout failed on %s: %.700s. Fix the cause, then retry with --again",
-                                 d->refuter, d->why);
+                                 d->failed_on, d->why);
         else if (d->back)
                 return error_set(e, EXIT_FAILED,
                                  "this change is being rolled back. Use --again to roll it out again");
@@ -282,7 +283,7 @@ static int request_rollback(struct session *s, const struct change_flags *f, str
         return 0;
 }
 
-int change_turn_back(struct session *s, const struct change_flags *f, struct error *e) {
+int change_roll_back(struct session *s, const struct change_flags *f, struct error *e) {
         return update_rollout(s, f, request_rollback, e);
 }
 
@@ -292,5 +293,5 @@ int change_undo(struct session *s, const struct change_flags *f, struct error *e
 
         if (undoes && (f->again || (!d->back && d->stage != DECLARED_HALTED)))
                 return change_rejoin(s, f, e);
-        return change_turn_back(s, f, e);
+        return change_roll_back(s, f, e);
 }

@@ -45,8 +45,8 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
 /* Handles a repeated request for the change in progress: updates its options and follows the rollout. */
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
 /* Rolls back the change in progress, and follows the rollback. */
-int change_turn_back(struct session *s, const struct change_flags *f, struct error *e);
-/* Handles `undo` during a rollout. It acts like change_turn_back(), except that a rollout started by an
+int change_roll_back(struct session *s, const struct change_flags *f, struct error *e);
+/* Handles `undo` during a rollout. It acts like change_roll_back(), except that a rollout started by an
  * earlier `undo` is only followed, unless it has halted. */
 int change_undo(struct session *s, const struct change_flags *f, struct error *e);
 

@@ -17,13 +17,13 @@ json_t *change_status_json(const struct session *s) {
         if (master)
                 (void)node_state_load(&s->etcd.client, master, &state, &unused);
         return json_pack("{s:I, s:o, s:s, s:s?, s:b, s:b, s:s?, s:s, s:s, s:s, s:o, s:o}", "proven",
-                         (json_int_t)generation_number(d->proven), "wanted",
+                         (json_int_t)generation_number(d->current_gen), "wanted",
                          wanted ? json_integer(generation_number(wanted)) : json_null(), "kind",
                          declared_kind_word(d->kind), "stage", wanted ? declared_stage_word(d->stage) : NULL,
                          "back", wanted && d->back, "passed", d->passed, "master", master, "step",
                          state.change, "why", state.why, "result", declared_result_word(d->result), "refuted",
-                         *d->refuter ? json_pack("{s:s, s:s}", "node", d->refuter, "why", d->why)
-                                     : json_null(),
+                         *d->failed_on ? json_pack("{s:s, s:s}", "node", d->failed_on, "why", d->why)
+                                       : json_null(),
                          "notes", d->notes ? json_incref(d->notes) : json_array());
 }
 
@@ -33,7 +33,7 @@ json_t *change_status_of(const char *config_file) {
 
         if (config_load(config_file, NULL, &s.own, &e) < 0 || !s.own->cluster ||
             etcd_own_client(s.own, "", STATUS_MS, &s.etcd.files, &s.etcd.client, &e) < 0 ||
-            declared_load(&s.etcd.client, &s.declared, &e) < 0 || !s.declared.proven ||
+            declared_load(&s.etcd.client, &s.declared, &e) < 0 || !s.declared.current_gen ||
             (declared_wanted(&s.declared) && session_list(&s, &e) < 0))
                 return json_null();
         return change_status_json(&s);
@@ -115,7 +115,7 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
 
 struct printed {
         char line[LINE];
-        long long proven;
+        long long current_gen;
         bool failed, passed;
 };
 
@@ -133,8 +133,9 @@ static void print_progress(struct printed *t, const json_t *status) {
         const json_t *failure = json_object_get(status, "refuted");
         char line[LINE];
 
-        if (number(status, "proven") != t->proven)
-                printf("generation %lld is verified on all masters\n", t->proven = number(status, "proven"));
+        if (number(status, "proven") != t->current_gen)
+                printf("generation %lld is verified on all masters\n",
+                       t->current_gen = number(status, "proven"));
         if (json_is_object(failure) && !t->failed)
                 clean_line(stdout, "rollout failed on %s: %s", json_text(failure, "node"),
                            json_text(failure, "why"));
@@ -163,12 +164,12 @@ static int conclude(const struct declared *d, const json_t *status, bool rollbac
                 halted_text(status, line);
                 return error_set(e, EXIT_FAILED,
                                  "the change failed on %s and will not start on any other master; %.600s",
-                                 d->refuter, line);
+                                 d->failed_on, line);
         }
         if (d->result == DECLARED_FAILED)
                 return error_set(e, EXIT_FAILED,
                                  "rollout failed on %s: %.700s. All masters are at generation %lld",
-                                 d->refuter, d->why, number(status, "proven"));
+                                 d->failed_on, d->why, number(status, "proven"));
         if (d->result == DECLARED_VERIFIED)
                 return 0;
         if (!rollback_requested)
@@ -178,13 +179,13 @@ static int conclude(const struct declared *d, const json_t *status, bool rollbac
 }
 
 int change_follow(struct session *s, struct error *e) {
-        struct printed printed = { .proven = generation_number(s->declared.proven),
+        struct printed printed = { .current_gen = generation_number(s->declared.current_gen),
                                    .passed = s->declared.passed };
         const struct declared *d = &s->declared;
         const bool rollback_requested = d->back;
         const int64_t id = d->id;
 
-        printed.failed = *d->refuter != '\0';
+        printed.failed = *d->failed_on != '\0';
         if (declared_wanted(d))
                 puts("the rollout continues in the background even if you interrupt this command");
         for (;; wait_pause(PAUSE_MS)) {

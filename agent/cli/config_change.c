@@ -29,14 +29,14 @@ struct input {
 static int show(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(jread_decref) json_t *status = change_status_json(s);
         const struct declared *d = &s->declared;
-        const json_t *patches = generation_patches(d->proven);
+        const json_t *patches = generation_patches(d->current_gen);
         char dir[PATH_MAX];
 
         if (in->flags.json)
-                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->proven, "wanted",
+                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->current_gen, "wanted",
                                             declared_wanted(d), "status", status),
                                   e);
-        printf(DESIRED_GENERATION "%lld\n", (long long)generation_number(d->proven));
+        printf(DESIRED_GENERATION "%lld\n", (long long)generation_number(d->current_gen));
         if (declared_wanted(d))
                 change_status_text(stdout, "# ", status);
         if (generation_patches_dir(patches, dir))
@@ -46,7 +46,7 @@ static int show(struct session *s, const struct input *in, struct error *e) {
         else if (!patches && s->own->patches_dir)
                 puts("# Each master has its own patches. To use the same patches on all masters, set "
                      "patches.directory in the InitConfiguration.");
-        fputs(generation_text(d->proven), stdout);
+        fputs(generation_text(d->current_gen), stdout);
         return 0;
 }
 
@@ -87,12 +87,12 @@ static int propose(const struct session *s, const struct input *in, struct desir
 static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(desired_done) struct desired w = { 0 };
-        const json_t *proven = s->declared.proven;
+        const json_t *current_gen = s->declared.current_gen;
         int r;
 
         if ((r = change_check_idle(s, e)) < 0 ||
-            (r = in->file ? read_file(s, proven, in->file, &w, p.findings, e)
-                          : desired_of_generation(s, proven, &w, e)) < 0 ||
+            (r = in->file ? read_file(s, current_gen, in->file, &w, p.findings, e)
+                          : desired_of_generation(s, current_gen, &w, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
@@ -110,12 +110,12 @@ static bool is_in_progress(const struct session *s, const struct input *in) {
         if (!goal || before.kind != DECLARED_CONFIG)
                 return false;
         if (!before.first_hop && before.previous)
-                before.proven = before.previous;
-        if (read_file(s, before.proven, in->file, &w, NULL, &unused) < 0 ||
+                before.current_gen = before.previous;
+        if (read_file(s, before.current_gen, in->file, &w, NULL, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
                 return false;
         last = json_array_get(route, json_array_size(route) - 1);
-        return generation_same(last ? last : before.proven, goal);
+        return generation_same(last ? last : before.current_gen, goal);
 }
 
 /* Returns true if an `undo` is in progress and the file matches the current generation. Applying such a
@@ -127,7 +127,7 @@ static bool cancels_undo(const struct session *s, const struct input *in) {
         struct error unused;
 
         return declared_wanted(d) && d->options.undoes &&
-               read_file(s, d->proven, in->file, &w, NULL, &unused) == 0 &&
+               read_file(s, d->current_gen, in->file, &w, NULL, &unused) == 0 &&
                route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 
@@ -137,11 +137,11 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         int r;
 
         if (cancels_undo(s, in))
-                return change_turn_back(s, &in->flags, e);
+                return change_roll_back(s, &in->flags, e);
         if (is_in_progress(s, in))
                 return change_rejoin(s, &in->flags, e);
         if ((r = change_check_idle(s, e)) < 0 ||
-            (r = read_file(s, s->declared.proven, in->file, &w, p.findings, e)) < 0 ||
+            (r = read_file(s, s->declared.current_gen, in->file, &w, p.findings, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
@@ -150,7 +150,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 static int check_undo(const struct session *s, const struct config *before, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
         char old[RENDERED_TAG], new[RENDERED_TAG];
-        int r = generation_config(s->declared.proven, s->own, &now, e);
+        int r = generation_config(s->declared.current_gen, s->own, &now, e);
 
         if (r < 0 ||
             (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
@@ -173,7 +173,7 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
         if (!d->previous)
                 return error_set(e, EXIT_FAILED,
                                  "cannot roll back: there is no generation before generation %lld",
-                                 (long long)generation_number(d->proven));
+                                 (long long)generation_number(d->current_gen));
         if ((r = desired_of_generation(s, d->previous, &w, e)) < 0 || (r = check_undo(s, w.config, e)) < 0 ||
             (r = propose(s, in, &w, &p, e)) < 0)
                 return r;

@@ -10,13 +10,15 @@ static int write_output(const char *file, const char *text, size_t size, struct 
         int r;
 
         if (!file)
-                return fwrite(text, 1, size, stdout) == size ? 0 : -EIO; /* main() reports it at exit */
+                return fwrite(text, 1, size, stdout) == size
+                               ? 0
+                               : error_errno(e, -EIO, NULL, "failed to write the output");
         r = file_write(file, 0600, (gid_t)-1, text, size, FILE_EXCL);
         if (r == -EEXIST)
                 return error_at(e, file, 0, 0,
                                 "the file already exists. Specify a different file with --new-config");
         if (r < 0)
-                error_at(e, file, 0, 0, "failed to write: %s", file_why(r, file, why));
+                error_at(e, file, 0, 0, "failed to write: %s", file_strerror(r, file, why));
         return r;
 }
 

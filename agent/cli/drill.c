@@ -200,10 +200,10 @@ static void restore_owner(struct drill *d, struct error *e) {
 }
 
 static int measure_before(struct drill *d, struct error *e) {
-        struct gap_meter_question q = { .url = d->url,
-                                        .ca_file = d->ca_file,
-                                        .rhythm_ms = INTERVAL_MS,
-                                        .timeout_ms = REQUEST_TIMEOUT_MS };
+        struct gap_meter_request q = { .url = d->url,
+                                       .ca_file = d->ca_file,
+                                       .interval_ms = INTERVAL_MS,
+                                       .timeout_ms = REQUEST_TIMEOUT_MS };
         struct gap_meter_measure m;
         int r;
 

@@ -85,7 +85,7 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
                 flags.kubelet_version = preflight_kubelet_fallback(kubelet);
         if ((r = config_load(file, &flags, &c, e)) < 0)
                 return r;
-        preflight_kubelet_tell_fallback(c);
+        preflight_kubelet_print_fallback(c);
         if (file == in->default_config && !in->flags.kubernetes_version &&
             (r = live_config(c, in->common.root, false, &now, e)) < 0)
                 return r;

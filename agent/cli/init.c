@@ -183,7 +183,7 @@ static int load(const struct init *in, bool placeless, struct config **ret, stru
         if ((r = config_load(in->config_file, &flags, &c, e)) < 0)
                 return r;
         if (!stored)
-                preflight_kubelet_tell_fallback(c);
+                preflight_kubelet_print_fallback(c);
         if (placeless) {
                 *ret = TAKE_PTR(c);
                 return 0;

@@ -79,7 +79,7 @@ static int forget_lost(struct master *m, struct error *e) {
 
 static int remove_member(struct master *m, const struct leaver *old, struct error *e) {
         struct error why = { 0 };
-        int r = removal_take_out(&m->r, old, &why);
+        int r = removal_remove_member(&m->r, old, &why);
 
         if (r == -EBUSY) {
                 *e = why;
@@ -116,7 +116,7 @@ static int remove_one(struct master *m, struct error *e) {
                                  old.name, old.address);
         removal_print_quorum(&m->r, listed, stdout);
         if ((r = roster_may_remove(&m->r.roster, listed, e)) < 0 ||
-            (listed && (r = removal_check_turn(&m->r, &old, e)) < 0))
+            (listed && (r = removal_check_lock(&m->r, &old, e)) < 0))
                 return r;
         if (!m->dry_run)
                 return remove_member(m, &old, e);

@@ -66,7 +66,7 @@ static int reset_live(struct reset *r, struct error *e) {
         if ((k = reset_etcd_off(r, b, e)) < 0)
                 return k;
         reset_node_not_ready(r);
-        adopt_tell_reset(r->root);
+        adopt_print_reset_note(r->root);
         return reset_machine(r, b, e);
 }
 

@@ -184,7 +184,7 @@ static int list_one(const struct snapshot_store *s, const struct snapshot_entry 
         return 0;
 }
 
-static int print_list_json(json_t *list, const struct snapshot_forgotten *f, size_t n, struct error *e) {
+static int print_list_json(json_t *list, const struct snapshot_orphan *f, size_t n, struct error *e) {
         json_t *copies = json_array();
 
         for (size_t i = 0; i < n; i++)
@@ -195,7 +195,7 @@ static int print_list_json(json_t *list, const struct snapshot_forgotten *f, siz
 }
 
 static int list(const struct args *a, struct error *e) {
-        CLEANUP(freep) struct snapshot_forgotten *f = calloc(MAX_KUBEADM_COPIES, sizeof *f);
+        CLEANUP(freep) struct snapshot_orphan *f = calloc(MAX_KUBEADM_COPIES, sizeof *f);
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         CLEANUP(jread_decref) json_t *json = a->common.json ? json_array() : NULL;
         char dir[PATH_MAX];
@@ -209,13 +209,13 @@ static int list(const struct args *a, struct error *e) {
                 return r;
         for (size_t i = 0; i < l.n; i++)
                 list_one(&s, &l.v[i], json);
-        n = snapshot_forgotten(a->common.root, f, MAX_KUBEADM_COPIES);
+        n = snapshot_orphan(a->common.root, f, MAX_KUBEADM_COPIES);
         shown = n < MAX_KUBEADM_COPIES ? n : MAX_KUBEADM_COPIES;
         if (json)
                 return print_list_json(json, f, shown, e);
         if (!l.n)
                 clean_line(stdout, "There are no snapshots in %s.", dir);
-        snapshot_print_forgotten(f, shown, n);
+        snapshot_print_orphans(f, shown, n);
         return 0;
 }
 

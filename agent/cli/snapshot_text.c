@@ -53,7 +53,7 @@ static json_t *remarks(const struct snapshot_remarks *r) {
 }
 
 json_t *snapshot_verdict_json(const char *file, const struct snapshot_verdict *v) {
-        const struct snapshot_about *a = &v->about;
+        const struct snapshot_metadata *a = &v->about;
         char at[32];
 
         return json_pack(
@@ -67,7 +67,7 @@ json_t *snapshot_verdict_json(const char *file, const struct snapshot_verdict *v
 }
 
 void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v) {
-        const struct snapshot_about *a = &v->about;
+        const struct snapshot_metadata *a = &v->about;
         char at[32], age[SNAPSHOT_TEXT], size[SNAPSHOT_TEXT];
 
         clean_line(stdout, "%s: %s, %s old", file, v->missing.n ? "incomplete" : "complete",
@@ -90,7 +90,7 @@ void snapshot_print_remarks(const char *file, const struct snapshot_verdict *v) 
                 clean_line(stderr, "triarch: note: %s", v->notes.v[i]);
 }
 
-void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size_t of) {
+void snapshot_print_orphans(const struct snapshot_orphan *v, size_t n, size_t of) {
         char size[SNAPSHOT_TEXT], age[SNAPSHOT_TEXT];
 
         if (!n)
@@ -148,7 +148,7 @@ int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct err
 
         file = config_file_name(file);
         if (r < 0)
-                return error_at(e, file, 0, 0, "failed to read the private key: %s", pki_text_why(r));
+                return error_at(e, file, 0, 0, "failed to read the private key: %s", pki_text_strerror(r));
         r = snapshot_key_find(text, false, key);
         secret_wipe(text, size);
         free(text);

@@ -20,7 +20,7 @@ void snapshot_print_remarks(const char *file, const struct snapshot_verdict *v);
 
 /* Prints the etcd backups that kubeadm left behind, and how to remove them. `v` has the first n; `of` is
  * the total. */
-void snapshot_print_forgotten(const struct snapshot_forgotten *v, size_t n, size_t of);
+void snapshot_print_orphans(const struct snapshot_orphan *v, size_t n, size_t of);
 
 /* Reads the private key from a file that contains the output of `snapshot new-key`. */
 int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct error *e);

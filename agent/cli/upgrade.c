@@ -40,7 +40,7 @@ static void newest_of(unsigned minor, const char *now, char out[ROUTE_VERSION]) 
 }
 
 static int plan(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(jread_decref) json_t *runs = preview_versions(s->declared.proven);
+        CLEANUP(jread_decref) json_t *runs = preview_versions(s->declared.current_gen);
         char patch[ROUTE_VERSION], minor[ROUTE_VERSION], goal[ROUTE_VERSION];
         CLEANUP(proposal_done) struct proposal p = { 0 };
         const char *now = json_text(runs, "kubernetesVersion");
@@ -84,8 +84,8 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 
         if (r == 0 && last && d->kind == DECLARED_UPGRADE && has_version(last, goal))
                 return change_rejoin(s, &in->flags, e);
-        if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->proven, goal))
-                return change_turn_back(s, &in->flags, e);
+        if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->current_gen, goal))
+                return change_roll_back(s, &in->flags, e);
         if (r < 0 || (r = change_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
@@ -93,7 +93,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 
 static int check_undo(const struct declared *d, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *now = preview_versions(d->proven), *before = preview_versions(d->previous);
+        json_t *now = preview_versions(d->current_gen), *before = preview_versions(d->previous);
 
         if (!d->previous || live_config_compare(json_text(before, "kubernetesVersion"),
                                                 json_text(now, "kubernetesVersion")) >= 0)

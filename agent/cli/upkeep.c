@@ -115,7 +115,7 @@ static int follow(struct runner *r, struct error *e) {
                 } else if (a.what == LOCK_WRITE_JOURNAL) {
                         log_phase(last, &a.journal);
                         runner_publish_state(r, "");
-                } else if (upkeep_deed_text(r, &a, text, sizeof text)) {
+                } else if (upkeep_action_text(r, &a, text, sizeof text)) {
                         log_once(last, text);
                         reported = a;
                 }

@@ -47,8 +47,8 @@ bool upkeep_same_why(struct lock_action *said, const struct lock_action *a) {
 }
 
 static const char *detail_of(const struct cluster_probe *l, const struct lock_action *a) {
-        if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !l->well)
-                return l->unwell;
+        if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !l->healthy)
+                return l->unhealthy_reason;
         for (size_t i = 0; i < l->n; i++)
                 if (!strcmp(l->v[i].name, a->whom))
                         return a->why == LOCK_WHY_APISERVER ? l->v[i].api_why
@@ -58,8 +58,8 @@ static const char *detail_of(const struct cluster_probe *l, const struct lock_ac
         return "";
 }
 
-bool upkeep_deed_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
-        const struct master_probe *self = probe_self(&r->cluster_probe);
+bool upkeep_action_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+        const struct master_probe *self = probe_self(&r->probe);
         bool step = a->what == LOCK_ACT && r->lock_state.journal.due.step == LOCK_STEP_DEFRAGMENT;
         char before[SNAPSHOT_TEXT], after[SNAPSHOT_TEXT];
         struct etcd_space now;
@@ -80,7 +80,7 @@ bool upkeep_deed_text(const struct runner *r, const struct lock_action *a, char 
 /* Formats the reason for waiting in cases where the lock's generic text does not fit a defragmentation.
  * Returns false in all other cases. */
 static bool space_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
-        const struct master_probe *self = probe_self(&r->cluster_probe);
+        const struct master_probe *self = probe_self(&r->probe);
         bool due = r->facts.due.step == LOCK_STEP_DEFRAGMENT;
         bool failed = due && r->lock_state.journal.phase == LOCK_LATER &&
                       (a->why == LOCK_WHY_LATER || a->why == LOCK_WHY_UNVERIFIED);
@@ -110,24 +110,24 @@ static bool rollout_text(const struct runner *r, const struct lock_action *a, ch
 
         if (*why && (verifying || a->why == LOCK_WHY_NOTHING))
                 snprintf(out, size, "%s", why);
-        else if (verifying && r->cluster_probe.well)
+        else if (verifying && r->probe.healthy)
                 snprintf(out, size, "healthy; verifying that this master stays healthy");
         else if (verifying) /* omit details that vary between probes */
-                snprintf(out, size, "not healthy yet (%.*s)", (int)strcspn(r->cluster_probe.unwell, ":/"),
-                         r->cluster_probe.unwell);
+                snprintf(out, size, "not healthy yet (%.*s)", (int)strcspn(r->probe.unhealthy_reason, ":/"),
+                         r->probe.unhealthy_reason);
         else
                 return false;
         return true;
 }
 
 void upkeep_why_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
-        const char *detail = detail_of(&r->cluster_probe, a);
+        const char *detail = detail_of(&r->probe, a);
         struct error disk;
         size_t n;
 
         if (rollout_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
-        if (a->why == LOCK_WHY_DISK && defrag_lacks_disk(r->config, &r->cluster_probe, &disk))
+        if (a->why == LOCK_WHY_DISK && defrag_lacks_disk(r->config, &r->probe, &disk))
                 detail = disk.message;
         if (a->why == LOCK_WHY_RUNNING && r->lock_state.journal.due.step == LOCK_STEP_COMMAND) {
                 snprintf(out, size, "the command is running, or the machine is shutting down");

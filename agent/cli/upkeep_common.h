@@ -13,7 +13,7 @@ int upkeep_runner(struct runner *r, struct error *e);
 void upkeep_why_text(const struct runner *r, const struct lock_action *a, char *out, size_t size);
 /* Formats what a successful action did to free space in etcd, and queries etcd for the new size. Returns
  * false if the action was of another kind. */
-bool upkeep_deed_text(const struct runner *r, const struct lock_action *a, char *out, size_t size);
+bool upkeep_action_text(const struct runner *r, const struct lock_action *a, char *out, size_t size);
 /* Returns whether `a` waits for the same reason as the action that was last reported (*said), then copies
  * `a` to *said. Details such as the milliseconds of a timeout are ignored. */
 bool upkeep_same_why(struct lock_action *said, const struct lock_action *a);

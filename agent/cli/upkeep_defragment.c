@@ -9,7 +9,7 @@
 /* Returns whether this machine has done its part to clear a NOSPACE alarm. Its triarch-upkeep.service may
  * have done the work. */
 static bool has_freed_space(const struct runner *r, const struct lock_action *a) {
-        const struct master_probe *self = probe_self(&r->cluster_probe);
+        const struct master_probe *self = probe_self(&r->probe);
 
         return self && etcd_space_has_room(&self->space) && !r->lock_state.journal.rescue &&
                (!r->facts.full || (a->what == LOCK_WAIT && a->why == LOCK_WHY_FULL));
@@ -21,7 +21,7 @@ static int check_done(struct runner *r, const struct lock_action *a, enum lock_r
         char text[1024];
 
         *was_full |= r->facts.full;
-        if (result == LOCK_OK && upkeep_deed_text(r, a, text, sizeof text)) {
+        if (result == LOCK_OK && upkeep_action_text(r, a, text, sizeof text)) {
                 clean_line(stdout, "%s", text);
                 return a->what != LOCK_FREE_SPACE;
         }

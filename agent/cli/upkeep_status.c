@@ -39,8 +39,8 @@ static json_t *failures_json(const struct lock_record *r) {
         json_t *list = json_array();
 
         for (size_t i = 0; i < r->n_failures; i++)
-                json_array_append_new(list, json_pack("{s:s, s:s}", "change", r->refuted[i].change, "node",
-                                                      r->refuted[i].node));
+                json_array_append_new(list, json_pack("{s:s, s:s}", "change", r->failures[i].change, "node",
+                                                      r->failures[i].node));
         return list;
 }
 
@@ -182,7 +182,7 @@ static void print_master(FILE *f, const json_t *m) {
 }
 
 void upkeep_status_text(FILE *f, const json_t *status) {
-        const json_t *lock_state = json_object_get(status, "turn"), *o;
+        const json_t *lock = json_object_get(status, "turn"), *o;
         size_t i;
 
         status_space_text(f, status);
@@ -190,12 +190,11 @@ void upkeep_status_text(FILE *f, const json_t *status) {
                 fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
                       "upkeep resume` to resume it\n",
                       f);
-        if (json_is_object(lock_state))
+        if (json_is_object(lock))
                 clean_line(
                         f, "turn: %s has held the maintenance lock since %s, for %s%s",
-                        json_text(lock_state, "node"), json_text(lock_state, "since"),
-                        json_text(lock_state, "step"),
-                        json_is_true(json_object_get(lock_state, "held"))
+                        json_text(lock, "node"), json_text(lock, "since"), json_text(lock, "step"),
+                        json_is_true(json_object_get(lock, "held"))
                                 ? "; the step failed, and the master is halted until the operator intervenes"
                                 : "");
         else

@@ -61,7 +61,7 @@ int etcd_defragment(const struct etcd_client *c, struct error *e) {
 }
 
 /* Iterates over the alarms instead of the members, because the alarm of a removed member stays in effect. */
-int etcd_end_nospace(const struct etcd_client *c, struct error *e) {
+int etcd_disarm_nospace(const struct etcd_client *c, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         int r = call_json(c, "maintenance/alarm",
                           json_pack("{s:s, s:s}", "action", "GET", "alarm", "NOSPACE"), &o, e);

@@ -19,6 +19,6 @@ int etcd_compact(const struct etcd_client *c, uint64_t revision, struct error *e
  * and it continues even if the caller exits. */
 int etcd_defragment(const struct etcd_client *c, struct error *e);
 /* Clears the NOSPACE alarm of all members. Other alarms stay raised. */
-int etcd_end_nospace(const struct etcd_client *c, struct error *e);
+int etcd_disarm_nospace(const struct etcd_client *c, struct error *e);
 
 #endif

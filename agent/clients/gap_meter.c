@@ -8,7 +8,7 @@
 enum { MAX_PENDING = 256 };
 
 struct gap_meter {
-        struct gap_meter_question question;
+        struct gap_meter_request question;
         CURLM *multi;
         CURL *free_handle[MAX_PENDING]; /* idle handles */
         size_t n_free;
@@ -28,7 +28,7 @@ static size_t ignore(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-static CURL *new_handle(const struct gap_meter_question *q) {
+static CURL *new_handle(const struct gap_meter_request *q) {
         CURL *c = curl_easy_init();
 
         if (!c)
@@ -112,7 +112,7 @@ static void *run(void *arg) {
 
                 if (now_us >= next_us) {
                         send_request(p);
-                        next_us += (int64_t)p->question.rhythm_ms * 1000;
+                        next_us += (int64_t)p->question.interval_ms * 1000;
                         if (next_us < now_us) /* skip missed intervals */
                                 next_us = now_us;
                 }
@@ -125,7 +125,7 @@ static void *run(void *arg) {
         return NULL;
 }
 
-int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, struct error *e) {
+int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e) {
         CLEANUP(gap_meter_freep) struct gap_meter *p = calloc(1, sizeof *p);
         int r;
 

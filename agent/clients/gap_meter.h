@@ -7,19 +7,19 @@
 #include <stdint.h>
 
 struct gap_meter;
-struct gap_meter_question {
+struct gap_meter_request {
         const char *url, *ca_file; /* borrowed until gap_meter_free() */
-        unsigned rhythm_ms, timeout_ms;
+        unsigned interval_ms, timeout_ms;
 };
 struct gap_meter_measure {
         unsigned asked, answered; /* `answered` may include requests sent before this period began */
         int64_t gap_us;           /* longest time without a response, including the current gap */
         char problem[256];        /* error of the last failed request, or "" */
 };
-/* Starts the meter. It opens a new, verified TLS connection every `rhythm_ms`, even while earlier requests
+/* Starts the meter. It opens a new, verified TLS connection every `interval_ms`, even while earlier requests
  * are pending. Any HTTP status below 500 counts as a response, because anonymous requests may be
  * forbidden. curl_global_init() must have been called. */
-int gap_meter_new(const struct gap_meter_question *q, struct gap_meter **ret, struct error *e);
+int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e);
 /* Returns the measurements since the last call or the start, and resets them. */
 void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret);
 void gap_meter_free(struct gap_meter *p);

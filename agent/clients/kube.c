@@ -109,7 +109,7 @@ int kube_open(const char *kubeconfig, const char *server, struct kube **ret, str
                         ret, e);
 }
 
-void kube_limits(struct kube *k, unsigned timeout_ms, unsigned patience_ms) {
+void kube_limits(struct kube *k, unsigned timeout_ms, unsigned max_wait_ms) {
         k->timeout_ms = timeout_ms ? timeout_ms : KUBE_TIMEOUT_MS;
-        k->patience_ms = patience_ms;
+        k->max_wait_ms = max_wait_ms;
 }

@@ -2,9 +2,9 @@
  * libcurl with HTTP/1.1 over one persistent connection, and the cluster CA is its only trust anchor. It
  * uses no proxy, follows no redirects, and limits the size of every response. It is not thread-safe.
  *
- * Temporary failures are retried with exponential backoff until the retry deadline (patience_ms). These
+ * Temporary failures are retried with exponential backoff until the retry deadline (max_wait_ms). These
  * are a refused or broken connection, a timeout, HTTP 429 and 5xx, and a namespace that the API server has
- * yet to create. HTTP 429 and 5xx get five more retries after the deadline, even if patience_ms is 0.
+ * yet to create. HTTP 429 and 5xx get five more retries after the deadline, even if max_wait_ms is 0.
  *
  * The generated C client libraries are not used, because they model every kind and field and are tied to
  * one Kubernetes version. Here an object is the rendered text. */
@@ -43,7 +43,7 @@ DEFINE_CLEANUP(struct kube *, kube_free)
 
 /* Sets the timeout of one attempt (0: the default) and the time limit for all attempts of a call (0: one
  * attempt). */
-void kube_limits(struct kube *k, unsigned timeout_ms, unsigned patience_ms);
+void kube_limits(struct kube *k, unsigned timeout_ms, unsigned max_wait_ms);
 
 /* A reference to one object, or to all objects of a kind. The strings are borrowed. */
 struct kube_ref {

@@ -210,7 +210,7 @@ static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
         x->reply->body[x->reply->size] = '\0';
         if (curl_easy_getinfo(x->k->easy, CURLINFO_RETRY_AFTER, &after) == CURLE_OK && after > 0)
                 *ret_pause = (unsigned)(after < RETRY_AFTER_MAX_S ? after : RETRY_AFTER_MAX_S) * 1000;
-        if (!kube_status_passes(x->q, x->reply))
+        if (!kube_status_is_transient(x->q, x->reply))
                 return 0;
         kube_status_error(x->k->server, x->q->subject, x->reply, e);
         return -EAGAIN;
@@ -229,7 +229,7 @@ static bool take_extra_try(struct kube *k, long status, unsigned *pause_ms) {
 }
 
 int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
-        int64_t end = monotonic_us() + (int64_t)k->patience_ms * 1000;
+        int64_t end = monotonic_us() + (int64_t)k->max_wait_ms * 1000;
         unsigned wait = PAUSE_MS, delay_ms;
 
         for (;;) {

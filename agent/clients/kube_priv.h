@@ -11,7 +11,7 @@ struct kube {
         char *server, *ca_pem, *crt_pem, *key_pem; /* keys and tokens are wiped */
         char *crt_file, *key_file;
         char *authorization; /* a whole header line, or NULL */
-        unsigned timeout_ms, patience_ms;
+        unsigned timeout_ms, max_wait_ms;
         unsigned extra_tries; /* retries past the deadline since the last final response */
         bool too_slow;        /* the last attempt was sent, but timed out */
 };
@@ -46,6 +46,6 @@ int kube_path(const struct kube_ref *ref, char out[KUBE_PATH_SIZE], struct error
 int kube_status_error(const char *server, const char *subject, const struct kube_reply *reply,
                       struct error *e);
 /* Tests whether the response is a temporary failure, so that a retry may succeed soon. */
-bool kube_status_passes(const struct kube_request *q, const struct kube_reply *reply);
+bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply);
 
 #endif

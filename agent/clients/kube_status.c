@@ -156,7 +156,7 @@ static bool violates_budget(const struct kube_reply *reply) {
         return !strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget");
 }
 
-bool kube_status_passes(const struct kube_request *q, const struct kube_reply *reply) {
+bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply) {
         if (reply->status == 404)
                 return q->body && lacks_namespace(reply);
         return (reply->status == 429 && !violates_budget(reply)) || reply->status >= 500;

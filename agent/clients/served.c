@@ -160,7 +160,7 @@ static void handshake_all(struct handshake *handshakes, struct pollfd *fds, size
         }
 }
 
-void served_ask(const struct served_port *ports, size_t n, unsigned timeout_ms, struct served *ret) {
+void served_fetch(const struct served_port *ports, size_t n, unsigned timeout_ms, struct served *ret) {
         int64_t end_us = monotonic_us() + (int64_t)timeout_ms * 1000;
         struct sigaction ignore = { .sa_handler = SIG_IGN }, before;
         CLEANUP(freep) struct pollfd *fds = calloc(n + 1, sizeof *fds);

@@ -41,6 +41,6 @@ static inline bool served_is(const struct served *s, const unsigned char hash[32
 
 /* Probes all n ports concurrently, so the call takes at most timeout_ms. Overwrites ret[0] to ret[n - 1].
  * Cannot fail: a local error is reported as SERVED_SILENT. */
-void served_ask(const struct served_port *ports, size_t n, unsigned timeout_ms, struct served *ret);
+void served_fetch(const struct served_port *ports, size_t n, unsigned timeout_ms, struct served *ret);
 
 #endif

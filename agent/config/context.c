@@ -103,7 +103,7 @@ int phase_lock(const char *root, int *ret_fd, struct error *e) {
         int r;
 
         while ((r = phase_lock_try(root, ret_fd, &why)) == -EBUSY && wait_more(&w))
-                if (wait_seconds(&w) > 1 && wait_tells(&w))
+                if (wait_seconds(&w) > 1 && wait_should_report(&w))
                         fprintf(stderr,
                                 "triarch: another triarch process is running on this machine; waiting up to "
                                 "%u s\n",

@@ -51,7 +51,7 @@ static int load_file(struct patches *p, const char *path, const char *name, stru
         if (p->n == PATCH_MAX_FILES)
                 return error_set(e, EXIT_INPUT, "patches: too many files; the limit is %d", PATCH_MAX_FILES);
         if ((r = pki_text_read(path, PATCH_MAX_SIZE, &text, &size)) < 0)
-                return error_set(e, EXIT_INPUT, "patches: failed to read %s: %s", path, pki_text_why(r));
+                return error_set(e, EXIT_INPUT, "patches: failed to read %s: %s", path, pki_text_strerror(r));
         if (!size) {
                 free(text);
                 return ignore(p, path, "the patch is empty", e);

@@ -113,7 +113,7 @@ int config_read_file(const char *file, char **ret, size_t *ret_size, struct erro
                 return error_at(e, file, 0, 0, "the configuration is too large: the limit is %d bytes",
                                 YAML_MAX_SIZE);
         if (k < 0)
-                return error_at(e, file, 0, 0, "failed to read: %s%s", pki_text_why(k),
+                return error_at(e, file, 0, 0, "failed to read: %s%s", pki_text_strerror(k),
                                 k != -ENOENT ? ""
                                 : is_standard(file)
                                         ? ". `triarch init` and `triarch join` create this file"

@@ -43,7 +43,7 @@ static void usage_done(void *arg, int r) {
         if (r == 0)
                 agent_disk_judge(l->dir, l->left, l->files, text);
         if (l->a->etcd)
-                etcd_probe_no_room(l->a->etcd, text);
+                etcd_probe_no_space(l->a->etcd, text);
 }
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {

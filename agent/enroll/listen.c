@@ -22,7 +22,7 @@ enum {
 
 /* Shared memory that the children write and the listener reads. */
 struct shared {
-        struct enroll_told told;
+        struct enroll_reported told;
         _Atomic bool heard[ALL_CHILDREN];
 };
 

@@ -10,7 +10,7 @@ enum { HELLO_TIMEOUT_MS = 10000, ANSWER_TIMEOUT_MS = 20000, TOKEN_CHECK_MS = 100
 
 /* Rate-limits the logging of refusals, so that a client cannot flood the journal. */
 static bool may_log(const struct enroll_server *s) {
-        struct enroll_told *t = s->told;
+        struct enroll_reported *t = s->told;
         int64_t minute = monotonic_us() / 60000000;
         unsigned n;
 

@@ -38,7 +38,7 @@ struct enroll_ops {
 };
 
 enum { ENROLL_TOLD_MAX = 20 }; /* refusals logged per minute */
-struct enroll_told {           /* shared by the child processes */
+struct enroll_reported {       /* shared by the child processes */
         _Atomic int64_t minute;
         _Atomic unsigned n;
 };
@@ -56,9 +56,9 @@ struct enroll_server { /* constant while serving */
         SSL_CTX *ctx;
         struct enroll_ops ops;
         /* These fields belong to the process that serves one connection. The pointers may be NULL. */
-        struct enroll_told *told; /* counts logged refusals */
-        _Atomic bool *heard;      /* set when the peer has sent its request */
-        bool busy;                /* tell the peer to retry */
+        struct enroll_reported *told; /* counts logged refusals */
+        _Atomic bool *heard;          /* set when the peer has sent its request */
+        bool busy;                    /* tell the peer to retry */
 };
 /* Initializes the server. `c` is this master's own configuration; it is borrowed, like root and ops. */
 int enroll_server_init(struct enroll_server *s, const char *root, const struct config *c,

@@ -108,7 +108,7 @@ int generation_files_attach(json_t *g, const struct file_set *given, const struc
         if (!given || strcmp(given->dir, dir) != 0)
                 given = file_set_load(root, dir, &stored, e) == 0 ? &stored : NULL;
         if (!given)
-                return (files = files_in(d->proven, dir)) || (files = files_in(d->previous, dir))
+                return (files = files_in(d->current_gen, dir)) || (files = files_in(d->previous, dir))
                                ? put_files(g, json_incref(files), e)
                                : not_found(dir, e);
         if ((r = derive_key(root, own, key, e)) < 0)

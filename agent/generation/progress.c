@@ -58,7 +58,7 @@ static bool is_coordinator(const struct declared *d, const json_t *listed, const
 }
 
 static bool takes_part(const struct declared *d, const json_t *listed, const char *name) {
-        bool moves = !d->back || (names_have(d->touched, name) && (!d->alone || !strcmp(name, d->refuter)));
+        bool moves = !d->back || (names_have(d->touched, name) && (!d->alone || !strcmp(name, d->failed_on)));
 
         switch (d->stage) {
         case DECLARED_PREPARE:
@@ -120,7 +120,7 @@ static void enter(struct declared *d, enum declared_stage stage) {
 static void begin_hop(struct declared *d) {
         d->round = 0;
         d->back = d->alone = d->published = d->passed = false;
-        *d->refuter = *d->why = '\0';
+        *d->failed_on = *d->why = '\0';
         reset_list(&d->touched);
         enter(d, DECLARED_PREPARE);
 }
@@ -139,10 +139,10 @@ void progress_begin(struct declared *d, int64_t id) {
 static void make_current(struct declared *d) {
         if (d->first_hop || d->kind >= DECLARED_UPGRADE) {
                 json_decref(d->previous);
-                d->previous = json_incref(d->proven);
+                d->previous = json_incref(d->current_gen);
         }
-        json_decref(d->proven);
-        d->proven = json_incref(declared_wanted(d));
+        json_decref(d->current_gen);
+        d->current_gen = json_incref(declared_wanted(d));
         json_array_remove(d->route, 0);
         d->first_hop = false;
         begin_hop(d);
@@ -158,8 +158,8 @@ static bool others_touched(const struct declared *d, const json_t *listed, const
 }
 
 static void finish_rollback(struct declared *d, const json_t *listed) {
-        if (d->alone && others_touched(d, listed, d->refuter)) {
-                json_array_remove(d->touched, place_of(d->touched, d->refuter));
+        if (d->alone && others_touched(d, listed, d->failed_on)) {
+                json_array_remove(d->touched, place_of(d->touched, d->failed_on));
                 enter(d, DECLARED_HALTED);
                 return;
         }
@@ -219,8 +219,8 @@ static void set_direction(struct declared *d, bool back, bool alone) {
         enter(d, DECLARED_PREPARE);
 }
 
-void progress_refute(struct declared *d, const json_t *listed, const char *name, const char *why) {
-        snprintf(d->refuter, sizeof d->refuter, "%s", name);
+void progress_fail(struct declared *d, const json_t *listed, const char *name, const char *why) {
+        snprintf(d->failed_on, sizeof d->failed_on, "%s", name);
         snprintf(d->why, sizeof d->why, "%s", why);
         clean_blank(d->why);
         /* An API server must not roll back to a version older than other masters' kubelets, which may
@@ -241,7 +241,7 @@ void progress_undo(struct declared *d, const json_t *listed) {
 }
 
 void progress_again(struct declared *d) {
-        *d->refuter = *d->why = '\0';
+        *d->failed_on = *d->why = '\0';
         set_direction(d, false, false);
 }
 

@@ -42,7 +42,7 @@ void progress_done(struct declared *d, const json_t *listed, const char *name);
 /* Advances past every stage that waits for no master, possibly to the next generation or to the end. */
 void progress_advance(struct declared *d, const json_t *listed);
 
-void progress_refute(struct declared *d, const json_t *listed, const char *name, const char *why);
+void progress_fail(struct declared *d, const json_t *listed, const char *name, const char *why);
 /* Operator actions: roll back to the current generation, and retry the rollout. */
 void progress_undo(struct declared *d, const json_t *listed);
 void progress_again(struct declared *d);

@@ -23,8 +23,8 @@ const char *declared_result_word(enum declared_result r) {
 }
 
 void declared_done(struct declared *d) {
-        json_t *const owned[] = { d->proven, d->previous, d->route,   d->order, d->witnesses,
-                                  d->late,   d->done,     d->touched, d->notes };
+        json_t *const owned[] = { d->current_gen, d->previous, d->route,   d->order, d->witnesses,
+                                  d->late,        d->done,     d->touched, d->notes };
 
         for (size_t i = 0; i < ARRAY_SIZE(owned); i++)
                 json_decref(owned[i]);
@@ -75,7 +75,7 @@ static int read_lists(const json_t *o, struct declared *d) {
         enum { NAMES = 4 * ETCD_MAX_MEMBERS }; /* masters may join and leave during a change */
         int r;
 
-        d->proven = json_incref(json_object_get(o, "proven"));
+        d->current_gen = json_incref(json_object_get(o, "proven"));
         d->previous = json_incref(json_object_get(o, "previous"));
         if ((r = take_list(o, "route", DECLARED_ROUTE, &d->route)) < 0 ||
             (r = take_texts(o, "order", NAMES, &d->order)) < 0 ||
@@ -88,7 +88,7 @@ static int read_lists(const json_t *o, struct declared *d) {
         for (size_t i = 0; i < json_array_size(d->route); i++)
                 if (!generation_is_valid(json_array_get(d->route, i)))
                         return -EBADMSG;
-        return generation_is_valid(d->proven) && (!d->previous || generation_is_valid(d->previous))
+        return generation_is_valid(d->current_gen) && (!d->previous || generation_is_valid(d->previous))
                        ? 0
                        : -EBADMSG;
 }
@@ -116,7 +116,7 @@ int declared_parse(const char *text, size_t size, struct declared *ret) {
                 FLAG("alone", ret->alone),
                 FLAG("published", ret->published),
                 FLAG("passed", ret->passed),
-                TEXT("refuter", ret->refuter),
+                TEXT("refuter", ret->failed_on),
                 TEXT("why", ret->why),
                 { 0 },
         };
@@ -138,7 +138,7 @@ char *declared_render(const struct declared *d) {
         CLEANUP(jread_decref) json_t *o = NULL, *progress = NULL;
 
         o = json_pack("{s:i, s:I, s:O, s:O*, s:I, s:s, s:I, s:b, s:b, s:b, s:b, s:s, s:o}", "format", 1,
-                      "last", (json_int_t)d->last, "proven", d->proven, "previous", d->previous, "id",
+                      "last", (json_int_t)d->last, "proven", d->current_gen, "previous", d->previous, "id",
                       (json_int_t)d->id, "kind", kinds[d->kind], "settleUs", (json_int_t)x->settle_us,
                       "overwrite", x->overwrite, "noEviction", x->no_eviction, "undoes", x->undoes, "hold",
                       x->hold, "archive", x->archive, "route", list_of(d->route));
@@ -148,7 +148,7 @@ char *declared_render(const struct declared *d) {
                 stages[d->stage], "done", list_of(d->done), "touched", list_of(d->touched), "round",
                 (json_int_t)d->round, "firstLeg", d->first_hop, "back", d->back, "alone", d->alone,
                 "published", d->published, "passed", d->passed, "result", results[d->result], "refuter",
-                d->refuter, "why", d->why, "notes", list_of(d->notes));
+                d->failed_on, "why", d->why, "notes", list_of(d->notes));
         return json_object_update(o, progress) == 0 ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
@@ -188,7 +188,7 @@ int declared_assume(struct declared *d, const struct config *own, struct error *
         struct error unused;
         int r;
 
-        if (d->proven)
+        if (d->current_gen)
                 return 0;
         /* After a recovery, etcd has none of triarch's keys, but this master still has the declared
          * patches. */
@@ -196,9 +196,9 @@ int declared_assume(struct declared *d, const struct config *own, struct error *
             (r = generation_patches_read(own->patches_dir, &patches, e)) < 0)
                 return r;
         d->last = 1;
-        if ((r = generation_new(d->last, own, patches, &d->proven, e)) < 0)
+        if ((r = generation_new(d->last, own, patches, &d->current_gen, e)) < 0)
                 return r;
         /* Lost files must not block every command: the change that needs them reports it. */
-        (void)generation_files_attach(d->proven, NULL, d, "", own, &unused);
+        (void)generation_files_attach(d->current_gen, NULL, d, "", own, &unused);
         return 0;
 }

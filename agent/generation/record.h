@@ -1,5 +1,5 @@
-/* The record of the declared configuration: the *current* generation (`proven`), which is verified on all
- * masters, and at most one *desired* generation, with the progress of its rollout (rule 8 of
+/* The record of the declared configuration: the *current* generation (`current_gen`), which is verified on
+ * all masters, and at most one *desired* generation, with the progress of its rollout (rule 8 of
  * agent/maintenance/lock_rules.h). It is one key in etcd, written by compare-and-set. A cluster that was
  * never changed has no such key.
  *
@@ -47,8 +47,8 @@ struct declared_options {
 
 /* The lists of names are JSON arrays, and are never NULL while a change is open. All fields are owned. */
 struct declared {
-        int64_t last;              /* the highest generation number used so far */
-        json_t *proven, *previous; /* previous: the target of `undo`, or NULL */
+        int64_t last;                   /* the highest generation number used so far */
+        json_t *current_gen, *previous; /* previous: the target of `undo`, or NULL */
 
         int64_t id; /* random ID of the current or last change */
         enum declared_kind kind;
@@ -66,8 +66,8 @@ struct declared {
         bool passed;     /* the last etcd member may have its new minor version: no rollback */
 
         enum declared_result result;
-        char refuter[DECLARED_NODE], why[DECLARED_WHY]; /* where and why it failed; "" if it did not */
-        json_t *notes;                                  /* for the operator */
+        char failed_on[DECLARED_NODE], why[DECLARED_WHY]; /* where and why it failed; "" if it did not */
+        json_t *notes;                                    /* for the operator */
 
         uint64_t revision, at; /* the key's revision (0: no key); the store's revision at the read */
 };

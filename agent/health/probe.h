@@ -41,7 +41,7 @@ int etcd_probe_new(const struct probe_env *env, const char *endpoint, uint32_t i
                    uint32_t timeout_us, struct etcd_probe **ret);
 void etcd_probe_now(struct etcd_probe *p);
 /* Reports the member as unhealthy with this reason, even if its probe succeeds. "" clears the reason. */
-void etcd_probe_no_room(struct etcd_probe *p, const char *reason);
+void etcd_probe_no_space(struct etcd_probe *p, const char *reason);
 const struct etcd_facts *etcd_probe_facts(const struct etcd_probe *p);
 struct etcd_space etcd_probe_space(const struct etcd_probe *p); /* zeros if unknown or if p is NULL */
 void etcd_probe_free(struct etcd_probe *p);

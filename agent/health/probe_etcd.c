@@ -149,7 +149,7 @@ void etcd_probe_now(struct etcd_probe *p) {
         probe(p);
 }
 
-void etcd_probe_no_room(struct etcd_probe *p, const char *reason) {
+void etcd_probe_no_space(struct etcd_probe *p, const char *reason) {
         snprintf(p->no_room, sizeof p->no_room, "%s", reason);
 }
 

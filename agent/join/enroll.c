@@ -52,7 +52,7 @@ static bool worth_another_try(unsigned cuts, int64_t deadline_us) {
         if (cuts == TRIES_MAX || monotonic_us() + pause_ms * INT64_C(1000) >= deadline_us)
                 return false;
         if (cuts == 1) {
-                printf("[enrol] the connection was closed; trying up to %d times\n", TRIES_MAX);
+                printf("[enroll] the connection was closed; trying up to %d times\n", TRIES_MAX);
                 fflush(stdout);
         }
         wait_pause(pause_ms);
@@ -104,7 +104,7 @@ static int request_enrollment(struct join *j, const struct config *c, struct enr
                 }
                 if (r != -EACCES || !worth_waiting(&ret->refusal, deadline_us))
                         break;
-                clean_line(stdout, "[enrol] retrying in %u s: %s", ret->refusal.retry_s,
+                clean_line(stdout, "[enroll] retrying in %u s: %s", ret->refusal.retry_s,
                            ret->refusal.message);
                 fflush(stdout);
                 wait_pause(ret->refusal.retry_s * 1000);
@@ -136,7 +136,7 @@ static int get_bundle(struct join *j, const struct config *c, struct enroll_bund
 
         if ((r = phase_clock_gate(&j->ctx, e)) < 0 || (r = check_old_ca(j, c, e)) < 0)
                 return r;
-        printf("[enrol] sending a request to %s to join as %s\n", config_host_port(j->host, j->port, server),
+        printf("[enroll] sending a request to %s to join as %s\n", config_host_port(j->host, j->port, server),
                j->state.node_name);
         fflush(stdout);
         r = request_enrollment(j, c, &result, e);

@@ -65,7 +65,7 @@ int join_etcd_pause(struct join_etcd *x, struct error *e) {
                                   wait_seconds(&x->waiting), x->what, x->why.message);
         if (strncmp(x->why.message, x->told, sizeof x->told) != 0)
                 x->waiting.told_us = 0;
-        if (wait_tells(&x->waiting)) {
+        if (wait_should_report(&x->waiting)) {
                 clean_line(stdout, "[etcd] waiting %s (up to %u s more): %s", x->what,
                            wait_left_s(&x->waiting), x->why.message);
                 fflush(stdout);

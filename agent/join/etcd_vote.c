@@ -17,7 +17,7 @@ struct probe_state {
 };
 
 /* Probes the learner at intervals; a normal join finishes before the first probe. Returns the errors of
- * learner_tell(). */
+ * learner_describe(). */
 static int probe(struct join_etcd *x, struct probe_state *s) {
         struct learner_facts f;
         struct error unused;
@@ -37,7 +37,7 @@ static int probe(struct join_etcd *x, struct probe_state *s) {
                 progressed = true;
                 join_etcd_moved(x);
         }
-        return learner_tell(&x->client, x->own, s->cause, progressed, &unused);
+        return learner_describe(&x->client, x->own, s->cause, progressed, &unused);
 }
 
 /* Polls until `try` returns 0 for this machine's member, which is x->own. */

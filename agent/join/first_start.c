@@ -105,7 +105,7 @@ static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
         *bytes = facts.data_bytes;
         printf("[etcd] received %llu MiB so far\n", (unsigned long long)(*bytes >> 20));
         fflush(stdout);
-        return learner_tell(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
+        return learner_describe(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
                -ECANCELED;
 }
 

@@ -38,20 +38,20 @@ static bool changed_since_enrollment(const json_t *generation) {
 /* A rollout sees a joining master only once it is an etcd member, and pulling images before that can take
  * long. */
 int join_check_generation(struct join *j, struct error *e) {
-        CLEANUP(config_freep) struct config *proven = NULL;
+        CLEANUP(config_freep) struct config *current_gen = NULL;
         CLEANUP(declared_done) struct declared d = { 0 };
         const struct config *c = j->config;
         int r;
 
         if (*j->root)
                 return 0;
-        if ((r = load_declared(j, &d, e)) < 0 || !d.proven ||
-            (r = generation_config(d.proven, c, &proven, e)) < 0)
+        if ((r = load_declared(j, &d, e)) < 0 || !d.current_gen ||
+            (r = generation_config(d.current_gen, c, &current_gen, e)) < 0)
                 return r;
-        if (!declared_wanted(&d) && !changed_since_enrollment(d.proven) &&
-            live_config_compare(c->kubernetes_version, proven->kubernetes_version) >= 0 &&
-            (!config_vip(c) || !config_vip(proven) ||
-             config_is_vip(config_vip(c), &config_vip(proven)->addresses[0].ip)))
+        if (!declared_wanted(&d) && !changed_since_enrollment(d.current_gen) &&
+            live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
+            (!config_vip(c) || !config_vip(current_gen) ||
+             config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
                 return 0;
         error_set(e, EXIT_FAILED,
                   "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
@@ -68,12 +68,13 @@ int join_patches(struct join *j, struct error *e) {
 
         if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
-        if ((r = load_declared(j, &d, e)) < 0 || !generation_patches_dir(generation_patches(d.proven), dir))
+        if ((r = load_declared(j, &d, e)) < 0 ||
+            !generation_patches_dir(generation_patches(d.current_gen), dir))
                 return r;
-        if ((r = generation_patches_write(generation_patches(d.proven), dir, e)) < 0)
+        if ((r = generation_patches_write(generation_patches(d.current_gen), dir, e)) < 0)
                 return r;
-        printf("[join] stored the patches of generation %lld in %s\n", (long long)generation_number(d.proven),
-               dir);
+        printf("[join] stored the patches of generation %lld in %s\n",
+               (long long)generation_number(d.current_gen), dir);
         if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
                 return error_memory(e);
         return join_file_put(j->root, JOIN_CONFIG, text, size, e);

@@ -78,8 +78,8 @@ static int own_note(const struct etcd_client *c, const struct etcd_member *own, 
                                     ret->removed_by);
 }
 
-int learner_tell(const struct etcd_client *c, const struct etcd_member *own, const char *cause, bool progress,
-                 struct error *e) {
+int learner_describe(const struct etcd_client *c, const struct etcd_member *own, const char *cause,
+                     bool progress, struct error *e) {
         struct learner_note n;
         int r = own_note(c, own, &n, e);
 

@@ -32,8 +32,8 @@ int learner_note_delete(const struct etcd_client *c, const char *peer_url, struc
 
 /* Report status and request promotion, for the learner's own join. Return -ECANCELED if the learner's
  * removal has been announced. */
-int learner_tell(const struct etcd_client *c, const struct etcd_member *own, const char *cause, bool progress,
-                 struct error *e);
+int learner_describe(const struct etcd_client *c, const struct etcd_member *own, const char *cause,
+                     bool progress, struct error *e);
 int learner_promote(const struct etcd_client *c, const struct etcd_member *own, struct error *e);
 
 /* Builds the paths of the peer certificate, which members use between each other. May return

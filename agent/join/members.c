@@ -57,7 +57,7 @@ static int until(struct join *j, const char *what, bool others,
                                 LIMIT_S, what, why);
                         return -ETIMEDOUT;
                 }
-                if (wait_tells(&w)) {
+                if (wait_should_report(&w)) {
                         clean_line(stdout, "[vip] waiting %s (up to %u s more): %s", what, wait_left_s(&w),
                                    e->message);
                         fflush(stdout);

@@ -112,7 +112,7 @@ int join_worker_wait(struct join *j, struct error *e) {
                                   limit_s, why.message);
                         return -ETIMEDOUT;
                 }
-                if (wait_tells(&w)) {
+                if (wait_should_report(&w)) {
                         clean_line(stdout, "[kubelet-wait] %d s of %d s: %s", (int)wait_seconds(&w), limit_s,
                                    why.message);
                         fflush(stdout);

@@ -28,7 +28,7 @@ static int64_t count_of(const json_t *o, const char *key, int64_t most) {
 
 struct defrag_attempt defrag_last(void) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", ATTEMPT_FILE);
-        struct defrag_attempt t = { .lock_state = strtoull(json_text(o, "turn"), NULL, 16),
+        struct defrag_attempt t = { .lock_id = strtoull(json_text(o, "turn"), NULL, 16),
                                     .at_s = count_of(o, "at", INT64_MAX),
                                     .room = json_is_true(json_object_get(o, "room")),
                                     .took_s = count_of(o, "took", DAY_S),
@@ -41,9 +41,9 @@ struct defrag_attempt defrag_last(void) {
 static int store(const struct defrag_attempt *t) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->lock_state),
-                      "at", (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision",
-                      (json_int_t)t->revision, "room", t->room, "problem", t->problem);
+        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->lock_id), "at",
+                      (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision", (json_int_t)t->revision,
+                      "room", t->room, "problem", t->problem);
         return state_file_store("", ATTEMPT_FILE, o);
 }
 
@@ -63,7 +63,7 @@ bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last
 bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision, int64_t now_s) {
         bool same = revision == last->revision && !*last->problem;
 
-        return last->lock_state == 0 && !last->room &&
+        return last->lock_id == 0 && !last->room &&
                within(last, now_s, same ? HOUR_S : REST_S + REST_TIMES * last->took_s);
 }
 
@@ -80,9 +80,9 @@ struct lock_due defrag_step(int64_t now_s) {
 enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l) {
         struct defrag_attempt last = defrag_last();
 
-        if (last.lock_state != j->id)
+        if (last.lock_id != j->id)
                 return LOCK_NOT_DONE;
-        return *last.problem && l->well ? LOCK_FAILED : LOCK_DONE;
+        return *last.problem && l->healthy ? LOCK_FAILED : LOCK_DONE;
 }
 
 bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e) {
@@ -161,10 +161,10 @@ static int begin(const struct defrag_attempt *t, uint64_t until_us, struct error
 }
 
 enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
-                            const struct cluster_probe *l, uint64_t lock_state, uint64_t until_us,
+                            const struct cluster_probe *l, uint64_t lock_id, uint64_t until_us,
                             struct error *e) {
         CLEANUP(closep) int lock = etcd_data_lock("", c, LOCK_EX | LOCK_NB);
-        struct defrag_attempt t = { .lock_state = lock_state, .at_s = time(NULL) };
+        struct defrag_attempt t = { .lock_id = lock_id, .at_s = time(NULL) };
         struct etcd_client patient = x->client;
         struct etcd_space after;
         uint64_t began_us;
@@ -173,7 +173,7 @@ enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
         patient.timeout_ms = WORK_MS;
         /* The API servers normally compact etcd, but they coordinate that with a write, which the alarm
          * blocks. */
-        if ((lock_state == 0 && etcd_compact(&patient, x->at, e) < 0) ||
+        if ((lock_id == 0 && etcd_compact(&patient, x->at, e) < 0) ||
             transfer_leadership(&x->client, l, e) < 0 || refuse_snapshot(lock, x, e) < 0 ||
             begin(&t, until_us, e) < 0)
                 return LOCK_ERROR;

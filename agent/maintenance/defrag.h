@@ -11,7 +11,7 @@
 #include "agent/maintenance/facts.h"
 
 struct defrag_attempt {
-        uint64_t lock_state;  /* the lock's ID; 0: during the NOSPACE alarm */
+        uint64_t lock_id;     /* the lock's ID; 0: during the NOSPACE alarm */
         int64_t at_s, took_s; /* at_s: when it finished; 0: there was no attempt */
         uint64_t revision;    /* the store's revision at that time */
         bool room;            /* the member had room afterwards */
@@ -34,11 +34,11 @@ bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, st
 /* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
 bool defrag_snapshot_runs(const struct upkeep_etcd *x);
 
-/* Transfers the leadership to another member, then defragments. lock_state 0 means during the alarm, and
+/* Transfers the leadership to another member, then defragments. lock_id 0 means during the alarm, and
  * it then compacts first. It begins before until_us (CLOCK_BOOTTIME), or not at all and returns
  * LOCK_ERROR. */
 enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
-                            const struct cluster_probe *l, uint64_t lock_state, uint64_t until_us,
+                            const struct cluster_probe *l, uint64_t lock_id, uint64_t until_us,
                             struct error *e);
 
 #endif

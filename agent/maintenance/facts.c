@@ -68,16 +68,16 @@ static bool is_paused(const struct upkeep_etcd *x) {
 
 /* Asks the local agent whether this master's agent is reachable and has a step in progress. If the agents
  * do not communicate (no VIP, or plain VRRP), any master that responds counts as reachable. */
-static void read_agent_state(const struct standby_state *standby_state, struct lock_master *m) {
-        const json_t *entry = standby_member(standby_state, m->name);
-        bool no_peers = json_array_size(json_object_get(standby_state->report, "members")) < 2;
+static void read_agent_state(const struct standby_state *standby_now, struct lock_master *m) {
+        const json_t *entry = standby_member(standby_now, m->name);
+        bool no_peers = json_array_size(json_object_get(standby_now->report, "members")) < 2;
 
         m->heard = m->self || json_is_true(json_object_get(entry, "session")) ||
                    (no_peers && (m->answers || m->in_sync));
         m->busy = !m->self && m->heard && json_is_true(json_object_get(entry, "upkeep"));
 }
 
-static void copy_masters(const struct cluster_probe *l, const struct standby_state *standby_state,
+static void copy_masters(const struct cluster_probe *l, const struct standby_state *standby_now,
                          struct lock_facts *f) {
         for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
                 const struct master_probe *from = &l->v[f->n_masters];
@@ -90,7 +90,7 @@ static void copy_masters(const struct cluster_probe *l, const struct standby_sta
                                            .room = etcd_space_has_room(&from->space),
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
-                read_agent_state(standby_state, m);
+                read_agent_state(standby_now, m);
         }
 }
 
@@ -114,27 +114,27 @@ static enum lock_effect effect_of_command(const struct lock_journal *j, const st
 }
 
 void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
-                  struct cluster_probe *cluster_probe, struct lock_facts *ret) {
-        CLEANUP(standby_done) struct standby_state standby_state;
+                  struct cluster_probe *probe, struct lock_facts *ret) {
+        CLEANUP(standby_done) struct standby_state standby_now;
         struct upkeep_note note;
         struct error e;
 
         etcd_own_pick(c, &x->client);
-        *ret = (struct lock_facts){ .looked_us = upkeep_now_us(), .wall_s = time(NULL) };
+        *ret = (struct lock_facts){ .probed_us = upkeep_now_us(), .wall_s = time(NULL) };
         snprintf(ret->node, sizeof ret->node, "%s", c->node_name);
         boot_id(ret->boot);
         if (getrandom(&ret->random, sizeof ret->random, 0) != sizeof ret->random || !ret->random)
-                ret->random = ret->looked_us | 1;
-        standby_read(c, &standby_state);
-        standby_set_busy(c, &standby_state, lock_busy(j));
+                ret->random = ret->probed_us | 1;
+        standby_read(c, &standby_now);
+        standby_set_busy(c, &standby_now, lock_busy(j));
         ret->lease = config_by_majority(c);
-        ret->standby = standby_state.standby;
-        ret->address = standby_state.address;
-        probe_masters(c, cluster_probe, &e);
-        ret->well = cluster_probe->well;
-        ret->full = cluster_probe->full;
-        ret->no_disk = defrag_lacks_disk(c, cluster_probe, &e);
-        copy_masters(cluster_probe, &standby_state, ret);
+        ret->standby = standby_now.standby;
+        ret->address = standby_now.address;
+        probe_masters(c, probe, &e);
+        ret->healthy = probe->healthy;
+        ret->full = probe->full;
+        ret->no_disk = defrag_lacks_disk(c, probe, &e);
+        copy_masters(probe, &standby_now, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
         ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
         if (upkeep_note_load(&note, &e) < 0)
@@ -143,11 +143,11 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lo
         if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
                 ret->effect = effect_of_command(j, &note, ret->boot);
         else if (j->due.step == LOCK_STEP_DEFRAGMENT)
-                ret->effect = defrag_effect(j, cluster_probe);
+                ret->effect = defrag_effect(j, probe);
         else if (lock_step_is_new(j->due.step))
                 ret->effect = LOCK_RUNNING; /* unless the runner's step_ops correct it */
         else
                 ret->effect = restart_effect(c, j->due.step);
-        ret->proof = cluster_probe->well ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+        ret->proof = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
         ret->now_us = upkeep_now_us();
 }

@@ -25,10 +25,10 @@ int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error
 /* Returns CLOCK_BOOTTIME, which keeps running while the machine is suspended. */
 uint64_t upkeep_now_us(void);
 
-/* Collects all facts except `due`, `ineffective` and `force`, which are planned elsewhere. *cluster_probe
+/* Collects all facts except `due`, `ineffective` and `force`, which are planned elsewhere. *probe
  * receives the details for display. */
 void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lock_journal *j,
-                  struct cluster_probe *cluster_probe, struct lock_facts *ret);
+                  struct cluster_probe *probe, struct lock_facts *ret);
 
 /* Reads only the lock record. */
 enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision);

@@ -15,7 +15,7 @@ void lock_wait(const struct lock_facts *f, struct lock_action *a, enum lock_why 
 void lock_act(const struct lock_facts *f, struct lock_action *a, enum lock_do what) {
         *a = (struct lock_action){ .what = what, .until_us = UINT64_MAX };
         if (LOCK_RULE(FRESH))
-                a->until_us = f->looked_us + LOCK_FRESH_US;
+                a->until_us = f->probed_us + LOCK_FRESH_US;
 }
 
 void lock_write_journal(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a,
@@ -65,7 +65,7 @@ static bool handle_orphan(const struct lock_state *t, const struct lock_facts *f
                 lock_wait(f, a, LOCK_WHY_HALTED, f->node);
         else if (!lock_is_settled(t, f))
                 lock_wait(f, a,
-                          f->well || lock_within_timeout(t, f) ? LOCK_WHY_VERIFYING : LOCK_WHY_UNVERIFIED,
+                          f->healthy || lock_within_timeout(t, f) ? LOCK_WHY_VERIFYING : LOCK_WHY_UNVERIFIED,
                           "");
         else {
                 none.journal.id = f->record.id;
@@ -240,7 +240,7 @@ static void begun(struct lock_state *t, const struct lock_facts *f, struct lock_
 
 static void unrecognized(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
         if (LOCK_RULE(STRANGE))
-                lock_wait(f, a, LOCK_WHY_UNRECOGNIZED, t->journal.strange);
+                lock_wait(f, a, LOCK_WHY_UNRECOGNIZED, t->journal.unrecognized);
         else
                 idle(t, f, a);
 }
@@ -277,7 +277,7 @@ void lock_next(struct lock_state *t, const struct lock_facts *f, struct lock_act
         if (t->phase_us == 0)
                 t->phase_us = f->now_us;
         t->issued_us = f->now_us;
-        if (f->looked_us < t->need_us || (f->now_us >= f->looked_us + LOCK_FRESH_US && LOCK_RULE(FRESH))) {
+        if (f->probed_us < t->need_us || (f->now_us >= f->probed_us + LOCK_FRESH_US && LOCK_RULE(FRESH))) {
                 *ret = (struct lock_action){ .what = LOCK_PROBE };
                 return;
         }

@@ -60,7 +60,7 @@ enum lock_check {
 
 struct lock_facts {
         uint64_t now_us;    /* CLOCK_BOOTTIME */
-        uint64_t looked_us; /* the same clock, at the start of the probe that gathered these facts */
+        uint64_t probed_us; /* the same clock, at the start of the probe that gathered these facts */
         int64_t wall_s;     /* for display only */
         uint64_t random;    /* new for each call, never 0 */
         char node[NODE_NAME_SIZE], boot[LOCK_BOOT];
@@ -75,7 +75,7 @@ struct lock_facts {
 
         struct lock_due due; /* planned again with each probe */
         bool paused;         /* automatic maintenance is paused: only commands begin */
-        bool well;           /* all components of this master are healthy, under this boot ID */
+        bool healthy;        /* all components of this master are healthy, under this boot ID */
         bool standby;        /* in standby; also true if there is no VIP */
         bool address;        /* this master still holds the VIP */
 
@@ -108,11 +108,11 @@ enum lock_why {
         LOCK_WHY_NOTHING,      /* nothing is due */
         LOCK_WHY_UNRECOGNIZED, /* * a newer release wrote the journal or the record */
         LOCK_WHY_ETCD,         /* * the record cannot be read: etcd has no quorum */
-        LOCK_WHY_TURN,         /* `whom` holds the lock */
+        LOCK_WHY_LOCKED,       /* `whom` holds the lock */
         LOCK_WHY_DEAD,   /* * `whom` holds it for a step that stops etcd or the machine, and is silent */
         LOCK_WHY_HALTED, /* * `whom` is halted after a failure and waits for the operator (rule 7) */
         LOCK_WHY_LOST,   /* * etcd was reverted, and `whom` is unreachable and may have a step in progress */
-        LOCK_WHY_SET_BACK,    /* etcd was reverted, and other masters may still republish what it lost */
+        LOCK_WHY_REVERTED,    /* etcd was reverted, and other masters may still republish what it lost */
         LOCK_WHY_BUSY,        /* `whom` reports a step in progress */
         LOCK_WHY_APISERVER,   /* * no other API server responds */
         LOCK_WHY_VOTERS,      /* * etcd would lose quorum without this master: `whom` is not in sync */

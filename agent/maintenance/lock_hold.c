@@ -17,7 +17,7 @@ static const struct lock_master *find(const struct lock_facts *f, const char *na
  * no other master's clock affects the decision. */
 static bool silent(const struct lock_state *t, const struct lock_facts *f) {
         return !LOCK_RULE(SILENCE) ||
-               (t->watch_revision == f->revision && f->looked_us >= t->watch_us + LOCK_SILENT_US);
+               (t->watch_revision == f->revision && f->probed_us >= t->watch_us + LOCK_SILENT_US);
 }
 
 enum lock_why lock_unread(const struct lock_facts *f, const char **whom) {
@@ -35,14 +35,14 @@ enum lock_why lock_free(const struct lock_state *t, const struct lock_facts *f, 
                 return LOCK_WHY_NOTHING;
         *whom = r->node;
         if (!silent(t, f))
-                return r->held ? LOCK_WHY_HALTED : LOCK_WHY_TURN;
+                return r->held ? LOCK_WHY_HALTED : LOCK_WHY_LOCKED;
         if (!holder) /* the operator removed that master */
                 return LOCK_WHY_NOTHING;
         if (r->held)
                 return LOCK_WHY_HALTED;
         if (r->stops >= LOCK_STOPS_ETCD && LOCK_RULE(MACHINE))
-                return holder->heard || holder->answers || holder->in_sync ? LOCK_WHY_TURN : LOCK_WHY_DEAD;
-        return LOCK_RULE(TAKE_OVER) ? LOCK_WHY_NOTHING : LOCK_WHY_TURN;
+                return holder->heard || holder->answers || holder->in_sync ? LOCK_WHY_LOCKED : LOCK_WHY_DEAD;
+        return LOCK_RULE(TAKE_OVER) ? LOCK_WHY_NOTHING : LOCK_WHY_LOCKED;
 }
 
 bool lock_cleared(const struct lock_state *t, const struct lock_facts *f) {
@@ -64,7 +64,7 @@ enum lock_why lock_lost(const struct lock_state *t, const struct lock_facts *f, 
                         *whom = f->masters[i].name;
                         return LOCK_WHY_LOST;
                 }
-        return f->looked_us < t->watch_us + LOCK_SILENT_US ? LOCK_WHY_SET_BACK : LOCK_WHY_NOTHING;
+        return f->probed_us < t->watch_us + LOCK_SILENT_US ? LOCK_WHY_REVERTED : LOCK_WHY_NOTHING;
 }
 
 /* Prepares a write of the record as it was read, with this master's failure added or cleared. */
@@ -75,7 +75,7 @@ static void put(const struct lock_state *t, const struct lock_facts *f, struct l
         if (j->due.again && j->outcome == LOCK_OPEN)
                 lock_record_forget(&a->record, j->due.change);
         if (j->outcome == LOCK_FAILED_HERE && LOCK_RULE(REFUTED))
-                lock_record_refute(&a->record, j->due.change, f->node);
+                lock_record_add_failure(&a->record, j->due.change, f->node);
 }
 
 void lock_take(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a, bool held) {

@@ -78,7 +78,7 @@ struct lock_journal {
         bool standby;   /* this step put the master in standby, and must end it */
         bool rescue;    /* rule 12, in any phase: this member may be blocked */
         uint64_t seen;  /* highest record number seen here; a lower one shows that etcd was reverted */
-        char strange[LOCK_WORD]; /* the word that was not recognized */
+        char unrecognized[LOCK_WORD]; /* the word that was not recognized */
 };
 
 /* Parses a journal. Cannot fail: invalid text, or a journal from a newer release, gives LOCK_UNRECOGNIZED.

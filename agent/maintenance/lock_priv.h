@@ -41,7 +41,7 @@ void lock_write_journal(const struct lock_state *t, const struct lock_facts *f, 
 
 /* lock_record.c. Records a failed change. A ninth failure replaces the oldest, which the operator has seen
  * by then. */
-void lock_record_refute(struct lock_record *r, const char *change, const char *node);
+void lock_record_add_failure(struct lock_record *r, const char *change, const char *node);
 void lock_record_forget(struct lock_record *r, const char *change);
 
 /* lock_hold.c, rule 4. */

@@ -11,7 +11,7 @@ static const struct {
                                     "Update triarch on this master" },
         [LOCK_WHY_ETCD] = { "etcd is not responding or has no quorum",
                             "If this persists, repair the member that `triarch status` reports" },
-        [LOCK_WHY_TURN] = { "%s holds the maintenance lock", NULL },
+        [LOCK_WHY_LOCKED] = { "%s holds the maintenance lock", NULL },
         [LOCK_WHY_DEAD] = { "%s is unreachable and holds the maintenance lock for a step that may stop the "
                             "machine",
                             "Start %s, or release its lock with `triarch maintenance end --node %s`" },
@@ -20,7 +20,7 @@ static const struct {
         [LOCK_WHY_LOST] = { "etcd was reverted to an older state, and %s is unreachable and may have a step "
                             "in progress",
                             "Start %s, or remove it from the cluster" },
-        [LOCK_WHY_SET_BACK] = { "etcd was reverted to an older state; waiting ten minutes for the masters to "
+        [LOCK_WHY_REVERTED] = { "etcd was reverted to an older state; waiting ten minutes for the masters to "
                                 "publish their state again",
                                 NULL },
         [LOCK_WHY_BUSY] = { "%s has a maintenance step in progress", NULL },

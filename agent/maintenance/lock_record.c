@@ -4,8 +4,8 @@
 
 const char *lock_record_failure(const struct lock_record *r, const char *change) {
         for (size_t i = 0; i < r->n_failures; i++)
-                if (lock_same(r->refuted[i].change, change))
-                        return r->refuted[i].node;
+                if (lock_same(r->failures[i].change, change))
+                        return r->failures[i].node;
         return NULL;
 }
 
@@ -28,28 +28,28 @@ bool lock_record_drop(struct lock_record *r, const char *node) {
         }
         r->n_failures = 0;
         for (size_t i = 0; i < before; i++)
-                if (!lock_same(r->refuted[i].node, node))
-                        r->refuted[r->n_failures++] = r->refuted[i];
+                if (!lock_same(r->failures[i].node, node))
+                        r->failures[r->n_failures++] = r->failures[i];
         return had || r->n_failures < before;
 }
 
-void lock_record_refute(struct lock_record *r, const char *change, const char *node) {
+void lock_record_add_failure(struct lock_record *r, const char *change, const char *node) {
         if (lock_record_failure(r, change))
                 return;
         if (r->n_failures == LOCK_FAILURES_MAX) {
-                memmove(&r->refuted[0], &r->refuted[1], sizeof r->refuted - sizeof r->refuted[0]);
+                memmove(&r->failures[0], &r->failures[1], sizeof r->failures - sizeof r->failures[0]);
                 r->n_failures--;
         }
-        lock_copy(r->refuted[r->n_failures].change, LOCK_CHANGE, change);
-        lock_copy(r->refuted[r->n_failures++].node, NODE_NAME_SIZE, node);
+        lock_copy(r->failures[r->n_failures].change, LOCK_CHANGE, change);
+        lock_copy(r->failures[r->n_failures++].node, NODE_NAME_SIZE, node);
 }
 
 void lock_record_forget(struct lock_record *r, const char *change) {
         for (size_t i = 0; i < r->n_failures; i++)
-                if (lock_same(r->refuted[i].change, change)) {
+                if (lock_same(r->failures[i].change, change)) {
                         r->n_failures--;
-                        memmove(&r->refuted[i], &r->refuted[i + 1],
-                                (r->n_failures - i) * sizeof r->refuted[0]);
+                        memmove(&r->failures[i], &r->failures[i + 1],
+                                (r->n_failures - i) * sizeof r->failures[0]);
                         return;
                 }
 }

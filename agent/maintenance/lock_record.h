@@ -40,7 +40,7 @@ struct lock_record {
         bool held;       /* rule 7: the rollback failed, and no master may take the lock over */
         struct lock_failure {
                 char change[LOCK_CHANGE], node[NODE_NAME_SIZE];
-        } refuted[LOCK_FAILURES_MAX]; /* S4: these changes begin on no other master */
+        } failures[LOCK_FAILURES_MAX]; /* S4: these changes begin on no other master */
         size_t n_failures;
 };
 

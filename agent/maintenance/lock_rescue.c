@@ -39,9 +39,9 @@ static void track_lack_of_room(struct lock_state *t, const struct lock_facts *f)
                 tight |= f->full && f->masters[i].self && lacks_room(&f->masters[i]);
         if (!tight)
                 t->tight_us = 0;
-        else if (t->tight_us == 0 || f->looked_us > t->tight_look_us + LOCK_GAP_US)
+        else if (t->tight_us == 0 || f->probed_us > t->tight_look_us + LOCK_GAP_US)
                 t->tight_us = f->now_us;
-        t->tight_look_us = f->looked_us;
+        t->tight_look_us = f->probed_us;
 }
 
 /* Returns what blocks freeing space here now or, if all members have room, disarming the alarm. */
@@ -65,7 +65,7 @@ static enum lock_why blocking_reason(const struct lock_state *t, const struct lo
                 return LOCK_WHY_SNAPSHOT;
         if (f->ineffective && LOCK_RULE(IN_VAIN))
                 return LOCK_WHY_FULL_DATA;
-        return f->looked_us < t->tight_us + SETTLE_US && LOCK_RULE(SETTLE) ? LOCK_WHY_FULL : LOCK_WHY_NOTHING;
+        return f->probed_us < t->tight_us + SETTLE_US && LOCK_RULE(SETTLE) ? LOCK_WHY_FULL : LOCK_WHY_NOTHING;
 }
 
 static void free_space(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {

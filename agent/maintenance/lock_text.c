@@ -64,7 +64,7 @@ static int render(json_t *o, char *out, size_t size) {
 
 static int failures_from_json(const json_t *list, struct lock_record *r) {
         for (r->n_failures = 0; r->n_failures < json_array_size(list); r->n_failures++) {
-                struct lock_failure *one = &r->refuted[r->n_failures];
+                struct lock_failure *one = &r->failures[r->n_failures];
                 const struct jread_field fields[] = {
                         { .name = "change",
                           .type = JREAD_STRING,
@@ -85,7 +85,7 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t number;
         uint8_t id[8];
-        json_t *refuted = NULL;
+        json_t *failures = NULL;
         char stops[LOCK_WORD];
         const struct jread_field fields[] = {
                 { .name = "number", .type = JREAD_INT, .target = &number, .min = 1, .max = INT64_MAX / 2 },
@@ -100,13 +100,13 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
                   .min = INT64_MIN,
                   .max = INT64_MAX },
                 { .name = "held", .type = JREAD_BOOL, .target = &ret->held },
-                { .name = "refuted", .type = JREAD_ARRAY, .target = &refuted, .size = LOCK_FAILURES_MAX },
+                { .name = "refuted", .type = JREAD_ARRAY, .target = &failures, .size = LOCK_FAILURES_MAX },
                 { 0 },
         };
         int r;
 
         *ret = (struct lock_record){ 0 };
-        if ((r = jread_object(o, fields, NULL)) < 0 || (r = failures_from_json(refuted, ret)) < 0) {
+        if ((r = jread_object(o, fields, NULL)) < 0 || (r = failures_from_json(failures, ret)) < 0) {
                 *ret = (struct lock_record){ 0 };
                 return r;
         }
@@ -117,20 +117,20 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
 }
 
 int lock_record_render(const struct lock_record *r, char *out, size_t size) {
-        json_t *refuted = json_array();
+        json_t *failures = json_array();
         char id[17];
 
         hex_of(r->id, id);
         for (size_t i = 0; i < r->n_failures; i++)
-                if (json_array_append_new(refuted, json_pack("{s:s, s:s}", "change", r->refuted[i].change,
-                                                             "node", r->refuted[i].node)) < 0) {
-                        json_decref(refuted);
+                if (json_array_append_new(failures, json_pack("{s:s, s:s}", "change", r->failures[i].change,
+                                                              "node", r->failures[i].node)) < 0) {
+                        json_decref(failures);
                         return -ENOMEM;
                 }
         return render(json_pack("{s:i, s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:o}", "format", 1, "number",
                                 (json_int_t)r->number, "node", r->node, "id", id, "boot", r->boot, "step",
                                 r->step, "stops", lock_stops_word(r->stops), "since", (json_int_t)r->since_s,
-                                "held", r->held, "refuted", refuted),
+                                "held", r->held, "refuted", failures),
                       out, size);
 }
 
@@ -151,7 +151,7 @@ static bool journal_words(struct lock_journal *j, const char *phase, const char 
                 unknown = outcome;
         if (unknown) {
                 *j = (struct lock_journal){ .phase = LOCK_UNRECOGNIZED };
-                snprintf(j->strange, sizeof j->strange, "%s", unknown);
+                snprintf(j->unrecognized, sizeof j->unrecognized, "%s", unknown);
         }
         return !unknown;
 }

@@ -14,21 +14,21 @@ static bool probe_passed(const struct lock_state *t, const struct lock_facts *f)
 
         return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_fixed_manually(f)
                        ? f->proof == LOCK_CHECK_PASSED
-                       : f->well;
+                       : f->healthy;
 }
 
 void lock_track_settle(struct lock_state *t, const struct lock_facts *f) {
         if (!probe_passed(t, f))
                 t->steady_us = 0;
-        else if (t->steady_us == 0 || f->looked_us > t->proof_us + LOCK_GAP_US)
+        else if (t->steady_us == 0 || f->probed_us > t->proof_us + LOCK_GAP_US)
                 t->steady_us = f->now_us;
-        t->proof_us = f->looked_us;
+        t->proof_us = f->probed_us;
 }
 
 bool lock_is_settled(const struct lock_state *t, const struct lock_facts *f) {
         uint64_t long_enough_us = f->settle_us ? f->settle_us : LOCK_SETTLE_US;
 
-        return t->steady_us != 0 && (f->looked_us >= t->steady_us + long_enough_us || !LOCK_RULE(STEADY));
+        return t->steady_us != 0 && (f->probed_us >= t->steady_us + long_enough_us || !LOCK_RULE(STEADY));
 }
 
 bool lock_within_timeout(const struct lock_state *t, const struct lock_facts *f) {

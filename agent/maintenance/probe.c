@@ -221,18 +221,20 @@ static void evaluate_self(const struct round *r, struct cluster_probe *l) {
         const struct master_probe *self = probe_self(l);
 
         if (!self)
-                snprintf(l->unwell, sizeof l->unwell, "this machine is not in the member list");
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason,
+                         "this machine is not in the member list");
         else if (!self->serves && !self->witness)
-                snprintf(l->unwell, sizeof l->unwell, "kube-apiserver: %s", self->api_why);
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "kube-apiserver: %s",
+                         self->api_why);
         else if (!l->external && !self->in_sync)
-                snprintf(l->unwell, sizeof l->unwell, "etcd: %s", self->etcd_why);
-        for (size_t i = 0; i < r->n && !*l->unwell; i++)
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "etcd: %s", self->etcd_why);
+        for (size_t i = 0; i < r->n && !*l->unhealthy_reason; i++)
                 if (r->v[i].what >= ASK_COMPONENT && !r->v[i].good)
-                        snprintf(l->unwell, sizeof l->unwell, "%s: %s",
+                        snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "%s: %s",
                                  r->v[i].what == ASK_KUBELET ? "kubelet"
                                                              : component_name((unsigned)r->v[i].master),
                                  r->v[i].why);
-        l->well = !*l->unwell;
+        l->healthy = !*l->unhealthy_reason;
 }
 
 static int find_files(const struct config *c, struct probe_files *ret, const char **ret_own_etcd,
@@ -277,7 +279,8 @@ int probe_masters(const struct config *c, struct cluster_probe *ret, struct erro
         client = etcd_client_with(&r->files.etcd, own, PROBE_TIMEOUT_MS);
         etcd_own_pick(c, &client);
         if ((k = masters_list(c, &client, &members, e)) < 0 || (k = add_components(r, e)) < 0) {
-                snprintf(ret->unwell, sizeof ret->unwell, "%.*s", (int)sizeof ret->unwell - 1, e->message);
+                snprintf(ret->unhealthy_reason, sizeof ret->unhealthy_reason, "%.*s",
+                         (int)sizeof ret->unhealthy_reason - 1, e->message);
                 return k;
         }
         if (members_load(TRIARCH_MEMBERS_FILE, &r->listed, NULL) < 0)

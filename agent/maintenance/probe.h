@@ -29,10 +29,10 @@ struct master_probe {
 struct cluster_probe {
         struct master_probe v[ETCD_MAX_MEMBERS]; /* the full member list, including learners */
         size_t n;
-        bool external;                       /* etcd is external, so no step here stops a voter */
-        bool full;                           /* a member reports the NOSPACE alarm */
-        bool well;                           /* all components that this machine should run are healthy */
-        char unwell[PROBE_REASON_SIZE + 64]; /* the unhealthy component and the reason, or "" */
+        bool external; /* etcd is external, so no step here stops a voter */
+        bool full;     /* a member reports the NOSPACE alarm */
+        bool healthy;  /* all components that this machine should run are healthy */
+        char unhealthy_reason[PROBE_REASON_SIZE + 64]; /* the unhealthy component and the reason, or "" */
 };
 
 /* Probes the given members, each at its own address, without checking this machine's health. ret->v has

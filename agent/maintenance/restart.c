@@ -60,7 +60,7 @@ static void check_port(const struct config *c, const char *name, struct restart 
         if (pki_leaf_named(&p, name, &leaf) <= 0 || !served_port_of(c, name, &port) ||
             (due_s = written_since(leaf.path, x->started_s)) == INT64_MAX)
                 return;
-        served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
+        served_fetch(&port, 1, SERVED_TIMEOUT_MS, &served);
         verification = verify_load("", name);
         if (!verify_wants_restart(&verification, &leaf, &served, p.now))
                 return;

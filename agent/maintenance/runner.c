@@ -68,8 +68,8 @@ void runner_unlock(struct runner *r) {
 
 static void start_gap_meter(struct runner *r) {
         const struct config *c = r->config;
-        const struct gap_meter_question q = {
-                .url = r->url, .ca_file = r->ca_file, .rhythm_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
+        const struct gap_meter_request q = {
+                .url = r->url, .ca_file = r->ca_file, .interval_ms = RHYTHM_MS, .timeout_ms = QUESTION_MS
         };
         char host[CONFIG_HOST_PORT_SIZE];
         struct error e;
@@ -100,7 +100,7 @@ static void update_gap_meter(struct runner *r) {
         if (m.gap_us > r->state.gap_us)
                 r->state.gap_us = m.gap_us;
         if (upkeep_now_us() > r->gap_meter_us + GAP_MAX_US || p == LOCK_IDLE || p == LOCK_LATER ||
-            p == LOCK_ENDING || (p == LOCK_VERIFYING && r->cluster_probe.well))
+            p == LOCK_ENDING || (p == LOCK_VERIFYING && r->probe.healthy))
                 gap_meter_free(TAKE_PTR(r->gap_meter));
 }
 
@@ -150,8 +150,7 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
         if (lock_step_is_new(step))
                 return call_ops(r, false, until_us, e);
         if (step == LOCK_STEP_DEFRAGMENT)
-                return defrag_run(r->config, &r->etcd, &r->cluster_probe, r->lock_state.journal.id, until_us,
-                                  e);
+                return defrag_run(r->config, &r->etcd, &r->probe, r->lock_state.journal.id, until_us, e);
         if (step != LOCK_STEP_COMMAND && step != LOCK_STEP_MAINTENANCE)
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
@@ -161,7 +160,7 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
 }
 
 static enum lock_result free_space(struct runner *r, uint64_t until_us, struct error *e) {
-        enum lock_result result = defrag_run(r->config, &r->etcd, &r->cluster_probe, 0, until_us, e);
+        enum lock_result result = defrag_run(r->config, &r->etcd, &r->probe, 0, until_us, e);
 
         r->tried |= result != LOCK_ERROR;
         return result;
@@ -169,7 +168,7 @@ static enum lock_result free_space(struct runner *r, uint64_t until_us, struct e
 
 static enum lock_result disarm_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
         if (upkeep_now_us() < until_us)
-                return etcd_end_nospace(&r->etcd.client, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
+                return etcd_disarm_nospace(&r->etcd.client, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         error_set(e, EXIT_FAILED, "the health probe expired before the alarm could be disarmed");
         return LOCK_ERROR;
 }
@@ -222,7 +221,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
         *ret = r->request;
         *r->blind = '\0';
         if (r->ops) {
-                r->ops->cluster_probe(r->ops, &r->etcd, j, ret->step == LOCK_STEP_NONE, f);
+                r->ops->probe(r->ops, &r->etcd, j, ret->step == LOCK_STEP_NONE, f);
                 f->now_us = upkeep_now_us();
         }
         if (ret->step != LOCK_STEP_NONE ||
@@ -239,7 +238,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
 /* Plans a defragmentation, which has lower priority than restarts. An operator request gets one attempt,
  * regardless of the previous result. */
 static void plan_space(const struct runner *r, struct lock_facts *f) {
-        const struct master_probe *self = probe_self(&r->cluster_probe);
+        const struct master_probe *self = probe_self(&r->probe);
         struct defrag_attempt last = defrag_last();
 
         f->force = r->force;
@@ -259,7 +258,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
         enum lock_result result;
 
         *e = (struct error){ .status = EXIT_FAILED };
-        facts_gather(r->config, &r->etcd, &r->lock_state.journal, &r->cluster_probe, &r->facts);
+        facts_gather(r->config, &r->etcd, &r->lock_state.journal, &r->probe, &r->facts);
         plan(r, &r->facts);
         plan_space(r, &r->facts);
         lock_next(&r->lock_state, &r->facts, ret);

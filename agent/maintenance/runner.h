@@ -13,8 +13,8 @@
 struct step_ops {
         /* Called after each probe to correct the facts about the rollout's own step. With may_plan it also
          * does the work that needs no lock, which may take long, and sets the step that is due. */
-        void (*cluster_probe)(struct step_ops *g, const struct upkeep_etcd *x, const struct lock_journal *j,
-                              bool may_plan, struct lock_facts *f);
+        void (*probe)(struct step_ops *g, const struct upkeep_etcd *x, const struct lock_journal *j,
+                      bool may_plan, struct lock_facts *f);
         /* Performs LOCK_ACT or LOCK_ROLL_BACK. */
         enum lock_result (*act)(struct step_ops *g, const struct lock_journal *j, bool roll_back,
                                 uint64_t until_us, struct error *e);
@@ -34,8 +34,8 @@ struct runner {
         bool force; /* as in struct lock_facts */
 
         struct lock_state lock_state;
-        struct lock_facts facts;            /* from the last round */
-        struct cluster_probe cluster_probe; /* the probe behind those facts */
+        struct lock_facts facts;    /* from the last round */
+        struct cluster_probe probe; /* the probe behind those facts */
         struct upkeep_etcd etcd;
         struct node_state state;     /* as published to the other masters */
         bool looked;                 /* `state` was loaded from etcd, with its history */

@@ -35,13 +35,12 @@ static bool is_lock_free(struct upkeep_etcd *x) {
 void witness_yield(const struct config *c) {
         const struct master_probe *to;
         struct upkeep_etcd x;
-        struct cluster_probe cluster_probe;
+        struct cluster_probe probe;
         struct error e;
 
         if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
                 return;
-        if (probe_masters(c, &cluster_probe, &e) < 0 || !(to = witness_successor(&cluster_probe)) ||
-            !is_lock_free(&x))
+        if (probe_masters(c, &probe, &e) < 0 || !(to = witness_successor(&probe)) || !is_lock_free(&x))
                 return;
         if (etcd_move_leader(&x.client, to->id, &e) < 0)
                 clean_line(stderr,

@@ -35,7 +35,7 @@ int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct erro
         return masters_list(x->config, &x->client, ret, e);
 }
 
-void reconcile_say(const struct reconcile *x, const char *fmt, ...) {
+void reconcile_log(const struct reconcile *x, const char *fmt, ...) {
         char text[512];
         va_list ap;
 
@@ -208,7 +208,7 @@ static int write_file(const struct reconcile *x, const struct vrrp_list *list, s
                 return 0;
         if ((r = members_store(path, list, e)) < 0)
                 return r;
-        reconcile_say(x, "the VIP member list now has %zu member%s (generation %llu)", list->n,
+        reconcile_log(x, "the VIP member list now has %zu member%s (generation %llu)", list->n,
                       list->n == 1 ? "" : "s", (unsigned long long)list->gen);
         return 0;
 }
@@ -226,7 +226,7 @@ static int push_file(struct reconcile *x, const struct etcd_members *members, st
         if ((r = write_record(x, &record, now->revision, e)) < 0)
                 return r;
         if (r == 1)
-                reconcile_say(x, "copied member list generation %llu from this machine to etcd",
+                reconcile_log(x, "copied member list generation %llu from this machine to etcd",
                               (unsigned long long)file.gen);
         return reconcile_read(x, now, e);
 }
@@ -250,7 +250,7 @@ static int drop_gone(struct reconcile *x, const struct etcd_members *members, st
                 return 0;
         if ((r = reconcile_publish(x, now, &next, e)) <= 0)
                 return r < 0 ? r : 1;
-        reconcile_say(x, "removed %s from the member list because it is no longer a voting etcd member",
+        reconcile_log(x, "removed %s from the member list because it is no longer a voting etcd member",
                       now->record.list.v[gone].name);
         return reconcile_read(x, now, e);
 }

@@ -16,7 +16,7 @@ void reconcile_envelope_done(struct reconcile_envelope *b) {
 static int own_pair(const struct reconcile *x, struct vip_envelope_pair *ret, struct error *e) {
         char path[PATH_MAX];
 
-        if (root_path(path, x->root, TRIARCH_VIP_BOX_KEY) < 0)
+        if (root_path(path, x->root, TRIARCH_VIP_ENVELOPE_KEY) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
         return vip_envelope_pair(path, ret, e);
 }
@@ -29,7 +29,7 @@ static int read_public(struct reconcile *x, uint64_t id, const struct vip_envelo
         char key[64], text[HEX + 1];
         int r;
 
-        snprintf(key, sizeof key, "%s%016llx", VIP_ETCD_BOXES, (unsigned long long)id);
+        snprintf(key, sizeof key, "%s%016llx", VIP_ETCD_ENVELOPES, (unsigned long long)id);
         if ((r = etcd_get(&x->client, key, &v, e)) < 0)
                 return r;
         if (!own)

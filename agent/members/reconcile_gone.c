@@ -22,7 +22,7 @@ static int sync_list(struct reconcile *x, struct gone *ret, uint64_t *ret_revisi
 static int drop_replaced(struct reconcile *x, struct gone *g, const struct vrrp_list *list) {
         for (size_t i = 0; i < g->n; i++)
                 if (vrrp_list_at(list, &g->v[i].member.address)) {
-                        reconcile_say(x, "a new master now has the node IP of the lost machine %s",
+                        reconcile_log(x, "a new master now has the node IP of the lost machine %s",
                                       g->v[i].member.name);
                         gone_drop(g, i);
                         return 1;

@@ -41,7 +41,7 @@ static int adopt(struct reconcile *x, const char *path, const struct reconcile_e
         vrrp_keys_wipe(&keys);
         if (r < 0 || (r = put_file(x, path, b, e)) < 0)
                 return r;
-        reconcile_say(x, "updated the VIP keys from etcd");
+        reconcile_log(x, "updated the VIP keys from etcd");
         return 0;
 }
 
@@ -188,7 +188,7 @@ static int write_step(struct reconcile *x, const struct reconcile_envelope *b, s
         if ((r = parse(b, &keys, e)) == 0 && (r = step = next_step(&keys, &what, e)) > 0 &&
             (r = vrrp_keys_render(&keys, text, sizeof text)) >= 0 &&
             (r = reconcile_envelope_write(x, b, text, strlen(text), e)) > 0) {
-                reconcile_say(x, "%s", what);
+                reconcile_log(x, "%s", what);
                 r = step;
         }
         vrrp_keys_wipe(&keys);

@@ -152,7 +152,7 @@ int reconcile_return(struct reconcile *x, struct error *e) {
                 return r;
         if ((r = reconcile_enter(x, e)) <= 0)
                 return r < 0 ? r : 1;
-        reconcile_say(x, "restored this machine's entry in the member list: it is a voting etcd member but "
+        reconcile_log(x, "restored this machine's entry in the member list: it is a voting etcd member but "
                          "was not listed");
         return 0;
 }

@@ -17,7 +17,7 @@ int reconcile_seen(struct reconcile *x, uint64_t id, struct vip_seen *ret, uint6
 /* Selects the etcd endpoint. Call it before each operation, because an external etcd endpoint may have
  * become unreachable. */
 void reconcile_pick(struct reconcile *x);
-void reconcile_say(const struct reconcile *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
+void reconcile_log(const struct reconcile *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* reconcile.c */
 int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct error *e);

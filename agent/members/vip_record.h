@@ -6,11 +6,11 @@
 #include "agent/clients/etcd.h"
 #include "vrrp/protocol/list.h"
 
-#define VIP_ETCD_PREFIX  "/triarch/vip/"
-#define VIP_ETCD_MEMBERS VIP_ETCD_PREFIX "members"
-#define VIP_ETCD_KEYS    VIP_ETCD_PREFIX "keys"
-#define VIP_ETCD_SEEN    VIP_ETCD_PREFIX "seen/" /* + member ID: struct vip_seen */
-#define VIP_ETCD_BOXES   VIP_ETCD_PREFIX "box/"  /* + member ID: its public key (vip_envelope.h) */
+#define VIP_ETCD_PREFIX    "/triarch/vip/"
+#define VIP_ETCD_MEMBERS   VIP_ETCD_PREFIX "members"
+#define VIP_ETCD_KEYS      VIP_ETCD_PREFIX "keys"
+#define VIP_ETCD_SEEN      VIP_ETCD_PREFIX "seen/" /* + member ID: struct vip_seen */
+#define VIP_ETCD_ENVELOPES VIP_ETCD_PREFIX "box/"  /* + member ID: its public key (vip_envelope.h) */
 
 struct vip_record {
         struct vrrp_list list;

@@ -59,7 +59,7 @@ bool preflight_kubelet_minor(const char *said, unsigned *ret_minor);
  * NULL. The result is meant for config_flags.kubelet_version. */
 const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]);
 /* Tells the operator if the configuration uses that version. */
-void preflight_kubelet_tell_fallback(const struct config *c);
+void preflight_kubelet_print_fallback(const struct config *c);
 /* Returns true if this KubeletConfiguration (may be NULL) sets failCgroupV1: false. */
 bool preflight_takes_cgroup_v1(const char *kubelet_config);
 

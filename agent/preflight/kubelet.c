@@ -52,7 +52,7 @@ const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]) {
         return tmpl_version_find(tmpl_version_upstream(strchr(output, 'v'), out)) ? out : NULL;
 }
 
-void preflight_kubelet_tell_fallback(const struct config *c) {
+void preflight_kubelet_print_fallback(const struct config *c) {
         if (c->version_from_kubelet)
                 fprintf(stderr,
                         "triarch: using Kubernetes %s, the version of the installed kubelet, which is not "

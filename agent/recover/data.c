@@ -58,7 +58,7 @@ int recover_data_make(struct recover *x, struct error *e) {
         }
         if (r < 0)
                 return error_errno(e, r, x->data_dir, "failed to write the recovered etcd data");
-        recover_say("wrote the recovered etcd data: %zu keys, revision raised to %" PRId64
+        recover_log("wrote the recovered etcd data: %zu keys, revision raised to %" PRId64
                     ", earlier revisions compacted",
                     x->source->db.n_keys, x->journal.revision);
         return 0;
@@ -86,7 +86,7 @@ static int rename_old(int dir, const char *path, const char *name) {
         } while (faccessat(dir, renamed, F_OK, AT_SYMLINK_NOFOLLOW) == 0);
         if (renameat(dir, name, dir, renamed) < 0)
                 return errno == ENOENT ? 0 : -errno;
-        recover_say("moved the old data to %s/%s", path, renamed);
+        recover_log("moved the old data to %s/%s", path, renamed);
         return fsync(dir) < 0 ? -errno : 0;
 }
 

@@ -201,7 +201,7 @@ int recover_machine_fill(struct recover *x, struct error *e) {
 
         if (!x->bare)
                 return 0;
-        recover_say("restoring the keys and configuration of %s from the snapshot", x->config->node_name);
+        recover_log("restoring the keys and configuration of %s from the snapshot", x->config->node_name);
         if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
             (r = file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
                 return error_errno(e, r, RECOVER_BARE, "failed to write");

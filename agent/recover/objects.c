@@ -19,7 +19,7 @@ static int restart(const struct recover *x, struct kube *k, const struct kube_re
         int r = patch ? kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
 
         if (r == 0)
-                recover_say("restarting the pods of %s", ref->name);
+                recover_log("restarting the pods of %s", ref->name);
         return r == -ENOENT ? 0 : r;
 }
 
@@ -38,7 +38,7 @@ static int mark(struct phase_ctx *ctx, struct kube *k, struct error *e) {
 /* Turns a failure into a warning. A webhook whose pods ran on the lost machines may reject every write,
  * but the cluster is recovered nevertheless. */
 static void leave_to_operator(const struct error *e, const char *command, const char *what) {
-        recover_say("warning: %s. Run this command later: %s %s", e->message, command, what);
+        recover_log("warning: %s. Run this command later: %s %s", e->message, command, what);
 }
 
 static int forget_lost(const struct recover *x, struct kube *k, struct error *e) {

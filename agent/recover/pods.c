@@ -84,8 +84,8 @@ static int stop(const struct recover *x, size_t first, size_t end, struct error 
                                         e, EXIT_FAILED,
                                         "timed out waiting for %s to stop. See `journalctl -u kubelet`",
                                         pods[i].name);
-                        if (wait_seconds(&w) > 5 && wait_tells(&w))
-                                recover_say("waiting for %s to stop (%u s left)", pods[i].name,
+                        if (wait_seconds(&w) > 5 && wait_should_report(&w))
+                                recover_log("waiting for %s to stop (%u s left)", pods[i].name,
                                             wait_left_s(&w));
                 }
         return r;
@@ -120,8 +120,8 @@ static int verify_etcd(const struct recover *x, struct error *e) {
                         return error_set(e, EXIT_FAILED,
                                          "%s. See etcd's log in /var/log/pods/kube-system_etcd-*",
                                          why.message);
-                if (wait_seconds(&w) > 5 && wait_tells(&w))
-                        recover_say("waiting for etcd (%u s left): %s", wait_left_s(&w), why.message);
+                if (wait_seconds(&w) > 5 && wait_should_report(&w))
+                        recover_log("waiting for etcd (%u s left): %s", wait_left_s(&w), why.message);
         }
         if (store.cluster != (uint64_t)x->journal.cluster || store.revision < (uint64_t)x->journal.revision)
                 return error_set(

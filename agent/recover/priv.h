@@ -9,7 +9,7 @@
 
 #define RECOVER_BARE RECOVER_DIR "/bare" /* exists once a run has begun to restore this machine's files */
 
-void recover_say(const char *fmt, ...) PRINTF_LIKE(1, 2);
+void recover_log(const char *fmt, ...) PRINTF_LIKE(1, 2);
 
 /* machine.c */
 /* Fills in config, bare, client, the directories and self. */

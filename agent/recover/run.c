@@ -10,7 +10,7 @@
 
 enum { UNIT_S = 90 };
 
-void recover_say(const char *fmt, ...) {
+void recover_log(const char *fmt, ...) {
         va_list ap;
 
         fputs("[recover] ", stdout);
@@ -92,7 +92,7 @@ static int publish(struct recover *x, struct error *e) {
 }
 
 static void on_omitted(const char *path, const char *text) {
-        recover_say("%s %s", path, text);
+        recover_log("%s %s", path, text);
 }
 
 /* Takes a snapshot. A failure is only a warning, because the cluster works without it. */
@@ -102,10 +102,10 @@ static int snapshot(struct recover *x, struct error *e) {
         if (!day)
                 return error_memory(e);
         if (snapshot_extra(x->root, x->config, on_omitted, day, e) < 0)
-                recover_say("warning: %s: %s. Take a snapshot manually with `triarch snapshot save FILE`",
-                            e->file, e->message);
+                recover_log("warning: %s%s%s. Take a snapshot manually with `triarch snapshot save FILE`",
+                            e->file, *e->file ? ": " : "", e->message);
         else
-                recover_say("saved the snapshot %s", day->file);
+                recover_log("saved the snapshot %s", day->file);
         return 0;
 }
 
@@ -147,7 +147,7 @@ static int begin(struct recover *x, struct error *e) {
 static int resume(const struct recover *x, size_t *ret, struct error *e) {
         for (*ret = 0; *ret < ARRAY_SIZE(steps); ++*ret)
                 if (!strcmp(steps[*ret].word, x->journal.next)) {
-                        recover_say("resuming the interrupted recovery");
+                        recover_log("resuming the interrupted recovery");
                         return 0;
                 }
         return error_file(
@@ -161,7 +161,7 @@ static int run_step(struct recover *x, const struct step *s, struct error *e) {
 
         snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
         if ((r = recover_journal_store(x->root, &x->journal, e)) == 0 && s->text)
-                recover_say("%s", s->text);
+                recover_log("%s", s->text);
         if (r == 0 && (r = s->run(x, e)) >= 0)
                 return 0;
         n = strlen(e->message);

@@ -85,7 +85,7 @@ static int from_snapshot(const char *path, const uint8_t *key, struct source **r
             (r = snapshot_read(path, key, &visit, e)) < 0)
                 return r;
         snapshot_check_verdict(l.check, &l.source->verdict);
-        if (!l.source->verdict.database_whole)
+        if (!l.source->verdict.database_complete)
                 return error_file(e, -EBADMSG, path, "%s. Use another copy", l.source->verdict.missing.v[0]);
         l.source->time_s = l.source->verdict.about.time_s;
         l.source->member = strtoull(l.source->verdict.about.etcd_member, NULL, 16);

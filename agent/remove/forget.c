@@ -6,7 +6,7 @@
 
 enum { TRIES = 5 };
 
-int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
+int upkeep_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
                      struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(c, LOCK_KEY, &v, e);
@@ -22,7 +22,7 @@ int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint6
 
 int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e) {
         uint64_t revision;
-        int r = upkeep_turn_read(c, ret, &revision, e);
+        int r = upkeep_lock_read(c, ret, &revision, e);
 
         return r < 0 ? r : *ret->node != '\0';
 }
@@ -32,7 +32,7 @@ static int drop_from_lock(const struct etcd_client *c, const char *node, struct 
                 char text[LOCK_RECORD_MAX];
                 struct lock_record record;
                 uint64_t revision;
-                int r = upkeep_turn_read(c, &record, &revision, e);
+                int r = upkeep_lock_read(c, &record, &revision, e);
                 bool had = !strcmp(record.node, node);
 
                 if (r < 0 || !lock_record_drop(&record, node))

@@ -7,7 +7,7 @@
 #include "agent/maintenance/lock_record.h"
 
 /* Reads the lock record and its revision. Both are zero if there is no record. */
-int upkeep_turn_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
+int upkeep_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
                      struct error *e);
 /* Reads who holds the lock and what it may stop. Returns 1 if ret->node holds it, or 0 if it is free. */
 int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e);

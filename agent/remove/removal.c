@@ -46,11 +46,11 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
         etcd_own_pick(c, &r->x.client);
         hasty = r->x.client;
         hasty.timeout_ms = PROBE_TIMEOUT_MS;
-        turn = upkeep_turn_read(&hasty, &r->turn, &r->lock_revision, e);
+        turn = upkeep_lock_read(&hasty, &r->turn, &r->lock_revision, e);
         if ((k = roster_read(c, &r->x.client, &r->roster, e)) < 0 || !r->roster.agreed)
                 return k;
         if (turn < 0 && /* an election was in progress */
-            ((k = upkeep_turn_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
+            ((k = upkeep_lock_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
              (k = roster_read(c, &r->x.client, &r->roster, e)) < 0))
                 return k;
         return etcd_each(&r->x.client, REMOVAL_PREFIX, note_open, r, e);
@@ -70,7 +70,7 @@ void removal_print_quorum(const struct removal *r, const struct roster_master *o
         fflush(to);
 }
 
-int removal_check_turn(const struct removal *r, const struct leaver *old, struct error *e) {
+int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e) {
         const char *holder = r->turn.node;
 
         if (!*holder || !strcmp(holder, old->name))
@@ -90,7 +90,7 @@ int removal_check_turn(const struct removal *r, const struct leaver *old, struct
 static int acquire_lock(struct removal *r, const struct leaver *old, struct error *e) {
         struct lock_record t = r->turn;
         char text[LOCK_RECORD_MAX];
-        int k = removal_check_turn(r, old, e);
+        int k = removal_check_lock(r, old, e);
 
         if (k < 0)
                 return k;
@@ -143,7 +143,7 @@ static int try_remove(struct removal *r, const struct leaver *old, struct error 
         return k == -EAGAIN ? 0 : k;
 }
 
-int removal_take_out(struct removal *r, const struct leaver *old, struct error *e) {
+int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e) {
         const struct roster_master *m = roster_by_id(&r->roster, old->id);
         struct waiting w;
         int k;
@@ -159,7 +159,7 @@ int removal_take_out(struct removal *r, const struct leaver *old, struct error *
         w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         w.told_us = w.begun_us;
         while ((k = try_remove(r, old, e)) == 0 && wait_more(&w))
-                if (wait_tells(&w))
+                if (wait_should_report(&w))
                         say("waiting up to %u s more: %s", wait_left_s(&w), e->message);
         if (k <= 0)
                 return k < 0 ? k : -ETIMEDOUT;

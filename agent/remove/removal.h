@@ -3,8 +3,8 @@
  * master.
  *
  * The removal holds the maintenance lock (agent/maintenance/lock_rules.h) in the name of the leaving
- * master, from removal_take_out() to removal_finish(). Nothing else can therefore stop a master while the
- * cluster is one member short, and a second removal waits. During that time REMOVAL_PREFIX identifies the
+ * master, from removal_remove_member() to removal_finish(). Nothing else can therefore stop a master while
+ * the cluster is one member short, and a second removal waits. During that time REMOVAL_PREFIX identifies the
  * leaving master, which is no longer in etcd's member list. */
 #ifndef AGENT_REMOVE_REMOVAL_H
 #define AGENT_REMOVE_REMOVAL_H
@@ -30,11 +30,11 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
 /* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to);
 /* Returns -EBUSY with *e if another master holds the lock. */
-int removal_check_turn(const struct removal *r, const struct leaver *old, struct error *e);
+int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e);
 
 /* Removes the master from the VIP's member list, then from etcd. The caller has checked the roster. -EBUSY
  * means that nothing was changed, because another master holds the lock or has held it since the probe. */
-int removal_take_out(struct removal *r, const struct leaver *old, struct error *e);
+int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e);
 /* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
 int removal_clean(struct removal *r, const struct leaver *old, struct error *e);
 /* Calls removal_clean(), rotates the VIP key, and releases the lock. */

@@ -9,12 +9,12 @@ enum { PAUSE_MS = 1000 };
 
 static int take_out(struct removal *r, const struct leaver *old, struct error *e) {
         const struct roster_master *m = roster_by_id(&r->roster, old->id);
-        int k = m ? removal_check_turn(r, old, e) : 0;
+        int k = m ? removal_check_lock(r, old, e) : 0;
 
         if (k < 0 || !m)
                 return k;
         removal_print_quorum(r, m, stdout);
-        return removal_take_out(r, old, e);
+        return removal_remove_member(r, old, e);
 }
 
 static int before_join(const struct join *j, struct removal *r, const struct leaver *old, struct error *e) {
@@ -67,7 +67,7 @@ int replace_master(struct join *j, const struct leaver *old, bool joined, struct
         int k;
 
         while (((k = try_once(j, old, joined, attempt++, &why)) == -EBUSY || k == -EAGAIN) && wait_more(&w))
-                if (wait_tells(&w)) {
+                if (wait_should_report(&w)) {
                         clean_line(stdout, "[remove] waiting up to %u s more: %s", wait_left_s(&w),
                                    why.message);
                         fflush(stdout);

@@ -63,18 +63,17 @@ static int by_name(const void *a, const void *b) {
 
 int roster_read(const struct config *c, const struct etcd_client *client, struct roster *ret,
                 struct error *e) {
-        CLEANUP(standby_done) struct standby_state standby_state = { 0 };
+        CLEANUP(standby_done) struct standby_state standby_now = { 0 };
         struct etcd_members m;
-        struct cluster_probe cluster_probe;
+        struct cluster_probe probe;
         int r;
 
         *ret = (struct roster){ .external = c->etcd_external.endpoints.n > 0 };
-        if ((r = read_members(c, *client, &m, ret, e)) < 0 ||
-            (r = probe_master_at(c, &m, &cluster_probe, e)) < 0)
+        if ((r = read_members(c, *client, &m, ret, e)) < 0 || (r = probe_master_at(c, &m, &probe, e)) < 0)
                 return r;
-        standby_read(c, &standby_state);
+        standby_read(c, &standby_now);
         for (ret->n = 0; ret->n < m.n; ret->n++) {
-                fill(&m.v[ret->n], &cluster_probe.v[ret->n], standby_member(&standby_state, m.v[ret->n].name),
+                fill(&m.v[ret->n], &probe.v[ret->n], standby_member(&standby_now, m.v[ret->n].name),
                      ret->external, &ret->v[ret->n]);
                 ret->v[ret->n].unheard &= config_by_majority(c);
         }

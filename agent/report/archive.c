@@ -74,7 +74,7 @@ int archive_file_write(struct archive_file *a, const char *path, size_t *ret_siz
         if (r < 0) {
                 error_at(e, path, 0, 0, "%s",
                          r == -EEXIST ? "the file already exists. Choose another file name"
-                                      : file_why(r, path, why));
+                                      : file_strerror(r, path, why));
                 return r;
         }
         *ret_size = a->size;

@@ -56,7 +56,7 @@ static int rename_to(const struct certificate *x, const struct config *c, const 
         for (size_t i = 0; i < sans->n; i++)
                 dropped[i] = sans->items[i];
         dropped[sans->n] = x == certificates ? other->endpoint_host : NULL;
-        r = pki_rename(&p, x->name, dropped, dry, &why);
+        r = pki_update_sans(&p, x->name, dropped, dry, &why);
         if (r < 0)
                 error_from_pki(e, EXIT_FAILED, &why);
         return r;
@@ -199,7 +199,7 @@ static bool is_served(const struct config *c, const char *name, struct error *e)
         struct pki_leaf leaf;
 
         if (pki_leaf_named(&p, name, &leaf) > 0 && served_port_of(c, name, &port))
-                served_ask(&port, 1, SERVED_TIMEOUT_MS, &served);
+                served_fetch(&port, 1, SERVED_TIMEOUT_MS, &served);
         error_set(e, EXIT_FAILED, "the new certificate %s is not being served yet", name);
         return served_is(&served, leaf.hash);
 }

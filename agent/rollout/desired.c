@@ -12,7 +12,7 @@
 struct reading {
         const char *name;
         const struct config *own;
-        struct config *proven;
+        struct config *current_gen;
         char *proven_text; /* as this release renders it */
         struct ydocs given;
         char *text; /* the input, plus the documents that it omits */
@@ -20,7 +20,7 @@ struct reading {
 };
 
 static void reading_done(struct reading *x) {
-        config_free(x->proven);
+        config_free(x->current_gen);
         free(x->proven_text);
         ydocs_done(&x->given);
         secret_free(x->text); /* it may hold tokens */
@@ -49,19 +49,20 @@ static const struct ynode *given(const struct reading *x, const char *kind, cons
         return n && n->kind == YNODE_SCALAR && n->type == YTYPE_STRING && !*n->value ? NULL : n;
 }
 
-static int check_generation(const char *text, const char *name, const json_t *proven, struct error *e) {
+static int check_generation(const char *text, const char *name, const json_t *current_gen, struct error *e) {
         unsigned line = 1;
 
         for (const char *s = text; s; s = (s = strchr(s, '\n')) ? s + 1 : NULL, line++) {
                 long long number;
 
                 if (strncmp(s, DESIRED_GENERATION, strlen(DESIRED_GENERATION)) != 0 ||
-                    (number = strtoll(s + strlen(DESIRED_GENERATION), NULL, 10)) == generation_number(proven))
+                    (number = strtoll(s + strlen(DESIRED_GENERATION), NULL, 10)) ==
+                            generation_number(current_gen))
                         continue;
                 return error_at(e, name, line, 0,
                                 "this file is based on generation %lld, but the cluster is now at generation "
                                 "%lld. Make your change again in the output of `triarch config show`",
-                                number, (long long)generation_number(proven));
+                                number, (long long)generation_number(current_gen));
         }
         return 0;
 }
@@ -103,25 +104,25 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
                                       .advertise_address = x->own->advertise_address,
                                       .control_plane_endpoint = endpoint,
                                       .judge = true };
-        const struct vip_config *vip = config_vip(x->proven);
+        const struct vip_config *vip = config_vip(x->current_gen);
         char port[8];
         struct vrrp_ip_text address;
         int r;
 
         /* Omitted fields that keep their values affect the validation of the other fields. */
-        snprintf(port, sizeof port, "%u", x->proven->bind_port);
+        snprintf(port, sizeof port, "%u", x->current_gen->bind_port);
         if (!given(x, "InitConfiguration", "localAPIEndpoint.bindPort"))
                 flags.bind_port = port;
-        if (!given(x, "AgentConfiguration", "cni") && x->proven->cni == CNI_NONE)
+        if (!given(x, "AgentConfiguration", "cni") && x->current_gen->cni == CNI_NONE)
                 flags.cni = "none"; /* otherwise flannel would be added to the operator's network */
-        if (!given(x, "AgentConfiguration", "allowNetworkOverlap") && x->proven->allow_network_overlap)
+        if (!given(x, "AgentConfiguration", "allowNetworkOverlap") && x->current_gen->allow_network_overlap)
                 flags.allow_network_overlap = "true";
         if (vip && !given(x, "AgentConfiguration", "vip")) {
                 address = vrrp_ip_text(&vip->addresses[0].ip);
                 flags.vip = address.v;
         }
         if (!given(x, "ClusterConfiguration", "kubernetesVersion"))
-                flags.kubernetes_version = x->proven->kubernetes_version;
+                flags.kubernetes_version = x->current_gen->kubernetes_version;
         if (!given(x, "InitConfiguration", "patches.directory")) /* patches may fix what arguments break */
                 flags.patches = x->own->patches_dir;
         r = config_parse(x->text, strlen(x->text), x->name, &flags, ret, x->e);
@@ -132,7 +133,7 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
 
 static bool keeps_endpoint(const struct reading *x) {
         const struct ynode *n = given(x, "ClusterConfiguration", "controlPlaneEndpoint");
-        const struct config *p = x->proven;
+        const struct config *p = x->current_gen;
         char at[CONFIG_HOST_PORT_SIZE];
 
         return !n || !strcmp(field_text(n), p->endpoint_host) ||
@@ -142,7 +143,7 @@ static bool keeps_endpoint(const struct reading *x) {
 /* An endpoint that is the VIP follows the VIP, so that the operator need not give the new address twice. */
 static int parse_with_endpoint(const struct reading *x, struct config **ret) {
         CLEANUP(config_freep) struct config *first = NULL;
-        const struct config *p = x->proven;
+        const struct config *p = x->current_gen;
         char at[CONFIG_HOST_PORT_SIZE];
         struct vrrp_ip ip;
         int r;
@@ -169,7 +170,7 @@ static int parse_with_endpoint(const struct reading *x, struct config **ret) {
 /* Keeps the VIPs if the file omits them, because they are usually given with `init --vip`. An address
  * without a prefix length gets that of its network. */
 static void keep_addresses(struct reading *x, struct config *c) {
-        const struct vip_list *old = &x->proven->vips;
+        const struct vip_list *old = &x->current_gen->vips;
 
         for (size_t g = 0; g < c->vips.n && g < old->n; g++)
                 for (size_t i = 0; i < c->vips.items[g].n_addresses; i++) {
@@ -183,8 +184,8 @@ static void keep_addresses(struct reading *x, struct config *c) {
         if (!given(x, "AgentConfiguration", "vip") || !c->vips.n) {
                 const struct vip_list none = c->vips;
 
-                c->vips = x->proven->vips;
-                x->proven->vips = none;
+                c->vips = x->current_gen->vips;
+                x->current_gen->vips = none;
         }
 }
 
@@ -231,21 +232,22 @@ static int check_whole(const struct reading *x, const struct config *c) {
                 return error_at(x->e, x->name, dry ? dry->line : 0, dry ? dry->column : 0,
                                 "dryRun: true applies only to init and join. Remove it, and use `triarch "
                                 "config diff` to preview the change");
-        if (!endpoints->n != !x->proven->etcd_external.endpoints.n)
+        if (!endpoints->n != !x->current_gen->etcd_external.endpoints.n)
                 return refuse(x, given(x, "ClusterConfiguration", "etcd"),
                               "the choice between local and external etcd",
                               "triarch does not migrate the data");
-        if (endpoints->n && !have_one_in_common(endpoints, &x->proven->etcd_external.endpoints))
+        if (endpoints->n && !have_one_in_common(endpoints, &x->current_gen->etcd_external.endpoints))
                 return refuse(x, given(x, "ClusterConfiguration", "etcd.external.endpoints"),
                               "the entire list in etcd.external.endpoints",
                               "the new endpoints might belong to a different etcd cluster. Add them first, "
                               "then remove the old ones");
-        if (rendered_minor(rendered_etcd_tag(x->proven, old)) != rendered_minor(rendered_etcd_tag(c, new)))
+        if (rendered_minor(rendered_etcd_tag(x->current_gen, old)) !=
+            rendered_minor(rendered_etcd_tag(c, new)))
                 return refuse(x, given(x, "ClusterConfiguration", "etcd.local.imageTag"),
                               "the minor version of etcd.local.imageTag",
                               "only `triarch upgrade apply` changes it, through the required intermediate "
                               "versions");
-        if (runtime_systemd_cgroup(c) != runtime_systemd_cgroup(x->proven))
+        if (runtime_systemd_cgroup(c) != runtime_systemd_cgroup(x->current_gen))
                 return refuse(x, given(x, "KubeletConfiguration", "cgroupDriver"), "cgroupDriver",
                               "every running pod has a cgroup from the current driver");
         return 0;
@@ -319,7 +321,7 @@ static int read_config(struct reading *x, struct config **ret) {
         keep_addresses(x, c);
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
                    "/v1beta3")) /* which lacks this field */
-                c->certificate_validity_s = x->proven->certificate_validity_s;
+                c->certificate_validity_s = x->current_gen->certificate_validity_s;
         if (config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);
         if ((r = fields_differing(x->proven_text, text, check_field, x)) < 0 || (r = check_whole(x, c)) < 0)
@@ -330,7 +332,7 @@ static int read_config(struct reading *x, struct config **ret) {
 /* Shared files stay if the text omits them, or names the current ones and this master has lost its copy. */
 static int read_files(const struct reading *x, struct desired *w, struct error *e) {
         const struct ynode *at = given(x, "AgentConfiguration", "files.directory");
-        const char *dir = w->config->files_dir, *current = x->proven->files_dir;
+        const char *dir = w->config->files_dir, *current = x->current_gen->files_dir;
         int r;
 
         if (!at || (dir && current && !strcmp(dir, current) && access(dir, F_OK) < 0))
@@ -343,7 +345,7 @@ static int read_files(const struct reading *x, struct desired *w, struct error *
         return r;
 }
 
-int desired_parse(const char *text, const char *name, const json_t *proven, const struct config *own,
+int desired_parse(const char *text, const char *name, const json_t *current_gen, const struct config *own,
                   struct desired *ret, json_t *findings, struct error *e) {
         CLEANUP(reading_done) struct reading x = { .name = name, .own = own, .e = e };
         size_t size;
@@ -351,17 +353,17 @@ int desired_parse(const char *text, const char *name, const json_t *proven, cons
 
         *ret = (struct desired){ 0 };
         if ((r = ydocs_parse(text, strlen(text), name, &x.given, e)) < 0 ||
-            (r = check_generation(text, name, proven, e)) < 0 ||
-            (r = generation_config(proven, own, &x.proven, e)) < 0)
+            (r = check_generation(text, name, current_gen, e)) < 0 ||
+            (r = generation_config(current_gen, own, &x.current_gen, e)) < 0)
                 return r;
-        if (config_render(x.proven, true, &x.proven_text, &size) < 0)
+        if (config_render(x.current_gen, true, &x.proven_text, &size) < 0)
                 return error_memory(e);
         if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0 ||
             (r = read_files(&x, ret, e)) < 0)
                 return r;
         warn_node_specific(&x, findings);
         if (!given(&x, "InitConfiguration", "patches.directory")) {
-                ret->patches = json_incref(generation_patches(proven));
+                ret->patches = json_incref(generation_patches(current_gen));
                 return 0;
         }
         /* Validate here, where messages can name the files as the operator knows them. */

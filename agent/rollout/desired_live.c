@@ -135,7 +135,7 @@ static int adopt_manifest(struct config *c, enum plan_part p, bool only_new, str
 
 /* Merges the three places where the current generation may have been edited: this master's file and two
  * ConfigMaps. */
-static int gather(const json_t *proven, const struct config *own, struct config **ret, struct error *e) {
+static int gather(const json_t *current_gen, const struct config *own, struct config **ret, struct error *e) {
         const struct config_flags flags = { .node_name = own->node_name,
                                             .advertise_address = own->advertise_address,
                                             .patches = own->patches_dir };
@@ -144,7 +144,7 @@ static int gather(const json_t *proven, const struct config *own, struct config 
         size_t size;
         int r;
 
-        if ((r = generation_config(proven, own, &c, e)) < 0 ||
+        if ((r = generation_config(current_gen, own, &c, e)) < 0 ||
             (r = desired_set(&c->patches_dir, own->patches_dir)) < 0 ||
             (r = live_config(c, "", true, &now, e)) < 0)
                 return r;
@@ -164,29 +164,29 @@ int desired_from_live(const struct declared *d, const struct config *own, struct
                 { "controllerManager.extraArgs", "controllerManager.extraVolumes" },
                 { "scheduler.extraArgs", "scheduler.extraVolumes" },
         };
-        const json_t *proven = d->proven;
+        const json_t *current_gen = d->current_gen;
         char unused[FIELD_REFUSAL];
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int r;
 
-        *ret = (struct desired){ .patches = json_incref(generation_patches(proven)) };
+        *ret = (struct desired){ .patches = json_incref(generation_patches(current_gen)) };
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
                                  "a witness has no control plane to adopt. Run this command on a master");
-        if ((r = gather(proven, own, &ret->config, e)) < 0)
+        if ((r = gather(current_gen, own, &ret->config, e)) < 0)
                 return r;
         if (config_render(ret->config, true, &text, &size) < 0)
                 return error_memory(e);
         /* Adopting arguments from the manifests would hide that an immutable field changed only in the
          * ConfigMap. */
-        if (fields_fixed_differ(generation_text(proven), text, unused))
+        if (fields_fixed_differ(generation_text(current_gen), text, unused))
                 return 0;
         /* If the configuration has a new value, the manifest may simply not have it yet. Before the first
          * change it is unknown whether this master's file or the ConfigMap was edited, so no running flag
          * is dropped then. */
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++) {
-                bool changed = fields_differ_in(generation_text(proven), text, fields[p - PLAN_ETCD]);
+                bool changed = fields_differ_in(generation_text(current_gen), text, fields[p - PLAN_ETCD]);
 
                 if (!changed || d->revision == 0)
                         r = adopt_manifest(ret->config, p, changed, e);

@@ -69,7 +69,7 @@ static int await(const struct etcd_client *c, const char *id, const char *node, 
                         return json_array_append_new(answers, no_answer(node, o != NULL)) < 0
                                        ? error_memory(e)
                                        : 0;
-                if (wait_seconds(whole) > 5 && wait_tells(whole))
+                if (wait_seconds(whole) > 5 && wait_should_report(whole))
                         fprintf(stderr, "triarch: waiting for %s to respond (up to %u s)\n", node,
                                 wait_left_s(o ? whole : ack));
         }

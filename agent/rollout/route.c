@@ -93,11 +93,11 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
                     json_t *findings, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
         CLEANUP(jread_decref) json_t *route = json_array();
-        json_t *patches = generation_patches(d->proven);
+        json_t *patches = generation_patches(d->current_gen);
         int r;
 
-        if ((r = generation_config(d->proven, own, &now, e)) < 0 ||
-            (r = generation_config(d->proven, own, &between, e)) < 0)
+        if ((r = generation_config(d->current_gen, own, &now, e)) < 0 ||
+            (r = generation_config(d->current_gen, own, &between, e)) < 0)
                 return r;
         if (first_moves(now, w->config) || strcmp(now->endpoint_host, w->config->endpoint_host) != 0) {
                 if (overlap(between, w->config) < 0)
@@ -169,7 +169,7 @@ static int add_intermediate_versions(const struct declared *d, struct config *c,
                         continue;
                 r = desired_set(&c->etcd_image_tag, bridge) < 0
                             ? error_memory(e)
-                            : add(d, route, c, generation_patches(d->proven), e);
+                            : add(d, route, c, generation_patches(d->current_gen), e);
         }
         return r;
 }
@@ -182,7 +182,7 @@ int route_to_version(const struct declared *d, const struct config *own, const c
         char now[RENDERED_TAG], untested[256];
         int r;
 
-        if ((r = generation_config(d->proven, own, &c, e)) < 0 ||
+        if ((r = generation_config(d->current_gen, own, &c, e)) < 0 ||
             (r = check_step(c->kubernetes_version, version, e)) < 0)
                 return r;
         if (tmpl_version_untested(version, untested, sizeof untested))
@@ -211,7 +211,7 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                 return r;
         if (desired_set(&c->etcd_image_tag, tag) < 0 || desired_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
-        if ((r = add(d, route, c, generation_patches(d->proven), e)) < 0)
+        if ((r = add(d, route, c, generation_patches(d->current_gen), e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;

@@ -18,7 +18,7 @@ static enum stage_result done(const struct stage *x) {
 }
 
 static enum stage_result fail(const struct stage *x, const char *why) {
-        progress_refute(x->declared, x->listed, x->config->node_name, why);
+        progress_fail(x->declared, x->listed, x->config->node_name, why);
         return STAGE_RECORD;
 }
 
@@ -80,7 +80,7 @@ static enum stage_result prepare(struct stage *x) {
                 return done(x);
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
-                      &(struct hop){ own, d->proven, declared_wanted(d), d->kind, d->options.overwrite,
+                      &(struct hop){ own, d->current_gen, declared_wanted(d), d->kind, d->options.overwrite,
                                      findings },
                       had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;

@@ -15,16 +15,16 @@ enum { RESTART_S = 90 };
 
 void step_load(struct step *ret) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", STEP_FILE);
-        json_int_t lock_state, id, round, settle, began, unit;
+        json_int_t lock_id, id, round, settle, began, unit;
         int new, done, rolled_back;
         const char *why;
 
         *ret = (struct step){ 0 };
-        if (json_unpack(o, "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:s}", "turn", &lock_state, "id",
-                        &id, "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done",
-                        &done, "takenBack", &rolled_back, "unitUs", &unit, "why", &why) < 0)
+        if (json_unpack(o, "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:s}", "turn", &lock_id, "id", &id,
+                        "round", &round, "settleUs", &settle, "new", &new, "beganUs", &began, "done", &done,
+                        "takenBack", &rolled_back, "unitUs", &unit, "why", &why) < 0)
                 return;
-        *ret = (struct step){ (uint64_t)lock_state,
+        *ret = (struct step){ (uint64_t)lock_id,
                               id,
                               round,
                               settle,
@@ -44,12 +44,12 @@ void step_load(struct step *ret) {
 
 int step_store(const struct step *s, struct error *e) {
         CLEANUP(jread_decref)
-        json_t *o = json_pack(
-                "{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
-                (json_int_t)s->lock_state, "id", (json_int_t)s->id, "round", (json_int_t)s->round, "settleUs",
-                (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs", (json_int_t)s->began_us,
-                "done", s->done, "takenBack", s->rolled_back, "unitUs", (json_int_t)s->unit_us, "failures",
-                s->failures, "risen", s->risen, "baseline", (int)s->baseline, "why", finding_string(s->why));
+        json_t *o = json_pack("{s:I, s:I, s:I, s:I, s:b, s:I, s:b, s:b, s:I, s:i, s:b, s:i, s:o}", "turn",
+                              (json_int_t)s->lock_id, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
+                              "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
+                              (json_int_t)s->began_us, "done", s->done, "takenBack", s->rolled_back, "unitUs",
+                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "baseline",
+                              (int)s->baseline, "why", finding_string(s->why));
         int r = state_file_store("", STEP_FILE, o);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "failed to write") : 0;
@@ -157,7 +157,7 @@ enum lock_result step_act(const struct config *c, json_t *plan, struct step *s, 
         enum plan_part p = step_part(j);
         int r;
 
-        s->lock_state = j->id;
+        s->lock_id = j->id;
         s->baseline = plan_part_is_pod(p) ? readiness_baseline(c, plan_part_name(p)) : 0;
         s->began_us = step_wall_us();
         if (step_store(s, e) < 0 || !in_time(until_us, e))

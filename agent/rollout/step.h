@@ -13,8 +13,8 @@ static inline enum lock_step step_of(enum plan_part p) {
 
 /* The step's state, written to UPKEEP_DIR/new-step.json before the step acts. */
 struct step {
-        uint64_t lock_state; /* the lock's ID in the journal; 0: there is no step */
-        int64_t id, round;   /* the change's ID and round, as in agent/generation/record.h */
+        uint64_t lock_id;  /* the lock's ID in the journal; 0: there is no step */
+        int64_t id, round; /* the change's ID and round, as in agent/generation/record.h */
         int64_t settle_us;
         enum plan_direction way;
         int64_t began_us;       /* wall clock */
@@ -43,7 +43,7 @@ struct step_watch {
 };
 /* Evaluates the step, and sets effect, proof, foreign and settle_us in *f. A part that the operator has
  * fixed manually counts as not done from then on. */
-void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
-                const struct lock_journal *j, struct step_watch *w, struct lock_facts *f);
+void step_verify(const struct config *c, const struct etcd_client *etcd, json_t *plan,
+                 const struct lock_journal *j, struct step_watch *w, struct lock_facts *f);
 
 #endif

@@ -106,7 +106,7 @@ static bool is_misconfigured(const struct verifying *x, enum kubelet_probe_outco
         for (size_t i = 0; outcome == KUBELET_PROBE_REJECTED && i < f->n_masters; i++)
                 if (f->masters[i].self)
                         return f->masters[i].answers || f->masters[i].witness;
-        return outcome == KUBELET_PROBE_UNREACHABLE && f->well;
+        return outcome == KUBELET_PROBE_UNREACHABLE && f->healthy;
 }
 
 /* A rollback restores what ran before, whatever its probes say. */
@@ -239,8 +239,8 @@ static void record_no_return(struct verifying *x, const struct etcd_client *etcd
         (void)step_store(&x->step, NULL);
 }
 
-void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *plan,
-                const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
+void step_verify(const struct config *c, const struct etcd_client *etcd, json_t *plan,
+                 const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
         struct verifying x = { .config = c, .plan = plan, .facts = f, .part = step_part(j), .watch = w };
         enum plan_direction way;
         bool done;
@@ -249,7 +249,7 @@ void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *
         x.booted = strcmp(j->boot, f->boot) != 0;
         step_load(&x.step);
         *w->lacks.message = '\0';
-        if (x.step.lock_state != j->id ||
+        if (x.step.lock_id != j->id ||
             !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
                 f->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
                 *w->container = '\0';
@@ -268,6 +268,6 @@ void step_judge(const struct config *c, const struct etcd_client *etcd, json_t *
         if (f->proof != LOCK_CHECK_PASSED)
                 return;
         *w->lacks.message = '\0';
-        if (!f->well)
+        if (!f->healthy)
                 f->proof = LOCK_CHECK_PENDING;
 }

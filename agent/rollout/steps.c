@@ -40,7 +40,7 @@ static json_t *listed_of(const struct lock_facts *f) {
 }
 
 static bool is_of_this_round(const struct step *s, const struct lock_journal *j, const struct declared *d) {
-        return s->lock_state == j->id && s->id == d->id && s->round == d->round;
+        return s->lock_id == j->id && s->id == d->id && s->round == d->round;
 }
 
 /* Reports a failed step in the record, and returns true if the record changed. A failure is not reported
@@ -55,7 +55,7 @@ static bool report_failure(struct stage *x, const struct lock_journal *j) {
                 return false;
         if (j->due.step == LOCK_STEP_NEW_ETCD && !s.risen)
                 x->declared->passed = false;
-        progress_refute(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
+        progress_fail(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
         return true;
 }
 
@@ -66,8 +66,7 @@ static bool is_unwanted(const struct declared *d, const struct lock_journal *j, 
 
         step_load(&s);
         return is_ours(j) && j->phase == LOCK_VERIFYING && f->proof == LOCK_CHECK_PENDING &&
-               s.lock_state == j->id && s.id == d->id && s.round != d->round &&
-               d->back != (s.way == PLAN_OLD);
+               s.lock_id == j->id && s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
 }
 
 static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct lock_journal *j, bool may_plan,
@@ -107,8 +106,8 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
 }
 
-static void cluster_probe(struct step_ops *base, const struct upkeep_etcd *etcd, const struct lock_journal *j,
-                          bool may_plan, struct lock_facts *f) {
+static void probe(struct step_ops *base, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+                  bool may_plan, struct lock_facts *f) {
         struct ops *g = (struct ops *)base;
 
         *base->why = '\0';
@@ -118,13 +117,13 @@ static void cluster_probe(struct step_ops *base, const struct upkeep_etcd *etcd,
                 client.timeout_ms = PROBE_TIMEOUT_MS;
                 json_decref(g->plan);
                 g->plan = plan_load();
-                step_judge(g->config, &client, g->plan, j, &g->watch, f);
+                step_verify(g->config, &client, g->plan, j, &g->watch, f);
                 snprintf(base->why, sizeof base->why, "%.500s", g->watch.lacks.message);
         }
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
                 follow(g, etcd, j, may_plan, f);
         base->active |= is_ours(j);
-        base->active |= !vacate_release(g->config, j, f->well);
+        base->active |= !vacate_release(g->config, j, f->healthy);
         /* The member list is in the etcd that the step may have broken. In that case, report this master
          * as down. */
         if (is_ours(j) && j->phase >= LOCK_VERIFYING && f->read == LOCK_RECORD_UNREAD && f->n_masters == 0)
@@ -146,7 +145,7 @@ struct step_ops *rollout_ops_new(const struct config *c) {
 
         if (!g)
                 return NULL;
-        g->base = (struct step_ops){ .cluster_probe = cluster_probe, .act = act, .free = ops_free };
+        g->base = (struct step_ops){ .probe = probe, .act = act, .free = ops_free };
         g->config = c;
         return &g->base;
 }

@@ -57,8 +57,8 @@ int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, 
         return r;
 }
 
-int containerd_ask(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
-                   void *userdata, struct error *e) {
+int containerd_request(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
+                       void *userdata, struct error *e) {
         struct grpc_call q = { .method = method,
                                .request = request,
                                .reply = reply,

@@ -23,7 +23,7 @@ int containerd_label_image(struct containerd *c, const char *name, const struct 
         containerd_put_descriptor(&image, 3, &target); /* required even though the mask omits it */
         pb_sub(&q, 1, &image);
         pb_sub(&q, 2, &mask);
-        return containerd_ask(c, IMAGES "Update", &q, NULL, NULL, e);
+        return containerd_request(c, IMAGES "Update", &q, NULL, NULL, e);
 }
 
 static int append_name(struct str_list *list, const struct pb_value *name) {
@@ -61,5 +61,5 @@ int containerd_images_with_label(struct containerd *c, const char *key, struct s
 
         snprintf(filter, sizeof filter, "labels.\"%s\"", key);
         pb_text(&q, 1, filter);
-        return containerd_ask(c, IMAGES "List", &q, on_images, ret, e);
+        return containerd_request(c, IMAGES "List", &q, on_images, ret, e);
 }

@@ -26,8 +26,8 @@ bool containerd_has_code(int r, const struct grpc_status *s, unsigned code);
 int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, struct error *e);
 /* Makes one call with a long timeout, and frees the request. `reply` may be NULL. Returns -ENOENT or
  * -EEXIST with *e if containerd reports NotFound or AlreadyExists. */
-int containerd_ask(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
-                   void *userdata, struct error *e);
+int containerd_request(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
+                       void *userdata, struct error *e);
 /* Sets labels (NULL, or terminated by an empty key) on a blob, and keeps its other labels. */
 int containerd_label(struct containerd *c, const char *digest, const struct containerd_label *labels,
                      struct error *e);

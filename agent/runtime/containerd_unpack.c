@@ -55,8 +55,8 @@ static int make_snapshot(struct containerd *c, const struct layer *l, struct err
         int r;
 
         containerd_put_descriptor(&apply, 1, l->blob);
-        if ((r = containerd_ask(c, SNAPSHOTS "Prepare", &q, pass_mounts, &apply, e)) < 0 ||
-            (r = containerd_ask(c, APPLY, &apply, read_applied, &applied, e)) < 0)
+        if ((r = containerd_request(c, SNAPSHOTS "Prepare", &q, pass_mounts, &apply, e)) < 0 ||
+            (r = containerd_request(c, APPLY, &apply, read_applied, &applied, e)) < 0)
                 return r;
         /* Verify the layer before committing it, because other images would reuse it by its chain ID. */
         if (!applied || strcmp(applied, l->diff_id) != 0)
@@ -64,7 +64,7 @@ static int make_snapshot(struct containerd *c, const struct layer *l, struct err
                                  "layer %s does not match its diff ID in the image configuration",
                                  l->blob->digest);
         q = request(l, l->chain, l->key);
-        r = containerd_ask(c, SNAPSHOTS "Commit", &q, NULL, NULL, e);
+        r = containerd_request(c, SNAPSHOTS "Commit", &q, NULL, NULL, e);
         return r == -EEXIST ? 0 : r;
 }
 
@@ -77,7 +77,7 @@ static int add_layer(struct containerd *c, struct layer *l, struct error *e) {
                 return error_memory(e);
         snprintf(l->key, sizeof l->key, "extract-triarch-%" PRId64 " %s", monotonic_us(), l->chain);
         q = request(l, l->chain, NULL);
-        r = containerd_ask(c, SNAPSHOTS "Stat", &q, NULL, NULL, e);
+        r = containerd_request(c, SNAPSHOTS "Stat", &q, NULL, NULL, e);
         return r == -ENOENT ? make_snapshot(c, l, e) : r;
 }
 

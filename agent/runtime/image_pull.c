@@ -67,7 +67,7 @@ static int read_password(const char *file, char **ret, struct error *e) {
         int r = pki_text_read(file, MAX_PASSWORD, ret, &size);
 
         if (r < 0) {
-                error_at(e, file, 0, 0, "failed to read the registry password: %s", pki_text_why(r));
+                error_at(e, file, 0, 0, "failed to read the registry password: %s", pki_text_strerror(r));
                 return r;
         }
         (*ret)[strcspn(*ret, "\r\n")] = '\0';
@@ -138,7 +138,8 @@ static enum image_outcome ensure_image(const struct pull *p, struct image_result
         }
         if (pull(p, cri, r->image, &r->error) == 0)
                 return IMAGE_PULLED;
-        explain(p->q->config, r);
+        if (!*r->error.file) /* else a local file is at fault, not the registry */
+                explain(p->q->config, r);
         return IMAGE_FAILED;
 }
 

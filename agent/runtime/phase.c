@@ -101,7 +101,7 @@ static int read_login(const struct phase_ctx *ctx, const struct registry *r, str
                 return error_set(e, EXIT_INPUT, "registries: the path %s is too long", r->password_file);
         if ((k = pki_text_read(real, PASSWORD_MAX, &l->password, &size)) < 0)
                 return error_at(e, r->password_file, 0, 0, "failed to read the password for registry %s: %s",
-                                r->host, pki_text_why(k));
+                                r->host, pki_text_strerror(k));
         l->password[strcspn(l->password, "\r\n")] = '\0';
         l->host = r->host;
         l->username = r->username;

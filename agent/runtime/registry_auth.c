@@ -126,7 +126,7 @@ int registry_auths_load(const char *file, struct registry_auths **ret, struct er
                 return (*ret = calloc(1, sizeof **ret)) ? 0 : error_set(e, EXIT_FAILED, "out of memory");
         if (r < 0)
                 return error_at(e, file, 0, 0, "failed to read the registry credentials: %s",
-                                pki_text_why(r));
+                                pki_text_strerror(r));
         return registry_auths_parse(text, size, file, ret, e);
 }
 

@@ -33,7 +33,7 @@ struct text {
 };
 
 struct snapshot_check {
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         struct text first, pairs[ARRAY_SIZE(pairs)][2];
         struct text *current; /* buffer for the current member; NULL: it is not kept */
         struct database db;
@@ -205,7 +205,7 @@ static void check_database(const struct snapshot_check *c, struct snapshot_verdi
         else if (!is_bolt(d))
                 remark(&ret->missing, SNAPSHOT_ETCD " is not an etcd database");
         else
-                ret->database_whole = true;
+                ret->database_complete = true;
 }
 
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret) {

@@ -12,10 +12,10 @@ struct snapshot_remarks {
         size_t n;
 };
 struct snapshot_verdict {
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         uint64_t database; /* size in bytes, including its hash */
         char sha256[65];   /* of the database, as sent by etcd */
-        bool database_whole;
+        bool database_complete;
         bool corrupt_alarm; /* etcd had this alarm; only snapshot_save() sets it */
         size_t files;
         struct snapshot_remarks missing; /* problems that prevent a restore */

@@ -17,7 +17,7 @@ static int add_size(const char *path, const struct stat *st, int type, struct FT
         return 0;
 }
 
-static void describe(const char *root, const char *real, struct snapshot_forgotten *ret) {
+static void describe(const char *root, const char *real, struct snapshot_orphan *ret) {
         struct stat st;
 
         snprintf(ret->path, sizeof ret->path, "%s", real + strlen(root));
@@ -27,7 +27,7 @@ static void describe(const char *root, const char *real, struct snapshot_forgott
         ret->size = bytes;
 }
 
-size_t snapshot_forgotten(const char *root, struct snapshot_forgotten *ret, size_t room) {
+size_t snapshot_orphan(const char *root, struct snapshot_orphan *ret, size_t room) {
         char pattern[PATH_MAX];
         glob_t g = { 0 };
         size_t n = 0;

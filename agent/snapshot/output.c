@@ -87,7 +87,7 @@ int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
                                   "failed to write: less than %u%% of the file system would remain free",
                                   o->to->free_percent);
         return error_file(e, r, path, "failed to write: %s; no partial file was left behind%s",
-                          file_why(r, o->to->path, why),
+                          file_strerror(r, o->to->path, why),
                           r == -ENOSPC ? ". Free some disk space or choose another location" : "");
 }
 

@@ -4,7 +4,7 @@
  * Format 1 is a tar archive compressed with zstd, so tar, sha256sum and etcdctl can read it without triarch.
  * Every later release must read it. An encrypted snapshot wraps the same bytes in the format of pki/seal.h.
  *
- * - snapshot.json (first member): struct snapshot_about.
+ * - snapshot.json (first member): struct snapshot_metadata.
  * - files/PATH: regular files of the machine under their absolute paths, with mode and modification time.
  *   These are the configuration, keys and certificates of Kubernetes and triarch (files.h).
  * - etcd.db: the same as the output of `etcdctl snapshot save`, the database followed by its SHA-256.
@@ -30,7 +30,7 @@ enum {
         SNAPSHOT_SUMS_MAX = 8 << 20,
 };
 
-struct snapshot_about {
+struct snapshot_metadata {
         int64_t time_s;
         char node[254], cluster[PKI_CLUSTER_ID_SIZE];  /* see pki_cluster_id() */
         char triarch[64], kubernetes[64], etcd[32];    /* versions; "" if unknown */
@@ -39,9 +39,9 @@ struct snapshot_about {
         char cert_dir[PATH_MAX], encryption[PATH_MAX]; /* encryption configuration; "" if unused */
         bool external_etcd;
 };
-json_t *snapshot_about_write(const struct snapshot_about *a);
+json_t *snapshot_about_write(const struct snapshot_metadata *a);
 /* Parses snapshot.json. Returns -EBADMSG if it is invalid, or -EPROTO if it has a newer format. */
-int snapshot_about_read(const char *text, size_t size, struct snapshot_about *ret);
+int snapshot_about_read(const char *text, size_t size, struct snapshot_metadata *ret);
 
 /* The text of SHA256SUMS, which both the writer and the reader compute while streaming. */
 struct snapshot_sums;

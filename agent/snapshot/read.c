@@ -117,7 +117,7 @@ static int read_data(struct reader *x, size_t keep_max, const struct snapshot_vi
         return r < 0 ? r : n < 0 ? read_failed(x, e) : 0;
 }
 
-static int read_metadata(struct reader *x, struct snapshot_about *ret, struct error *e) {
+static int read_metadata(struct reader *x, struct snapshot_metadata *ret, struct error *e) {
         int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
 
         if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
@@ -159,7 +159,7 @@ static int verify_checksums(struct reader *x, struct error *e) {
 
 static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = x->visit;
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         int r;
 
         if (!x->about)
@@ -222,7 +222,7 @@ int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_vi
         return snapshot_parse(NULL, 0, path, key, visit, e);
 }
 
-int snapshot_read_about(const char *path, struct snapshot_about *ret, struct error *e) {
+int snapshot_read_about(const char *path, struct snapshot_metadata *ret, struct error *e) {
         CLEANUP(reader_done) struct reader x = { .source.fd = -1 };
         struct snapshot_member m;
         int r = begin(&x, path, NULL, 0, NULL, e);

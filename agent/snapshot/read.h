@@ -27,7 +27,7 @@ int snapshot_parse(const void *data, size_t size, const char *name, const uint8_
                    const struct snapshot_visit *visit, struct error *e);
 /* Reads only the metadata at the start of an unencrypted snapshot. This is fast, but does not verify the
  * rest of the file. Returns -EACCES if the snapshot is encrypted. */
-int snapshot_read_about(const char *path, struct snapshot_about *ret, struct error *e);
+int snapshot_read_about(const char *path, struct snapshot_metadata *ret, struct error *e);
 
 /* Decrypts a snapshot and writes the plaintext to `out` unchanged. Returns 0, or the errors of
  * snapshot_read(). */

@@ -17,7 +17,7 @@ struct save {
         const struct snapshot_job *job;
         struct etcd_files files;
         struct etcd_client client;
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         struct snapshot_pack *pack;
         struct snapshot_check *check;
         struct error *e; /* receives errors from the callbacks of etcd's stream */
@@ -117,7 +117,7 @@ static void read_version(const struct save *s, char *ret, size_t size) {
 }
 
 static int query_etcd(struct save *s, struct error *e) {
-        struct snapshot_about *a = &s->about;
+        struct snapshot_metadata *a = &s->about;
         struct etcd_version version;
         struct etcd_store store;
         int r = etcd_own_client(s->job->config, s->job->root, TIMEOUT_MS, &s->files, &s->client, e);
@@ -135,7 +135,7 @@ static int query_etcd(struct save *s, struct error *e) {
 
 static int describe(struct save *s, struct error *e) {
         const struct config *c = s->job->config;
-        struct snapshot_about *a = &s->about;
+        struct snapshot_metadata *a = &s->about;
         char crt[PATH_MAX];
         struct pki_error pe;
 

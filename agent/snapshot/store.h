@@ -38,12 +38,12 @@ void snapshot_store_sweep(const struct snapshot_store *s);
 
 /* A copy of etcd's data that kubeadm has left behind. kubeadm makes one at each upgrade and never removes
  * them. */
-struct snapshot_forgotten {
+struct snapshot_orphan {
         char path[PATH_MAX]; /* without the root */
         int64_t time_s;
         uint64_t size; /* disk usage in bytes */
 };
 /* Finds kubeadm's copies. Returns their number, and stores the first `room` of them in `ret`. */
-size_t snapshot_forgotten(const char *root, struct snapshot_forgotten *ret, size_t room);
+size_t snapshot_orphan(const char *root, struct snapshot_orphan *ret, size_t room);
 
 #endif

@@ -198,7 +198,7 @@ int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_
         return r < 0 ? r : file_end(&p);
 }
 
-const char *file_why(int r, const char *path, char out[FILE_WHY_SIZE]) {
+const char *file_strerror(int r, const char *path, char out[FILE_WHY_SIZE]) {
         CLEANUP(file_part_done) struct file_part p = FILE_PART;
 
         if ((r != -ENOTEMPTY && r != -EPERM) || part_locate(&p, path) < 0 ||

@@ -36,7 +36,7 @@ void file_part_done(struct file_part *p);
 
 /* Describes the error r of a write. If the temporary name is occupied, the text includes that name. */
 enum { FILE_WHY_SIZE = 4096 + 128 };
-const char *file_why(int r, const char *path, char out[FILE_WHY_SIZE]);
+const char *file_strerror(int r, const char *path, char out[FILE_WHY_SIZE]);
 
 /* Reads a whole file. *ret is malloc'ed and has a NUL after *ret_size bytes; the caller wipes it
  * (secret_wipe) and frees it. Returns -EFBIG above `max` bytes, and -EINVAL if the path is not a regular

@@ -16,7 +16,7 @@ static void again(struct declared *d) {
                 abort();
         progress_advance(d, listed);
         if (progress_whose(d, listed))
-                progress_refute(d, listed, "a", "no");
+                progress_fail(d, listed, "a", "no");
 }
 
 static int count(void *userdata, const struct field_difference *d) {

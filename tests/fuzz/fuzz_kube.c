@@ -17,7 +17,7 @@ static void verdict(const char *text, size_t size) {
 
                 if (kube_status_error("https://h:6443", "Node n1", &reply, &e) >= 0 || !*e.message)
                         abort();
-                kube_status_passes(&q, &reply);
+                kube_status_is_transient(&q, &reply);
         }
 }
 

@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         uint64_t bytes = 0;
         const struct snapshot_visit visit = { on_begin, on_data, on_end, &bytes };
         static struct snapshot_verdict v;
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         struct error e = { 0 };
         int r;
 

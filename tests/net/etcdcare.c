@@ -36,7 +36,7 @@ static int run(const struct etcd_client *c, const char *verb, const char *arg, s
         if (!strcmp(verb, "defragment"))
                 return etcd_defragment(c, e);
         if (!strcmp(verb, "end-nospace"))
-                return etcd_end_nospace(c, e);
+                return etcd_disarm_nospace(c, e);
         if (!strcmp(verb, "lead-by"))
                 return (r = etcd_get(&other, "none", &v, e)) < 0 ? r : etcd_move_leader(c, v.from, e);
         if (!strcmp(verb, "forget"))

@@ -186,7 +186,7 @@ static void take_old_program(struct ts_world *w, unsigned n) {
 
         if (d->disk.phase == LOCK_IDLE || !ts_on(w, n))
                 return;
-        d->strange = true;
+        d->unrecognized = true;
         ts_restart(w, n);
         w->count.old_program++;
         ts_tell(w, n, "has an old program");

@@ -28,7 +28,7 @@ void ts_step(struct ts_world *w, unsigned n) {
                 ts_fate_aimed(w, n);
         }
         if (d->action.what == LOCK_WAIT) {
-                d->at_us = w->now_us + d->action.until_us - f.looked_us;
+                d->at_us = w->now_us + d->action.until_us - f.probed_us;
                 d->wait = d->action;
         }
 }

@@ -86,8 +86,8 @@ static void step(struct ts_world *w, unsigned n, struct lock_facts *f) {
 void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct lock_facts *f) {
         struct ts_node *d = &w->nodes[n];
 
-        *f = (struct lock_facts){ .looked_us = w->now_us - d->boot_us };
-        f->now_us = f->looked_us + took_us;
+        *f = (struct lock_facts){ .probed_us = w->now_us - d->boot_us };
+        f->now_us = f->probed_us + took_us;
         f->wall_s = n == 0 ? 0 : (int64_t)n * 315360000; /* 1970, ten years ahead, and so on */
         f->random = w->exact ? w->revision * TS_NODES + n + 1 : ts_random(w, UINT64_MAX) | 1;
         memcpy(f->node, ts_name(n), sizeof "master-0");
@@ -108,7 +108,7 @@ void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct lock_facts
         f->due = next_due(w, n);
         f->lease = true;
         f->paused = w->paused;
-        f->well = ts_well(w, n);
+        f->healthy = ts_well(w, n);
         f->standby = d->standby;
         f->address = ts_address(w) == (int)n;
         f->ended = d->ended;

@@ -155,7 +155,7 @@ void ts_judge_keep(struct ts_world *w, unsigned n, const struct lock_journal *ne
                 return;
         for (unsigned c = 0; c < w->n_changes && next->outcome == LOCK_UNKNOWN; c++)
                 d->parts[c].stops = 0; /* tried again later */
-        w->count.refuted += next->outcome == LOCK_FAILED_HERE;
+        w->count.failures += next->outcome == LOCK_FAILED_HERE;
         if (next->outcome == LOCK_VERIFIED && ts_change_of(w, &next->due)->truth != TS_GOOD &&
             ts_part_of(w, n, &next->due)->applied)
                 ts_violated(w, TS_S4, n, "calls proven what does harm");

@@ -74,7 +74,7 @@ static void act(struct ts_world *w, unsigned n, const struct lock_action *a) {
         w->count.person++;
         switch (a->why) {
         case LOCK_WHY_UNRECOGNIZED:
-                d->strange = false;
+                d->unrecognized = false;
                 ts_restart(w, n);
                 return;
         case LOCK_WHY_DEAD:

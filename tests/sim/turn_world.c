@@ -109,12 +109,13 @@ struct ts_part *ts_part_of(struct ts_world *w, unsigned n, const struct lock_due
 }
 
 void ts_restart(struct ts_world *w, unsigned n) {
-        static const struct lock_journal strange = { .phase = LOCK_UNRECOGNIZED, .strange = "tomorrow" };
+        static const struct lock_journal unrecognized = { .phase = LOCK_UNRECOGNIZED,
+                                                          .unrecognized = "tomorrow" };
         struct ts_node *d = &w->nodes[n];
 
         if (d->disk.seen < d->lock_state.seen) /* the disk was full */
                 d->saw = 0;
-        lock_init(&d->lock_state, d->strange && d->disk.phase != LOCK_IDLE ? &strange : &d->disk);
+        lock_init(&d->lock_state, d->unrecognized && d->disk.phase != LOCK_IDLE ? &unrecognized : &d->disk);
         d->decided = false;
         d->at_us = w->now_us;
 }

@@ -71,7 +71,7 @@ struct ts_node {
         bool standby, standby_person;
         uint64_t leaves_us;            /* on standby, the address is gone then */
         bool ended;                    /* `maintenance end` */
-        bool strange;                  /* an old program, which does not know the journal */
+        bool unrecognized;             /* an old program, which does not know the journal */
         uint64_t tight_us, no_disk_us; /* its member, and the disk of that, lack room from then on; 0: no */
         uint64_t blocked_us;           /* its last defragmentation lasts until then */
         struct ts_part parts[TS_CHANGES];
@@ -91,7 +91,7 @@ struct ts_node {
         X(reboots, "reboots by command")                                                                     \
         X(taken_over, "turns taken over")                                                                    \
         X(held, "masters that stood by after a failure")                                                     \
-        X(refuted, "changes refuted")                                                                        \
+        X(failures, "changes refuted")                                                                       \
         X(kills, "processes killed")                                                                         \
         X(power, "power cuts")                                                                               \
         X(frozen, "processes frozen, and going on")                                                          \

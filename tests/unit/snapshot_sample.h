@@ -8,18 +8,18 @@
 #include <errno.h>
 #include <openssl/sha.h>
 
-static inline struct snapshot_about sample_about(void) {
-        return (struct snapshot_about){ .time_s = 1798000000,
-                                        .node = "host1",
-                                        .cluster = "00112233445566778899aabbccddeeff",
-                                        .triarch = "1",
-                                        .kubernetes = "v1.36.2",
-                                        .etcd = "3.6.8",
-                                        .etcd_cluster = "0000000000000001",
-                                        .etcd_member = "0000000000000002",
-                                        .revision = 7,
-                                        .keys = 3,
-                                        .cert_dir = "/etc/kubernetes/pki" };
+static inline struct snapshot_metadata sample_about(void) {
+        return (struct snapshot_metadata){ .time_s = 1798000000,
+                                           .node = "host1",
+                                           .cluster = "00112233445566778899aabbccddeeff",
+                                           .triarch = "1",
+                                           .kubernetes = "v1.36.2",
+                                           .etcd = "3.6.8",
+                                           .etcd_cluster = "0000000000000001",
+                                           .etcd_member = "0000000000000002",
+                                           .revision = 7,
+                                           .keys = 3,
+                                           .cert_dir = "/etc/kubernetes/pki" };
 }
 
 static inline void sample_member(struct snapshot_pack *p, const char *name, const void *data, size_t size) {
@@ -33,7 +33,7 @@ static inline void sample_text(struct snapshot_pack *p, const char *name, const 
         sample_member(p, name, text, strlen(text));
 }
 
-static inline void sample_about_member(struct snapshot_pack *p, const struct snapshot_about *a) {
+static inline void sample_about_member(struct snapshot_pack *p, const struct snapshot_metadata *a) {
         json_t *o = snapshot_about_write(a);
         char *text = json_dumps(o, 0);
 
@@ -90,7 +90,7 @@ static inline void sample_write(const char *path, const uint8_t *seal_to,
 }
 
 static inline void sample_fill(struct snapshot_pack *p) {
-        const struct snapshot_about a = sample_about();
+        const struct snapshot_metadata a = sample_about();
 
         sample_about_member(p, &a);
         sample_pair(p, a.cert_dir, "ca.crt", "ca.key", true);

@@ -180,7 +180,7 @@ static void dispatch(struct vrrp_port *port, struct slot *s, struct mmsghdr *h) 
                 why = port->family == AF_INET ? vrrp_wire_ipv4(s->data, h->msg_len, &p)
                                               : ipv6_packet(s, &h->msg_hdr, h->msg_len, &p);
         if (why != VRRP_ACCEPT) {
-                port->counters.not_whole++;
+                port->counters.incomplete++;
                 return;
         }
         port->counters.received++;

@@ -129,7 +129,8 @@ int vrrp_sealed_socket(const struct vrrp_sealed_path *p) {
         return r;
 }
 
-int vrrp_sealed_strangers(const char *interface, unsigned ifindex, const struct vrrp_ip *own, uint16_t port) {
+int vrrp_sealed_unknown_senders(const char *interface, unsigned ifindex, const struct vrrp_ip *own,
+                                uint16_t port) {
         struct sock_filter nothing = { .code = BPF_RET | BPF_K };
         CLEANUP(closep) int fd = socket(own->family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
         struct sockaddr_storage at;

@@ -26,7 +26,8 @@ struct vrrp_sealed_batch {
 int vrrp_sealed_socket(const struct vrrp_sealed_path *p);
 /* Opens a socket for datagrams from unknown senders to that address and port. They are never read, but
  * they are counted and cause no ICMP reply. Returns the descriptor or a negative errno, as above. */
-int vrrp_sealed_strangers(const char *interface, unsigned ifindex, const struct vrrp_ip *own, uint16_t port);
+int vrrp_sealed_unknown_senders(const char *interface, unsigned ifindex, const struct vrrp_ip *own,
+                                uint16_t port);
 /* Returns the number of datagrams that the kernel dropped at a socket, because of its filter or a full
  * queue. */
 uint32_t vrrp_sealed_dropped(int fd);

@@ -16,13 +16,13 @@ static uint8_t degraded(uint8_t configured) {
         return 2 + configured / 8;
 }
 
-uint8_t vrrp_priority_told(uint8_t configured, enum vrrp_class c) {
+uint8_t vrrp_priority_advertised(uint8_t configured, enum vrrp_class c) {
         uint8_t half = vrrp_priority_of_class(configured, c);
 
         return c == VRRP_DEGRADED && degraded(configured) < half ? degraded(configured) : half;
 }
 
-enum vrrp_class vrrp_class_told(uint8_t own, uint8_t heard) {
+enum vrrp_class vrrp_class_advertised(uint8_t own, uint8_t heard) {
         if (heard <= 1)
                 return VRRP_FAILED;
         return heard <= (own > VRRP_DEGRADED_MAX ? VRRP_DEGRADED_MAX : degraded(own)) ? VRRP_DEGRADED
@@ -30,7 +30,7 @@ enum vrrp_class vrrp_class_told(uint8_t own, uint8_t heard) {
 }
 
 enum vrrp_class vrrp_class_of_priority(uint8_t own, uint8_t heard) {
-        enum vrrp_class told = vrrp_class_told(own, heard);
+        enum vrrp_class told = vrrp_class_advertised(own, heard);
 
         return told == VRRP_HEALTHY && own >= 128 && heard < 128 ? VRRP_DEGRADED : told;
 }

@@ -12,15 +12,15 @@ enum vrrp_preempt { VRRP_PREEMPT_ALWAYS, VRRP_PREEMPT_NEVER, VRRP_PREEMPT_HEALTH
  * configured priority (at least 2) while degraded, and 1 while failed. */
 uint8_t vrrp_priority_of_class(uint8_t configured, enum vrrp_class c);
 
-/* vrrp_priority_told() returns the priority to advertise when the priority alone must convey the class.
+/* vrrp_priority_advertised() returns the priority to advertise when the priority alone must convey the class.
  * While degraded it is at most VRRP_DEGRADED_MAX, which is below the healthy priorities in use, and it
  * keeps the order of the configured priorities. While failed it is 1. */
 enum { VRRP_DEGRADED_MAX = 33 };
-uint8_t vrrp_priority_told(uint8_t configured, enum vrrp_class c);
+uint8_t vrrp_priority_advertised(uint8_t configured, enum vrrp_class c);
 /* Derives the class from a received priority, for a router whose configured priority is `own`.
- * vrrp_class_told() reports only what is certain. vrrp_class_of_priority() also understands older
+ * vrrp_class_advertised() reports only what is certain. vrrp_class_of_priority() also understands older
  * releases, which halve the priority: if `own` is 128 or more, a priority below 128 means degraded. */
-enum vrrp_class vrrp_class_told(uint8_t own, uint8_t heard);
+enum vrrp_class vrrp_class_advertised(uint8_t own, uint8_t heard);
 enum vrrp_class vrrp_class_of_priority(uint8_t own, uint8_t heard);
 uint32_t vrrp_skew_us(uint8_t priority, uint32_t interval_us); /* RFC 9568 section 6.1 */
 

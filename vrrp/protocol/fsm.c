@@ -140,8 +140,8 @@ static bool would_preempt(const struct vrrp_fsm *f, uint8_t heard) {
                 return true;
         switch (f->preempt) {
         case VRRP_PREEMPT_NEVER: /* never from a router that is equally healthy */
-                return vrrp_class_told(f->prio_configured, heard) >
-                       vrrp_class_told(f->prio_configured, f->prio);
+                return vrrp_class_advertised(f->prio_configured, heard) >
+                       vrrp_class_advertised(f->prio_configured, f->prio);
         case VRRP_PREEMPT_HEALTH:
                 return vrrp_class_of_priority(f->prio_configured, heard) >
                        vrrp_class_of_priority(f->prio_configured, f->prio);

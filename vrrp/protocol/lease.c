@@ -335,7 +335,7 @@ void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         vrrp_lease_check(l, ev->now_us, out);
         dispatch(l, ev, out);
         tick(l, ev->now_us, out);
-        vrrp_lease_tell_gone(l, ev->now_us, out);
+        vrrp_lease_notify_removed(l, ev->now_us, out);
         l->guard_us = guard(l);
         l->deadline_us = sooner(deadline(l, ev->now_us), l->gone_us);
 }

@@ -33,7 +33,7 @@ static void send_list_to_peer(struct vrrp_lease *l, uint64_t id, uint64_t now,
         send_list(l, id, out);
 }
 
-void vrrp_lease_tell_gone(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
+void vrrp_lease_notify_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         if (now < l->gone_us)
                 return;
         l->gone_us = now + l->p.interval_us / 2;

@@ -77,7 +77,7 @@ bool vrrp_lease_outranks(enum vrrp_preempt policy, const struct vrrp_rank *ours,
 void vrrp_lease_heard(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now);
 void vrrp_lease_other_gen(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now,
                           struct vrrp_lease_actions *out);
-void vrrp_lease_tell_gone(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out);
+void vrrp_lease_notify_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out);
 void vrrp_lease_adopt(struct vrrp_lease *l, const struct vrrp_list *list, uint64_t now,
                       struct vrrp_lease_actions *out);
 

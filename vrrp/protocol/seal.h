@@ -94,13 +94,13 @@ enum vrrp_seal_verdict {
 size_t vrrp_seal(struct vrrp_keyring *ring, const struct vrrp_seal_header *h, const void *body, size_t size,
                  uint8_t *buf, size_t buf_size);
 /* The header fields that all datagrams received on one socket must have. */
-struct vrrp_seal_way {
+struct vrrp_seal_direction {
         const uint8_t *cluster; /* VRRP_SEAL_CLUSTER bytes */
         uint64_t src, dst;      /* the socket's peer, and this node */
 };
 /* Verifies and decodes a datagram. The cheap checks come first; the tag is compared last, in constant
  * time. */
-enum vrrp_seal_verdict vrrp_unseal(struct vrrp_keyring *ring, const struct vrrp_seal_way *way,
+enum vrrp_seal_verdict vrrp_unseal(struct vrrp_keyring *ring, const struct vrrp_seal_direction *way,
                                    const uint8_t *datagram, size_t size, struct vrrp_sealed_datagram *ret);
 
 #endif

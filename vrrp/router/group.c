@@ -80,7 +80,7 @@ void vrrp_router_due(struct vrrp_router *r) {
         if (r->announce.due_us <= vrrp_now_us())
                 vrrp_router_announce_due(r);
         if (r->self_until_us <= vrrp_now_us())
-                vrrp_link_look(r->link);
+                vrrp_link_scan(r->link);
         vrrp_router_schedule(r);
 }
 
@@ -229,7 +229,7 @@ int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
         if ((k = r->election->init(r)) < 0 || (k = enlist(h, r)) < 0 || (k = deny_packets(r)) < 0)
                 return k;
         if (removed > 0)
-                vrrp_link_look(r->link); /* the cached addresses are out of date */
+                vrrp_link_scan(r->link); /* the cached addresses are out of date */
         if (r->link->now.ifindex == 0)
                 return -ENODEV;
         if ((k = vrrp_router_open(r)) < 0)

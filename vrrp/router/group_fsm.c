@@ -35,7 +35,7 @@ static int perform(struct vrrp_router *r, const struct vrrp_actions *out) {
 }
 
 static uint8_t priority(const struct vrrp_router *r) {
-        return vrrp_priority_told(r->p.priority, vrrp_router_class(r));
+        return vrrp_priority_advertised(r->p.priority, vrrp_router_class(r));
 }
 
 /* Gives up and backs off. An Active that cannot add the VIP must not keep other routers from holding it,

@@ -219,7 +219,7 @@ static void report_link(struct vrrp_router *r) {
                 r->ops.link_changed(r->userdata, up);
 }
 
-void vrrp_router_looked(struct vrrp_router *r, struct vrrp_link *l, int error) {
+void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error) {
         if (error < 0 && !r->ready) /* vrrp_router_new() reports the error */
                 return;
         if (error < 0) {

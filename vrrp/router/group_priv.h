@@ -173,7 +173,7 @@ int vrrp_router_open(struct vrrp_router *r); /* opens the sockets of r->link */
 void vrrp_router_close(struct vrrp_router *r);
 bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now);
 /* Handles a scan of l, which is r->link or r->carrier. `error` is 0 if the scan succeeded. */
-void vrrp_router_looked(struct vrrp_router *r, struct vrrp_link *l, int error);
+void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error);
 /* Selects the node IP among the interface's addresses. Returns the empty address if there is none. */
 struct vrrp_ip vrrp_router_self(const struct vrrp_router *r, const struct vrrp_interface *i);
 

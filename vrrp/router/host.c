@@ -96,7 +96,7 @@ static void woke_late(struct vrrp_host *h, uint64_t late_us) {
         for (struct vrrp_router *r = h->routers; r; r = r->next)
                 vrrp_router_late(r, late_us);
         drain_all(h);
-        vrrp_link_look_all(h, true);
+        vrrp_link_scan_all(h, true);
         for (struct vrrp_router *r = h->routers; r; r = r->next)
                 r->election->gap(r, late_us);
 }
@@ -107,7 +107,7 @@ static void resumed(struct vrrp_host *h) {
                 vrrp_router_suspended(r);
         for (size_t i = 0; i < h->n_sealed; i++)
                 vrrp_sealed_restart(h->sealed[i]);
-        vrrp_link_look_all(h, true);
+        vrrp_link_scan_all(h, true);
         for (struct vrrp_router *r = h->routers; r; r = r->next)
                 r->election->restart(r);
 }

@@ -30,7 +30,7 @@ struct vrrp_link {
         char name[IF_NAMESIZE];
         struct vrrp_interface now;  /* the last scan, plus this process's own changes since then */
         struct vrrp_interface then; /* the result of a new scan, until it is applied */
-        bool look_again, filters_due;
+        bool rescan, filters_due;
         bool forwards; /* IPv6: the Router flag of announcements */
         struct {
                 int fd; /* -1: none */
@@ -76,8 +76,8 @@ int vrrp_host_timer_new(struct vrrp_host *h);
 int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret);
 void vrrp_link_put(struct vrrp_link *l); /* accepts NULL */
 /* Scans the interface, and lets its routers act on the changes. */
-void vrrp_link_look(struct vrrp_link *l);
-void vrrp_link_look_all(struct vrrp_host *h, bool all); /* !all: only links that had an event */
+void vrrp_link_scan(struct vrrp_link *l);
+void vrrp_link_scan_all(struct vrrp_host *h, bool all); /* !all: only links that had an event */
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata);
 /* Returns the raw socket for protocol 112, and opens it if necessary. */
 int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct vrrp_port **ret);

@@ -223,17 +223,17 @@ static void scan(struct vrrp_link *l) {
         struct vrrp_host *h = l->host;
         int r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
 
-        l->look_again = false;
+        l->rescan = false;
         if (r >= 0 && leave_all(l)) /* scan again, because they removed their VIPs */
                 r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
         if (r >= 0)
                 adopt(l);
         for (struct vrrp_router *o = h->routers; o; o = o->next)
                 if (o->link == l || o->carrier == l)
-                        vrrp_router_looked(o, l, r);
+                        vrrp_router_scanned(o, l, r);
 }
 
-void vrrp_link_look(struct vrrp_link *l) {
+void vrrp_link_scan(struct vrrp_link *l) {
         l->host->walking++;
         if (l->refs > 0)
                 scan(l);
@@ -241,10 +241,10 @@ void vrrp_link_look(struct vrrp_link *l) {
         sweep(l->host);
 }
 
-void vrrp_link_look_all(struct vrrp_host *h, bool all) {
+void vrrp_link_scan_all(struct vrrp_host *h, bool all) {
         h->walking++;
         for (struct vrrp_link *l = h->links; l; l = l->next)
-                if (l->refs > 0 && (all || l->look_again))
+                if (l->refs > 0 && (all || l->rescan))
                         scan(l);
         h->walking--;
         sweep(h);
@@ -274,7 +274,7 @@ static void on_event(const struct vrrp_nl *m, void *userdata) {
         struct vrrp_host *h = userdata;
 
         for (struct vrrp_link *l = h->links; l; l = l->next)
-                l->look_again |= changes_state(l, m);
+                l->rescan |= changes_state(l, m);
 }
 
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata) {
@@ -286,6 +286,6 @@ int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *user
         (void)revents;
         vrrp_host_wake(h);
         r = vrrp_netlink_read(h->events, on_event, h);
-        vrrp_link_look_all(h, r < 0); /* -ENOBUFS: events were lost, so scan all links */
+        vrrp_link_scan_all(h, r < 0); /* -ENOBUFS: events were lost, so scan all links */
         return 0;
 }

@@ -249,7 +249,7 @@ static void count_unknown_senders(struct vrrp_sealed *s) {
         if (s->n == 0)
                 close_counted(s, &s->strangers);
         else if (s->strangers < 0)
-                s->strangers = vrrp_sealed_strangers(s->interface, s->ifindex, &s->address, s->port);
+                s->strangers = vrrp_sealed_unknown_senders(s->interface, s->ifindex, &s->address, s->port);
 }
 
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {

@@ -86,7 +86,7 @@ static void receive_authentic(struct sealed_peer *p, const struct vrrp_sealed_da
 static void receive_one(struct sealed_peer *p, const uint8_t *datagram, size_t size, bool keep) {
         struct vrrp_sealed *s = p->s;
         struct vrrp_sealed_datagram d;
-        const struct vrrp_seal_way way = { .cluster = p->network, .src = p->id, .dst = p->own_id };
+        const struct vrrp_seal_direction way = { .cluster = p->network, .src = p->id, .dst = p->own_id };
         enum vrrp_seal_verdict v = vrrp_unseal(s->ring, &way, datagram, size, &d);
 
         if (v == VRRP_SEAL_OK)

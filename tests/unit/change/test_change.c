@@ -62,7 +62,7 @@ static struct cluster cluster(const char *version, const char *more) {
 
 static int apply(struct cluster *c, const char *text) {
         CLEANUP(desired_done) struct desired w = { 0 };
-        int r = desired_parse(text, "F", c->d.proven, c->own, &w, c->findings, &c->e);
+        int r = desired_parse(text, "F", c->d.current_gen, c->own, &w, c->findings, &c->e);
 
         json_decref(TAKE_PTR(c->route));
         return r < 0 ? r : route_to_config(&c->d, c->own, &w, &c->route, c->findings, &c->e);
@@ -76,7 +76,7 @@ static void test_what_a_file_leaves_out_stays(void **state) {
         CLEANUP(cluster_done) struct cluster c = cluster("v1.33.4", "");
 
         (void)state;
-        assert_int_equal(apply(&c, generation_text(c.d.proven)), 0);
+        assert_int_equal(apply(&c, generation_text(c.d.current_gen)), 0);
         assert_int_equal(json_array_size(c.route), 0);
         assert_int_equal(apply(&c, AGENT "nodeName: other\nvip: {address: 192.0.2.100}\r\n"), 0);
         assert_int_equal(json_array_size(c.route), 0);

@@ -54,14 +54,14 @@ static bool apply(struct cluster *c, const char *text) {
         CLEANUP(desired_done) struct desired w = { 0 };
         json_t *g;
 
-        assert_int_equal(desired_parse(text, "F", c->d.proven, c->own, &w, NULL, &c->e), 0);
+        assert_int_equal(desired_parse(text, "F", c->d.current_gen, c->own, &w, NULL, &c->e), 0);
         assert_int_equal(route_to_config(&c->d, c->own, &w, &route, NULL, &c->e), 0);
         if (!(g = json_array_get(route, 0)))
                 return false;
         assert_int_equal(generation_files_attach(g, &w.files, &c->d, c->a, c->own, &c->e), 0);
         json_decref(c->d.previous);
-        c->d.previous = c->d.proven;
-        c->d.proven = json_incref(g);
+        c->d.previous = c->d.current_gen;
+        c->d.current_gen = json_incref(g);
         c->d.last++;
         return true;
 }
@@ -74,7 +74,7 @@ static bool apply_directory(void *dir, struct cluster *c, const char *name) {
 }
 
 static struct hop last_leg(const struct cluster *c) {
-        return (struct hop){ .own = c->own, .from = c->d.previous, .to = c->d.proven };
+        return (struct hop){ .own = c->own, .from = c->d.previous, .to = c->d.current_gen };
 }
 
 static void expect_stored(struct cluster *c, const json_t *g, const char *keys) {
@@ -112,7 +112,7 @@ static void test_both_generations_reach_another_master(void **state) {
                             "/tokens.csv: added (content not shown)\n");
         assert_int_equal(change_files_prepare(c.b, &l, &c.e), 0);
         expect_stored(&c, c.d.previous, KEYS "first-secret\n");
-        expect_stored(&c, c.d.proven, KEYS "second-secret\n");
+        expect_stored(&c, c.d.current_gen, KEYS "second-secret\n");
 }
 
 static void test_files_stay_until_they_are_removed(void **state) {
@@ -121,16 +121,16 @@ static void test_files_stay_until_they_are_removed(void **state) {
 
         cluster_begin(*state, &c);
         assert_true(apply_directory(*state, &c, "in"));
-        assert_false(apply(&c, generation_text(c.d.proven)));
+        assert_false(apply(&c, generation_text(c.d.current_gen)));
         assert_true(apply(&c, AGENT "timeSync: {maxOffset: 1s}\n"));
         l = last_leg(&c);
         l.from = l.to;
         assert_int_equal(change_files_prepare(c.b, &l, &c.e), 0);
-        expect_stored(&c, c.d.proven, KEYS "first-secret\n");
+        expect_stored(&c, c.d.current_gen, KEYS "first-secret\n");
         tree_put(*state, "/empty/.keep", "");
         assert_true(apply_directory(*state, &c, "empty"));
-        assert_null(json_object_get(c.d.proven, "files"));
-        assert_null(strstr(generation_text(c.d.proven), "files"));
+        assert_null(json_object_get(c.d.current_gen, "files"));
+        assert_null(strstr(generation_text(c.d.current_gen), "files"));
 }
 
 static void test_another_key_cannot_decrypt(void **state) {

@@ -210,7 +210,7 @@ static void test_what_passes(void **state) {
                 const struct kube_reply reply = { cases[i].status, (char *)(uintptr_t)cases[i].body,
                                                   strlen(cases[i].body) };
 
-                assert_int_equal(kube_status_passes(&q, &reply), cases[i].passes);
+                assert_int_equal(kube_status_is_transient(&q, &reply), cases[i].passes);
         }
 }
 

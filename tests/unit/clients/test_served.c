@@ -38,7 +38,7 @@ static void test_the_one_served_not_the_file(void **state) {
         old = leaf_of(*state, "apiserver");
         server_start(&server, *state, nothing);
         port = port_of(server.port);
-        served_ask(&port, 1, 10000, &got);
+        served_fetch(&port, 1, 10000, &got);
         expect(&got, &old);
         assert_int_equal(unlink(tmp_path(*state, CERT_DIR "/apiserver.crt", path)), 0);
         p.now = time(NULL);
@@ -47,7 +47,7 @@ static void test_the_one_served_not_the_file(void **state) {
         assert_int_equal(fixture_all(&p, &log, &e), 0);
         new = leaf_of(*state, "apiserver");
         assert_memory_not_equal(old.hash, new.hash, sizeof old.hash);
-        served_ask(&port, 1, 10000, &got);
+        served_fetch(&port, 1, 10000, &got);
         expect(&got, &old);
         server_stop(&server);
 }
@@ -69,11 +69,11 @@ static void test_a_server_that_wants_a_certificate(void **state) {
                 SSL_CTX_set_max_proto_version(server.tls, versions[i]);
                 assert_int_equal(pthread_create(&server.thread, NULL, server_run, &server), 0);
                 port = port_of(server.port);
-                served_ask(&port, 1, 10000, &got);
+                served_fetch(&port, 1, 10000, &got);
                 expect(&got, &leaf);
                 tmp_path(*state, "/etc/triarch/pki/healthcheck-client.crt", port.crt);
                 tmp_path(*state, "/etc/triarch/pki/healthcheck-client.key", port.key);
-                served_ask(&port, 1, 10000, &got);
+                served_fetch(&port, 1, 10000, &got);
                 expect(&got, &leaf);
                 server_stop(&server);
         }
@@ -110,7 +110,7 @@ static void test_side_by_side(void **state) {
                 assert_int_equal(pthread_create(&s->thread, NULL, run_when_both_are_asked, s), 0);
         }
         close(closed.listen_fd);
-        served_ask(ports, 3, 10000, got);
+        served_fetch(ports, 3, 10000, got);
         expect(&got[0], &leaf);
         expect(&got[1], &leaf);
         assert_int_equal(got[2].state, SERVED_CLOSED);
@@ -129,7 +129,7 @@ static void test_a_server_that_says_nothing(void **state) {
         server_make_pki(*state);
         server_listen(&silent, *state, nothing);
         port = port_of(silent.port);
-        served_ask(&port, 1, 20, &got);
+        served_fetch(&port, 1, 20, &got);
         assert_int_equal(got.state, SERVED_SILENT);
         close(silent.listen_fd);
         SSL_CTX_free(silent.tls);

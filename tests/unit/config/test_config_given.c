@@ -171,7 +171,7 @@ static void test_encodings(void **state) {
         free(text);
         write_file(path, wide, sizeof wide - 1);
         assert_int_equal(pki_text_read(path, 100, &text, &size), -EILSEQ);
-        assert_string_equal(pki_text_why(-EILSEQ), "it is UTF-16; save it as UTF-8");
+        assert_string_equal(pki_text_strerror(-EILSEQ), "it is UTF-16; save it as UTF-8");
         write_file(path, unmarked, sizeof unmarked - 1);
         assert_int_equal(pki_text_read(path, 100, &text, &size), -EILSEQ);
         write_file(path, "", 0);

@@ -23,7 +23,7 @@ static json_t *generation(int number) {
 static void begin(struct world *w, enum declared_kind kind, size_t masters, int legs) {
         *w = (struct world){ .listed = json_array(), .objects = 1 };
         w->d = (struct declared){
-                .kind = kind, .proven = generation(1), .route = json_array(), .witnesses = json_array()
+                .kind = kind, .current_gen = generation(1), .route = json_array(), .witnesses = json_array()
         };
         for (size_t i = 0; i < masters; i++) {
                 json_array_append_new(w->listed, json_string(names[i]));
@@ -52,7 +52,7 @@ static void through_text(struct declared *d) {
 static void work(struct world *w, bool whole) {
         struct declared *d = &w->d;
         const char *name = progress_whose(d, w->listed);
-        int64_t goal = generation_number(d->back ? d->proven : declared_wanted(d));
+        int64_t goal = generation_number(d->back ? d->current_gen : declared_wanted(d));
 
         if (!name) {
                 progress_advance(d, w->listed);
@@ -105,7 +105,7 @@ static void test_refuted(void **state) {
         begin(&w, DECLARED_CONFIG, 3, 1);
         trace(&w, 3);
         work(&w, false);
-        progress_refute(&w.d, w.listed, "a", "it\nends");
+        progress_fail(&w.d, w.listed, "a", "it\nends");
         assert_string_equal(trace(&w, 99), "masters:a ");
         assert_int_equal(w.d.result, DECLARED_FAILED);
         assert_string_equal(w.d.why, "it ends");
@@ -114,7 +114,7 @@ static void test_refuted(void **state) {
         begin(&w, DECLARED_CONFIG, 3, 1);
         trace(&w, 4);
         work(&w, false);
-        progress_refute(&w.d, w.listed, "b", "it ends");
+        progress_fail(&w.d, w.listed, "b", "it ends");
         assert_string_equal(trace(&w, 99), "masters:b ");
         assert_int_equal(w.d.stage, DECLARED_HALTED);
         progress_undo(&w.d, w.listed);
@@ -131,7 +131,7 @@ static void test_no_api_server_falls_below_a_late_kubelet(void **state) {
         json_array_append_new(w.d.late, json_string("a"));
         trace(&w, 8);
         assert_int_equal(w.d.stage, DECLARED_KUBELETS);
-        progress_refute(&w.d, w.listed, "b", "it ends");
+        progress_fail(&w.d, w.listed, "b", "it ends");
         assert_int_equal(w.d.stage, DECLARED_HALTED);
         progress_undo(&w.d, w.listed);
         assert_string_equal(trace(&w, 99), "kubelets:b kubelets:a masters:c masters:b masters:a ");
@@ -146,7 +146,7 @@ static void test_what_undo_goes_back_to(void **state) {
         for (enum declared_kind kind = DECLARED_CONFIG; kind <= DECLARED_UPGRADE; kind += 2) {
                 begin(&w, kind, 3, 2);
                 trace(&w, 99);
-                assert_int_equal(generation_number(w.d.proven), 3);
+                assert_int_equal(generation_number(w.d.current_gen), 3);
                 assert_int_equal(generation_number(w.d.previous), kind == DECLARED_CONFIG ? 1 : 2);
                 end(&w);
         }
@@ -154,21 +154,21 @@ static void test_what_undo_goes_back_to(void **state) {
 
 static void check_claims(const struct world *w) {
         const struct declared *d = &w->d;
-        int64_t proven = generation_number(d->proven);
+        int64_t current_gen = generation_number(d->current_gen);
         size_t at_work = 0;
 
         for (size_t i = 0; i < json_array_size(w->listed); i++) {
                 const char *name = json_string_value(json_array_get(w->listed, i));
 
                 at_work += progress_concerns(d, w->listed, name);
-                if (w->has[*name - 'a'] != proven) /* C2, C4, C5 */
+                if (w->has[*name - 'a'] != current_gen) /* C2, C4, C5 */
                         assert_true(declared_wanted(d) && names_have(d->touched, name));
         }
-        if (w->objects != proven)
+        if (w->objects != current_gen)
                 assert_true(declared_wanted(d) && d->published);
         if (d->stage != DECLARED_PREPARE && progress_whose(d, w->listed))
                 assert_int_equal(at_work, 1); /* C1 */
-        if (declared_wanted(d) && *d->refuter && d->stage != DECLARED_HALTED)
+        if (declared_wanted(d) && *d->failed_on && d->stage != DECLARED_HALTED)
                 assert_true(d->back); /* C3 */
         if (declared_wanted(d) && d->passed && d->back)
                 assert_true(d->alone); /* C6 */
@@ -181,7 +181,7 @@ static void happen(struct world *w, unsigned dice) {
 
         if (dice == 0 && whose) {
                 *name = *whose;
-                progress_refute(d, w->listed, name, "no");
+                progress_fail(d, w->listed, name, "no");
         } else if (dice == 1 && !d->passed)
                 progress_undo(d, w->listed);
         else if (dice == 2)
@@ -213,7 +213,7 @@ static void test_claims_on_random_histories(void **state) {
                 for (unsigned i = 0; i < 100 && declared_wanted(&w.d) && w.d.stage != DECLARED_HALTED; i++)
                         work(&w, true);
                 check_claims(&w);
-                assert_true(!declared_wanted(&w.d) || (w.d.stage == DECLARED_HALTED && *w.d.refuter));
+                assert_true(!declared_wanted(&w.d) || (w.d.stage == DECLARED_HALTED && *w.d.failed_on));
                 results[w.d.result]++;
                 end(&w);
         }

@@ -5,23 +5,24 @@
 static void classes_and_priorities(void **state) {
         (void)state;
         for (unsigned p = 128; p < 255; p++) {
-                assert_int_equal(vrrp_priority_told((uint8_t)p, VRRP_HEALTHY), p);
+                assert_int_equal(vrrp_priority_advertised((uint8_t)p, VRRP_HEALTHY), p);
                 for (int c = VRRP_HEALTHY; c <= VRRP_FAILED; c++)
-                        assert_int_equal(vrrp_class_of_priority(
-                                                 200, vrrp_priority_told((uint8_t)p, (enum vrrp_class)c)),
+                        assert_int_equal(vrrp_class_of_priority(200, vrrp_priority_advertised(
+                                                                             (uint8_t)p, (enum vrrp_class)c)),
                                          c);
         }
         /* Whatever two healthy routers are set to, neither is taken for a degraded one, and each degraded
          * one is below the other. */
         for (unsigned p = VRRP_DEGRADED_MAX + 1; p < 255; p++)
                 for (unsigned q = VRRP_DEGRADED_MAX + 1; q < 255; q++) {
-                        assert_int_equal(vrrp_class_told((uint8_t)p, (uint8_t)q), VRRP_HEALTHY);
+                        assert_int_equal(vrrp_class_advertised((uint8_t)p, (uint8_t)q), VRRP_HEALTHY);
                         assert_int_equal(
-                                vrrp_class_told((uint8_t)p, vrrp_priority_told((uint8_t)q, VRRP_DEGRADED)),
+                                vrrp_class_advertised((uint8_t)p,
+                                                      vrrp_priority_advertised((uint8_t)q, VRRP_DEGRADED)),
                                 VRRP_DEGRADED);
                 }
-        assert_int_equal(vrrp_priority_told(1, VRRP_DEGRADED), 2);
-        assert_int_equal(vrrp_priority_told(250, VRRP_DEGRADED), 33);
+        assert_int_equal(vrrp_priority_advertised(1, VRRP_DEGRADED), 2);
+        assert_int_equal(vrrp_priority_advertised(250, VRRP_DEGRADED), 33);
         assert_int_equal(vrrp_class_of_priority(250, 125), VRRP_DEGRADED); /* of an older triarch */
         assert_int_equal(vrrp_class_of_priority(100, 50), VRRP_HEALTHY);
         assert_int_equal(vrrp_class_of_priority(100, 1), VRRP_FAILED);

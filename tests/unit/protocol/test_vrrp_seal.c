@@ -123,8 +123,8 @@ static enum vrrp_seal_verdict unseal(const struct fixture *f, const uint8_t *d, 
         enum vrrp_seal_verdict v;
 
         memcpy(copy, d, size);
-        v = vrrp_unseal(f->ring, &(struct vrrp_seal_way){ f->cluster, VECTOR_SRC, VECTOR_DST }, copy, size,
-                        ret);
+        v = vrrp_unseal(f->ring, &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, copy,
+                        size, ret);
         if (ret->body)
                 ret->body = d + (ret->body - copy);
         return v;
@@ -285,18 +285,22 @@ static void for_nobody_else(void **state) {
         size_t n = unhex(seal_vectors[3].hex, d);
         static const uint8_t cluster[VRRP_SEAL_CLUSTER] = { 1 };
 
-        assert_int_equal(vrrp_unseal(f->ring, &(struct vrrp_seal_way){ f->cluster, VECTOR_DST, VECTOR_SRC },
-                                     d, n, &got),
+        assert_int_equal(vrrp_unseal(f->ring,
+                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_DST, VECTOR_SRC }, d,
+                                     n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(vrrp_unseal(f->ring, &(struct vrrp_seal_way){ f->cluster, VECTOR_SRC, VECTOR_THIRD },
-                                     d, n, &got),
+        assert_int_equal(vrrp_unseal(f->ring,
+                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_THIRD }, d,
+                                     n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(vrrp_unseal(f->ring, &(struct vrrp_seal_way){ f->cluster, VECTOR_THIRD, VECTOR_DST },
-                                     d, n, &got),
+        assert_int_equal(vrrp_unseal(f->ring,
+                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_THIRD, VECTOR_DST }, d,
+                                     n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(
-                vrrp_unseal(f->ring, &(struct vrrp_seal_way){ cluster, VECTOR_SRC, VECTOR_DST }, d, n, &got),
-                VRRP_SEAL_BAD_CLUSTER);
+        assert_int_equal(vrrp_unseal(f->ring,
+                                     &(struct vrrp_seal_direction){ cluster, VECTOR_SRC, VECTOR_DST }, d, n,
+                                     &got),
+                         VRRP_SEAL_BAD_CLUSTER);
 }
 
 static bool decodes(enum vrrp_lease_type type, const uint8_t *body, size_t size) {
@@ -441,10 +445,11 @@ static void prints_what_a_datagram_costs(void **state) {
         uint64_t t = now_ns(), sealed, opened;
 
         for (unsigned i = 0; i < N; i++)
-                assert_int_equal(vrrp_unseal(f->ring,
-                                             &(struct vrrp_seal_way){ f->cluster, VECTOR_SRC, VECTOR_DST }, d,
-                                             n, &got),
-                                 VRRP_SEAL_OK);
+                assert_int_equal(
+                        vrrp_unseal(f->ring,
+                                    &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, d, n,
+                                    &got),
+                        VRRP_SEAL_OK);
         opened = (now_ns() - t) / N;
         t = now_ns();
         for (unsigned i = 0; i < N; i++) {

@@ -247,7 +247,7 @@ static void fault_that_all_share_moves_nothing(void **state) {
         sim_init(&s, 3, three, VRRP_PREEMPT_HEALTH);
         sim_run(&s, MS(1000));
         for (unsigned i = 0; i < 3; i++)
-                tell(&s, i, VRRP_EV_PRIORITY, vrrp_priority_told(three[i], VRRP_DEGRADED));
+                tell(&s, i, VRRP_EV_PRIORITY, vrrp_priority_advertised(three[i], VRRP_DEGRADED));
         sim_run(&s, MS(9000));
         sim_expect(&s, ELECTED);
 }
@@ -331,7 +331,8 @@ static void disturb(struct sim *s, const uint8_t *prio) {
                 tell(s, i, VRRP_EV_GIVE_UP, 1);
                 break;
         default:
-                tell(s, i, VRRP_EV_PRIORITY, vrrp_priority_told(prio[i], (enum vrrp_class)(rand() % 3)));
+                tell(s, i, VRRP_EV_PRIORITY,
+                     vrrp_priority_advertised(prio[i], (enum vrrp_class)(rand() % 3)));
         }
 }
 

@@ -150,7 +150,7 @@ static char *told(void *state) {
         fflush(stdout);
         fd = open(tmp_path(state, "out", path), O_RDWR | O_CREAT | O_TRUNC, 0600);
         dup2(fd, STDOUT_FILENO);
-        adopt_tell_reset(state);
+        adopt_print_reset_note(state);
         fflush(stdout);
         dup2(saved, STDOUT_FILENO);
         close(saved);

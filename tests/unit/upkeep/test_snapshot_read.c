@@ -23,7 +23,7 @@ static int check(const struct bytes *b, struct snapshot_verdict *v, struct error
 
 static void test_whole(void **state) {
         struct snapshot_verdict *v = calloc(1, sizeof *v);
-        struct snapshot_about about;
+        struct snapshot_metadata about;
         char path[PATH_MAX];
         struct error e = { 0 };
 
@@ -111,7 +111,7 @@ static void test_sealed(void **state) {
 /* ---- what is missing ---- */
 
 static void fill_without_sa(struct snapshot_pack *p) {
-        struct snapshot_about a = sample_about();
+        struct snapshot_metadata a = sample_about();
 
         snprintf(a.encryption, sizeof a.encryption, "/root/enc.yaml");
         sample_about_member(p, &a);

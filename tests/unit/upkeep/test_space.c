@@ -32,7 +32,7 @@ static void test_under_the_alarm_again_after_a_deletion(void **state) {
         last.room = true; /* so this is a new alarm */
         assert_false(defrag_was_ineffective(&last, 8, THEN));
         last.room = false;
-        last.lock_state = 1; /* that one did not compact */
+        last.lock_id = 1; /* that one did not compact */
         assert_false(defrag_was_ineffective(&last, 7, THEN));
 }
 

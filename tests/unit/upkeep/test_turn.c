@@ -22,9 +22,10 @@ struct host {
 static void host_init(struct host *h, enum lock_step step) {
         static const struct lock_journal none;
 
-        *h = (struct host){
-                .facts = { .now_us = S(1000), .looked_us = S(1000), .read = LOCK_RECORD_READ, .well = true }
-        };
+        *h = (struct host){ .facts = { .now_us = S(1000),
+                                       .probed_us = S(1000),
+                                       .read = LOCK_RECORD_READ,
+                                       .healthy = true } };
         snprintf(h->facts.node, sizeof h->facts.node, "%s", "master-0");
         snprintf(h->facts.boot, sizeof h->facts.boot, "%s", "first");
         for (unsigned n = 0; n < 3; n++) {
@@ -107,7 +108,7 @@ static void run(struct host *h, enum lock_why until) {
                 if (a.what == LOCK_WRITE_JOURNAL && a.journal.phase == LOCK_ENDING &&
                     a.journal.outcome == LOCK_VERIFIED)
                         h->facts.due = (struct lock_due){ 0 };
-                h->facts.looked_us = h->facts.now_us;
+                h->facts.probed_us = h->facts.now_us;
         }
         fail_msg("it never waits for %u:\n%s", until, h->story);
 }

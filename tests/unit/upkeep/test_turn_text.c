@@ -17,7 +17,7 @@ static struct lock_record record(void) {
                                      .stops = LOCK_STOPS_APISERVER,
                                      .since_s = 1798000000,
                                      .held = true,
-                                     .refuted = { { "loopback 2027", "master-1" } },
+                                     .failures = { { "loopback 2027", "master-1" } },
                                      .n_failures = 1 };
 }
 
@@ -49,8 +49,8 @@ static void test_largest_record_fits(void **state) {
         r.n_failures = LOCK_FAILURES_MAX;
         memset(r.node, '"', sizeof r.node - 1); /* each of them takes two bytes */
         for (unsigned i = 0; i < LOCK_FAILURES_MAX; i++) {
-                memset(r.refuted[i].change, '"', LOCK_CHANGE - 1);
-                memset(r.refuted[i].node, '"', NODE_NAME_SIZE - 1);
+                memset(r.failures[i].change, '"', LOCK_CHANGE - 1);
+                memset(r.failures[i].node, '"', NODE_NAME_SIZE - 1);
         }
         assert_true(lock_record_render(&r, out, sizeof out) > 0);
         assert_int_equal(lock_record_render(&r, out, 100), -ENOMEM);
@@ -129,7 +129,7 @@ static void assert_strange(const char *step, const char *phase, const char *outc
                  phase, step, outcome);
         lock_journal_parse(journal, strlen(journal), &j);
         assert_int_equal(j.phase == LOCK_UNRECOGNIZED, *word != '\0');
-        assert_string_equal(j.strange, word);
+        assert_string_equal(j.unrecognized, word);
         assert_int_equal(lock_busy(&j), *word != '\0'); /* who knows what is under way */
 }
 
@@ -152,7 +152,7 @@ static void test_a_removed_master_is_dropped(void **state) {
                                  .node = "a",
                                  .held = true,
                                  .n_failures = 3,
-                                 .refuted = { { "one", "a" }, { "two", "b" }, { "three", "c" } } };
+                                 .failures = { { "one", "a" }, { "two", "b" }, { "three", "c" } } };
 
         (void)state;
         assert_false(lock_record_drop(&r, "d"));

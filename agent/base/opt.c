@@ -11,7 +11,7 @@ enum {
 
 struct raw_common {
         const char *root, *output, *verbose;
-        bool help;
+        bool help, verbose_flag;
 };
 
 struct parser {
@@ -40,7 +40,8 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
                 { "rootfs", 0, OPT_STRING, &raw->root, "DIR", "alias for --root" },
                 { "output", 'o', OPT_STRING, &raw->output, "FORMAT",
                   "output format: text (default) or json" },
-                { "v", 'v', OPT_STRING, &raw->verbose, "N", "log verbosity, 0 to 10" },
+                { "v", 'v', OPT_LEVEL, &raw->verbose, "[N]", "show details; N is the verbosity, 0 to 10" },
+                { "verbose", 0, OPT_FLAG, &raw->verbose_flag, NULL, "same as -v" },
                 { "help", 'h', OPT_FLAG, &raw->help, NULL, "show this help" },
         };
         size_t n = 0, m, shorts = 0;
@@ -50,7 +51,7 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
         m = n;
         p->all = calloc(n + ARRAY_SIZE(common) + 1, sizeof *p->all);
         p->longs = calloc(n + ARRAY_SIZE(common) + 1, sizeof *p->longs);
-        p->shorts = calloc(n + ARRAY_SIZE(common) + 2, 2);
+        p->shorts = calloc(n + ARRAY_SIZE(common) + 2, 3);
         if (!p->all || !p->longs || !p->shorts)
                 return -ENOMEM;
         if (n)
@@ -61,13 +62,16 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
         p->shorts[shorts++] = ':'; /* distinguish a missing value from an unknown option */
         for (int i = 0; p->all[i].name; i++) {
                 const struct opt *o = &p->all[i];
+                bool optional = o->type == OPT_FLAG || o->type == OPT_LEVEL;
 
                 /* Flags accept =true and =false, as in kubeadm. */
-                p->longs[i] = (struct option){ o->name, o->type == OPT_FLAG ? 2 : 1, NULL, LONG_BASE + i };
+                p->longs[i] = (struct option){ o->name, optional ? 2 : 1, NULL, LONG_BASE + i };
                 if (!o->short_name)
                         continue;
                 p->shorts[shorts++] = o->short_name;
                 if (o->type != OPT_FLAG)
+                        p->shorts[shorts++] = ':';
+                if (o->type == OPT_LEVEL)
                         p->shorts[shorts++] = ':';
         }
         return 0;
@@ -133,7 +137,7 @@ static int store(const struct opt *o, const char *value, struct common *c, struc
 
         if (o->type == OPT_LIST)
                 return add_to_list(o, value, c, e);
-        if (o->type == OPT_STRING) {
+        if (o->type == OPT_STRING || o->type == OPT_LEVEL) {
                 *(const char **)o->target = value;
                 return 0;
         }
@@ -160,9 +164,22 @@ static bool is_abbreviated(const struct opt *o, const char *word) {
         return strncmp(word, "--", 2) != 0 || strlen(o->name) != len || strncmp(word + 2, o->name, len) != 0;
 }
 
+bool opt_is_level(const char *word) {
+        return word && *word && !word[strspn(word, "0123456789")];
+}
+
+/* Returns the option's value. getopt finds an optional value only in the same word, so the 5 of "-v 5" is
+ * consumed here. */
+static const char *value_of(const struct opt *o, const char *value, char **argv) {
+        if (value || o->type != OPT_LEVEL)
+                return value;
+        return opt_is_level(argv[optind]) ? argv[optind++] : "1";
+}
+
 static int parse_option(const struct parser *p, int c, char **argv, struct common *common, struct error *e) {
         const char *word = argv[optind - 1];
         char letter[] = { '-', (char)optopt, 0 };
+        const struct opt *o;
 
         if (c == ':') {
                 const char *name = optopt < LONG_BASE ? letter : word;
@@ -171,14 +188,18 @@ static int parse_option(const struct parser *p, int c, char **argv, struct commo
         }
         if (c == '?')
                 return unknown_option(p, argv[0], optopt > 0 && optopt < LONG_BASE ? letter : word, e);
-        if (c < LONG_BASE)
-                return store(find_short(p, c), optarg && *optarg == '=' ? optarg + 1 : optarg, common,
-                             e); /* -v=5 */
+        if (c < LONG_BASE) {
+                const char *value = optarg && *optarg == '=' ? optarg + 1 : optarg; /* -v=5 */
+
+                o = find_short(p, c);
+                return store(o, value_of(o, value, argv), common, e);
+        }
+        o = &p->all[c - LONG_BASE];
         if (optarg && optarg == word)
                 word = argv[optind - 2];
-        if (is_abbreviated(&p->all[c - LONG_BASE], word))
+        if (is_abbreviated(o, word))
                 return unknown_option(p, argv[0], word, e);
-        return store(&p->all[c - LONG_BASE], optarg, common, e);
+        return store(o, value_of(o, optarg, argv), common, e);
 }
 
 static int parse_root(const char *root, struct common *c, struct error *e) {
@@ -196,7 +217,7 @@ static int parse_root(const char *root, struct common *c, struct error *e) {
 }
 
 static int parse_common(const struct raw_common *raw, struct common *c, struct error *e) {
-        uint64_t verbose = 0;
+        uint64_t verbose = raw->verbose_flag;
 
         if (raw->output && strcmp(raw->output, "text") != 0 && strcmp(raw->output, "json") != 0)
                 return error_at(e, "--output", 0, 0, "invalid output format \"%s\": expected text or json",

@@ -9,6 +9,7 @@ enum opt_type {
         OPT_FLAG,   /* bool */
         OPT_STRING, /* const char *, borrowed from argv; if repeated, the last one wins */
         OPT_LIST,   /* the same, "a,b"; repeated values are joined in struct common */
+        OPT_LEVEL,  /* like OPT_STRING, but the value is an optional number; "1" without it */
 };
 
 struct opt {
@@ -26,7 +27,7 @@ enum opt_without { OPT_NO_JSON = 1, OPT_NO_ROOT = 2 };
 struct common {
         char root[PATH_MAX]; /* "" or the DIR of --root / --rootfs: absolute, resolved, no trailing slash */
         bool json;           /* -o json */
-        unsigned verbose;    /* -v N */
+        unsigned verbose;    /* -v N; 1 for a bare -v or --verbose */
         char lists[16384];   /* storage for the joined values of repeated OPT_LIST options */
         size_t lists_used;
         char **args; /* the positional arguments, in order; borrowed from argv */
@@ -48,5 +49,8 @@ int opt_parse_only(int argc, char **argv, const char *usage, const struct opt *t
 /* Rejects the common options in *c that the command `name` does not support. Returns 0, or -EINVAL with *e
  * (EXIT_INPUT). */
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e);
+
+/* Tells whether `word`, which follows an OPT_LEVEL option, is its value and not an argument. */
+bool opt_is_level(const char *word);
 
 #endif

@@ -1,4 +1,5 @@
 #include "agent/base/opt_front.h"
+#include "agent/base/opt.h"
 #include <errno.h>
 #include <stdbool.h>
 
@@ -7,10 +8,14 @@ static bool is_flag(const char *word) {
 }
 
 /* Returns the number of words in a common option: two for "--root DIR", one for "--root=DIR" and "-v5".
- * Returns 0 for any other option. */
-static int words_of(const char *word) {
+ * Returns 0 for any other option. `next` is the following word, or NULL. */
+static int words_of(const char *word, const char *next) {
         static const char *const names[] = { "--root", "--rootfs", "--output", "--v", "-o", "-v" };
 
+        if (!strcmp(word, "-v") || !strcmp(word, "--v"))
+                return opt_is_level(next) ? 2 : 1;
+        if (!strcmp(word, "--verbose"))
+                return 1;
         for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
                 size_t n = strlen(names[i]);
 
@@ -27,7 +32,7 @@ static int find_command(int argc, char **argv, int *ret_end, struct error *e) {
         int i = 1, n;
 
         for (; i < argc && argv[i][0] == '-' && !is_flag(argv[i]); i += n) {
-                n = words_of(argv[i]);
+                n = words_of(argv[i], i + 1 < argc ? argv[i + 1] : NULL);
                 if (!n)
                         return error_at(
                                 e, argv[i], 0, 0,

@@ -15,6 +15,9 @@ static void test_behind_the_commands_words(void **state) {
                   { "triarch", "status", "-v5", "--output=json" } },
                 { { "triarch", "--v=5", "join", "10.0.0.1", "--", "x" },
                   { "triarch", "join", "10.0.0.1", "--v=5", "--", "x" } },
+                { { "triarch", "-v", "status" }, { "triarch", "status", "-v" } },
+                { { "triarch", "--verbose", "status" }, { "triarch", "status", "--verbose" } },
+                { { "triarch", "-v", "5", "status" }, { "triarch", "status", "-v", "5" } },
                 { { "triarch", "--help" }, { "triarch", "--help" } },
                 { { "triarch", "--version" }, { "triarch", "--version" } },
                 { { "triarch", "--vip", "x", "init" }, { NULL } },
@@ -49,6 +52,38 @@ static void test_lists_are_joined(void **state) {
         assert_int_equal(opt_parse(9, (char **)(uintptr_t)argv, "", table, &common, &e), 0);
         assert_string_equal(names, "a,c,d,e");
         assert_string_equal(one, "f");
+}
+
+static void test_verbosity_needs_no_number(void **state) {
+        static const struct {
+                const char *argv[5];
+                unsigned verbose;
+                int n_args;
+        } t[] = {
+                { { "x", "-v" }, 1, 0 },
+                { { "x", "--verbose", "5" }, 1, 1 },
+                { { "x", "-v", "10.0.0.1" }, 1, 1 },
+                { { "x", "a", "-v", "5" }, 5, 1 },
+                { { "x", "--v", "5", "a" }, 5, 1 },
+                { { "x", "-v=5" }, 5, 0 },
+                { { "x", "--v=5", "6" }, 5, 1 },
+                { { "x", "-v", "0" }, 0, 0 },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(t); i++) {
+                struct common common;
+                struct error e = { 0 };
+                char *argv[5];
+                int n = 0;
+
+                memcpy(argv, t[i].argv, sizeof argv);
+                while (argv[n])
+                        n++;
+                assert_int_equal(opt_parse(n, argv, "", NULL, &common, &e), 0);
+                assert_int_equal(common.verbose, t[i].verbose);
+                assert_int_equal(common.n_args, t[i].n_args);
+        }
 }
 
 /* The same words for the program itself: the certificate has both names. */
@@ -90,6 +125,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_behind_the_commands_words),
                 cmocka_unit_test(test_lists_are_joined),
+                cmocka_unit_test(test_verbosity_needs_no_number),
                 cmocka_unit_test(test_the_program),
                 tmp_test(test_a_ca_needs_no_address),
         };

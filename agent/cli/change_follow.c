@@ -10,7 +10,7 @@ enum { PAUSE_MS = 500, STATUS_MS = 3000, LINE = 1200 };
 json_t *change_status_json(const struct session *s) {
         const struct declared *d = &s->declared;
         const json_t *wanted = declared_wanted(d);
-        const char *master = progress_whose(d, s->listed);
+        const char *master = progress_next_master(d, s->listed);
         struct node_state state = { 0 };
         struct error unused;
 

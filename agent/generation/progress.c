@@ -83,7 +83,7 @@ static bool is_awaited(const struct declared *d, const json_t *listed, const cha
         return name && declared_wanted(d) && takes_part(d, listed, name) && !names_have(d->done, name);
 }
 
-const char *progress_whose(const struct declared *d, const json_t *listed) {
+const char *progress_next_master(const struct declared *d, const json_t *listed) {
         size_t n = json_array_size(listed);
 
         for (size_t i = 0; i < n; i++) {
@@ -96,7 +96,7 @@ const char *progress_whose(const struct declared *d, const json_t *listed) {
 }
 
 bool progress_concerns(const struct declared *d, const json_t *listed, const char *name) {
-        const char *whose = progress_whose(d, listed);
+        const char *whose = progress_next_master(d, listed);
 
         if (!declared_wanted(d) || d->stage == DECLARED_HALTED || !names_have(listed, name))
                 return false;
@@ -187,7 +187,7 @@ static enum declared_stage stage_after(const struct declared *d) {
 
 void progress_advance(struct declared *d, const json_t *listed) {
         while (json_array_size(listed) && declared_wanted(d) && d->stage != DECLARED_HALTED &&
-               !progress_whose(d, listed))
+               !progress_next_master(d, listed))
                 if (stage_after(d) != DECLARED_STAGES)
                         enter(d, stage_after(d));
                 else if (d->back)

@@ -28,7 +28,7 @@ void progress_begin(struct declared *d, int64_t id);
 bool progress_descends(const struct declared *d);
 /* Returns the master that the rollout is waiting for, or the first of several. Returns NULL if there is
  * none; progress_advance() is then due, unless the rollout is halted or finished. Borrowed. */
-const char *progress_whose(const struct declared *d, const json_t *listed);
+const char *progress_next_master(const struct declared *d, const json_t *listed);
 /* Returns true if this master has work to do: its own part, or progress_advance(). */
 bool progress_concerns(const struct declared *d, const json_t *listed, const char *name);
 /* Returns true if all other masters have completed this stage. */

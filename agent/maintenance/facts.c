@@ -148,6 +148,6 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, const struct lo
                 ret->effect = LOCK_RUNNING; /* unless the runner's step_ops correct it */
         else
                 ret->effect = restart_effect(c, j->due.step);
-        ret->proof = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+        ret->check = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
         ret->now_us = upkeep_now_us();
 }

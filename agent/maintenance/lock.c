@@ -295,7 +295,8 @@ void lock_answer(struct lock_state *t, const struct lock_action *a, enum lock_re
         if (a->what == LOCK_WRITE_JOURNAL) {
                 if (r != LOCK_OK)
                         return;
-                if (a->journal.phase != t->journal.phase) { /* effect and proof now refer to the new phase */
+                if (a->journal.phase !=
+                    t->journal.phase) { /* `effect` and `check` now refer to the new phase */
                         t->phase_us = t->steady_us = 0;
                         t->need_us = now_us;
                 }

@@ -86,9 +86,9 @@ struct lock_facts {
         bool force;       /* the operator declares that the unresponsive members are down */
 
         enum lock_effect effect;
-        enum lock_check proof;
+        enum lock_check check;
         uint64_t settle_us; /* the operator's duration for the verification; 0: the default of rule 3 */
-        bool foreign;       /* drift (rule 9): the step's files were changed or deleted externally */
+        bool drift;         /* drift (rule 9): the step's files were changed or deleted externally */
         bool ended;         /* the operator has run `maintenance end` since this step began */
 };
 

@@ -4,7 +4,7 @@
 /* Returns true if the operator has replaced the step's files and run `maintenance end`. Those files are
  * kept. */
 static bool is_fixed_manually(const struct lock_facts *f) {
-        return f->foreign && f->ended;
+        return f->drift && f->ended;
 }
 
 /* Returns whether this probe passed. While a step or its rollback is being verified, the step's own check
@@ -13,7 +13,7 @@ static bool probe_passed(const struct lock_state *t, const struct lock_facts *f)
         enum lock_phase p = t->journal.phase;
 
         return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_fixed_manually(f)
-                       ? f->proof == LOCK_CHECK_PASSED
+                       ? f->check == LOCK_CHECK_PASSED
                        : f->healthy;
 }
 
@@ -39,7 +39,7 @@ void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct loc
         const struct lock_due *due = &t->journal.due;
         bool rebooted =
                 !due->reboots || f->ended || !lock_same(f->boot, t->journal.boot) || !LOCK_RULE(REBOOT);
-        bool over = !lock_within_timeout(t, f), failed = f->proof == LOCK_CHECK_FAILED;
+        bool over = !lock_within_timeout(t, f), failed = f->check == LOCK_CHECK_FAILED;
         enum lock_outcome outcome = failed || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
 
         if (lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
@@ -50,7 +50,7 @@ void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct loc
                 lock_write_journal(t, f, a, LOCK_ENDING, LOCK_VERIFIED);
         else if (over && lock_cleared(t, f))
                 lock_write_journal(t, f, a, LOCK_ENDING, LOCK_OPEN);
-        else if (f->foreign && LOCK_RULE(FOREIGN)) /* rule 9 */
+        else if (f->drift && LOCK_RULE(FOREIGN)) /* rule 9 */
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
         else if (!failed && !over)
                 lock_wait(f, a, LOCK_WHY_VERIFYING, "");
@@ -79,7 +79,7 @@ static void roll_back(const struct lock_state *t, const struct lock_facts *f, st
         enum lock_why why;
         const char *whom = "";
 
-        if (f->foreign && LOCK_RULE(FOREIGN))
+        if (f->drift && LOCK_RULE(FOREIGN))
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
         else if (stops == LOCK_STOPS_NOTHING || (is_down(t, f) && LOCK_RULE(DOWN)))
                 lock_act(f, a, LOCK_ROLL_BACK);
@@ -101,7 +101,7 @@ void lock_rolling_back(struct lock_state *t, const struct lock_facts *f, struct 
                 lock_write_journal(t, f, a, LOCK_ENDING, outcome);
         else if (f->effect == LOCK_NOT_DONE && !ineffective)
                 roll_back(t, f, a);
-        else if (f->effect == LOCK_FAILED || f->proof == LOCK_CHECK_FAILED || !lock_within_timeout(t, f))
+        else if (f->effect == LOCK_FAILED || f->check == LOCK_CHECK_FAILED || !lock_within_timeout(t, f))
                 lock_write_journal(t, f, a, LOCK_RULE(HELD) ? LOCK_HALTED : LOCK_ENDING, outcome);
         else
                 lock_wait(f, a, LOCK_WHY_VERIFYING, "");
@@ -114,7 +114,7 @@ void lock_halted(struct lock_state *t, const struct lock_facts *f, struct lock_a
                 return;
         if (lock_cleared(t, f) || (f->ended && lock_is_settled(t, f)))
                 lock_write_journal(t, f, a, LOCK_ENDING, t->journal.outcome);
-        else if (old_files && !f->foreign && is_down(t, f) && f->now_us >= t->tried_us + LOCK_SILENT_US)
+        else if (old_files && !f->drift && is_down(t, f) && f->now_us >= t->tried_us + LOCK_SILENT_US)
                 lock_act(f, a, LOCK_ROLL_BACK);
         else
                 lock_wait(f, a, f->ended ? LOCK_WHY_UNVERIFIED : LOCK_WHY_HALTED, f->node);

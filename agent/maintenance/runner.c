@@ -51,9 +51,9 @@ int runner_lock(struct runner *r, struct error *e) {
                 runner_unlock(r);
                 return k;
         }
-        if (!r->looked || !same_journal(&now, &r->lock_state.journal)) {
+        if (!r->state_loaded || !same_journal(&now, &r->lock_state.journal)) {
                 lock_init(&r->lock_state, &now);
-                r->looked = node_state_load(&r->etcd.client, r->config->node_name, &r->state, e) == 0;
+                r->state_loaded = node_state_load(&r->etcd.client, r->config->node_name, &r->state, e) == 0;
         }
         return 0;
 }
@@ -219,7 +219,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
         struct error e;
 
         *ret = r->request;
-        *r->blind = '\0';
+        *r->plan_error = '\0';
         if (r->ops) {
                 r->ops->probe(r->ops, &r->etcd, j, ret->step == LOCK_STEP_NONE, f);
                 f->now_us = upkeep_now_us();
@@ -228,7 +228,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
             (lock_step_is_new(j->due.step) && j->phase != LOCK_IDLE && j->phase != LOCK_LATER))
                 return;
         if (restart_list(r->config, list, &e) < 0) {
-                snprintf(r->blind, sizeof r->blind, "failed to plan restarts: %.200s", e.message);
+                snprintf(r->plan_error, sizeof r->plan_error, "failed to plan restarts: %.200s", e.message);
                 return;
         }
         restart_plan(list, time(NULL), ret);
@@ -270,7 +270,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
             ret->journal.phase != r->lock_state.journal.phase) {
                 update_gap_meter(r);
                 node_state_step(&r->state, &r->lock_state.journal, &ret->journal, r->facts.wall_s);
-                r->told = false;
+                r->state_published = false;
         }
         lock_answer(&r->lock_state, ret, result, upkeep_now_us());
         return result;
@@ -285,12 +285,12 @@ void runner_publish_state(struct runner *r, const char *why) {
         nospace_alarm_note(r->facts.full ? why : NULL);
         if (r->facts.full) /* a write could only raise the alarm again */
                 return;
-        why = *why ? why : r->blind;
-        if (r->told && !strcmp(r->state.why, why))
+        why = *why ? why : r->plan_error;
+        if (r->state_published && !strcmp(r->state.why, why))
                 return;
         snprintf(r->state.why, sizeof r->state.why, "%s", why);
         r->state.at_s = time(NULL);
-        r->told = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
+        r->state_published = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
 }
 
 void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {

@@ -38,12 +38,12 @@ struct runner {
         struct cluster_probe probe; /* the probe behind those facts */
         struct upkeep_etcd etcd;
         struct node_state state;     /* as published to the other masters */
-        bool looked;                 /* `state` was loaded from etcd, with its history */
-        bool told;                   /* `state` is unchanged since it was published */
+        bool state_loaded;           /* `state` was loaded from etcd, with its history */
+        bool state_published;        /* `state` is unchanged since it was published */
         struct gap_meter *gap_meter; /* measures the VIP's downtime from standby until healthy */
         uint64_t gap_meter_us;       /* when it started */
         char url[CONFIG_HOST_PORT_SIZE + 32], ca_file[PATH_MAX]; /* for its requests */
-        char blind[256];                                         /* why restarts cannot be planned, or "" */
+        char plan_error[256];                                    /* why restarts cannot be planned, or "" */
         bool tried; /* this process has defragmented during the alarm */
         int lock;
 };

@@ -12,12 +12,12 @@ enum { FOLLOW_MS = 5000, PAUSE_MS = 20, SETTLE_MS = 500 };
 /* With plain VRRP the backups are unknown, so the agent requires "force". By this point another API server
  * is known to respond. */
 static int post(const struct config *c, bool on, bool force, struct error *e) {
-        bool blind = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
+        bool plain_vrrp = c->vips.n && c->vips.items[0].transport == VIP_TRANSPORT_IP;
 
         return agent_post(c->socket_path, "/v1/vip/standby",
-                          !on              ? "{\"on\": false, \"upkeep\": true}"
-                          : blind || force ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
-                                           : "{\"on\": true, \"upkeep\": true}",
+                          !on                   ? "{\"on\": false, \"upkeep\": true}"
+                          : plain_vrrp || force ? "{\"on\": true, \"upkeep\": true, \"force\": true}"
+                                                : "{\"on\": true, \"upkeep\": true}",
                           NULL, e);
 }
 

@@ -181,8 +181,8 @@ int credentials_put(const json_t *plan, enum plan_part p, enum plan_direction w,
         const json_t *part = plan_part(plan, p);
         int r;
 
-        if ((r = plan_side(plan, w, &goal, e)) < 0 ||
-            (r = plan_side(plan, plan_other_direction(w), &other, e)) < 0)
+        if ((r = plan_rendered(plan, w, &goal, e)) < 0 ||
+            (r = plan_rendered(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         r = put_certificates(part, goal.config, other.config, e);
         for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs) && r == 0; i++)
@@ -217,7 +217,7 @@ bool credentials_verified(const json_t *plan, enum plan_direction w, struct erro
         const json_t *part = plan_part(plan, PLAN_CREDENTIALS);
         CLEANUP(rendered_done) struct rendered s = { 0 };
 
-        if (plan_side(plan, w, &s, e) < 0)
+        if (plan_rendered(plan, w, &s, e) < 0)
                 return false;
         for (size_t i = 0; i < ARRAY_SIZE(certificates); i++)
                 if (is_listed(part, "certificates", certificates[i].name) &&

@@ -84,7 +84,7 @@ json_t *change_files_inspect(const char *root, const struct hop *l, const json_t
         json_t *digests = json_object();
         struct error e;
 
-        if (plan_side(plan, PLAN_NEW, &after, &e) < 0 ||
+        if (plan_rendered(plan, PLAN_NEW, &after, &e) < 0 ||
             generation_files(l->to, root, l->own, &set, &e) < 0) {
                 finding_add_error(l->findings, &e);
                 return digests;

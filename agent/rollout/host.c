@@ -65,8 +65,8 @@ static int run(const json_t *plan, enum plan_direction w, bool dry, struct error
         struct phase_ctx ctx = { .root = "" };
         int r;
 
-        if ((r = plan_side(plan, w, &goal, e)) < 0 ||
-            (r = plan_side(plan, plan_other_direction(w), &other, e)) < 0)
+        if ((r = plan_rendered(plan, w, &goal, e)) < 0 ||
+            (r = plan_rendered(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         goal.config->dry_run = dry;
         ctx.config = goal.config;
@@ -115,7 +115,7 @@ bool host_verified(const json_t *plan, enum plan_direction w, struct error *e) {
 
         if (w == PLAN_OLD || !plan_flag(plan_part(plan, PLAN_HOST), "time"))
                 return true;
-        if (plan_side(plan, w, &s, e) < 0)
+        if (plan_rendered(plan, w, &s, e) < 0)
                 return false;
         clock_read(s.config->health.clock.port, CHRONY_MS, s.config->time_max_offset_s, &clock);
         error_set(e, EXIT_FAILED, "chronyd: %s", clock.reason);

@@ -249,7 +249,7 @@ static void check_addresses(const struct hop *l, const json_t *plan) {
         const struct vip_list *now = &l->own->vips;
         struct error unused;
 
-        if (plan_side(plan, PLAN_NEW, &after, &unused) < 0)
+        if (plan_rendered(plan, PLAN_NEW, &after, &unused) < 0)
                 return;
         for (size_t g = 0; g < now->n && g < after.config->vips.n; g++)
                 for (size_t i = 0; i < now->items[g].n_addresses; i++) {

@@ -35,7 +35,7 @@ void plan_append(json_t *plan, enum plan_part p, const char *list, json_t *item)
         json_array_append_new(json_object_get(part, list), item);
 }
 
-int plan_side(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e) {
+int plan_rendered(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e) {
         return rendered_open(json_text(plan, plan_direction_word(w)),
                              json_object_get(json_object_get(plan, "patches"), plan_direction_word(w)), ret,
                              e);
@@ -121,7 +121,7 @@ bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_direction w) {
         return !strcmp(json_text(plan_part(plan, p), "at"), plan_direction_word(w));
 }
 
-const char *plan_foreign(const json_t *plan, enum plan_part p) {
+const char *plan_drift(const json_t *plan, enum plan_part p) {
         const json_t *file;
         size_t i;
 

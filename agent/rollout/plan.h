@@ -73,7 +73,7 @@ int plan_store(const json_t *plan, struct error *e);
 bool plan_is_at(const json_t *plan, enum plan_part p, enum plan_direction w);
 /* Returns a file of the part that has drifted, matching neither the old nor the new content, or NULL.
  * Borrowed. */
-const char *plan_foreign(const json_t *plan, enum plan_part p);
+const char *plan_drift(const json_t *plan, enum plan_part p);
 /* The "at" of a part that is neither old nor new, so that both directions apply it again. Not used for
  * pods. */
 #define PLAN_BETWEEN "between"
@@ -90,6 +90,6 @@ int plan_read_file(const char *path, char **ret, struct error *e);
  * stays the same. */
 void plan_keep_begun(json_t *plan, const json_t *before);
 
-int plan_side(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e);
+int plan_rendered(const json_t *plan, enum plan_direction w, struct rendered *ret, struct error *e);
 
 #endif

@@ -116,7 +116,7 @@ static bool is_pending(const struct stage *x, enum plan_part p) {
         if (late != (d->stage == DECLARED_KUBELETS) || plan_is_at(*x->plan, p, direction_of(x)))
                 return false;
         /* A rollback is never blocked: files that have drifted since the rollout are left as they are. */
-        return !d->back || (!plan_foreign(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
+        return !d->back || (!plan_drift(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
 }
 
 /* Returns PLAN_PARTS if no part is left. */
@@ -212,8 +212,8 @@ static enum stage_result move(struct stage *x) {
                                         "this master has the last etcd member to upgrade, and no rollback is "
                                         "possible after that. Run the same command without --hold to "
                                         "continue, or `triarch upgrade undo` to roll back");
-                if (!d->options.overwrite && plan_foreign(*x->plan, p))
-                        return wait_for(x, plan_foreign(*x->plan, p),
+                if (!d->options.overwrite && plan_drift(*x->plan, p))
+                        return wait_for(x, plan_drift(*x->plan, p),
                                         "the file was changed externally after the rollout began. Restore "
                                         "it, repeat the command with --overwrite, or undo the change");
                 if (!d->back && progress_touch(d, x->config->node_name))
@@ -255,8 +255,8 @@ static enum stage_result publish(struct stage *x) {
 
         if (!x->declared->back && progress_touch(x->declared, x->config->node_name))
                 return STAGE_RECORD;
-        if (plan_side(*x->plan, direction_of(x), &goal, &x->why) < 0 ||
-            plan_side(*x->plan, plan_other_direction(direction_of(x)), &other, &x->why) < 0 ||
+        if (plan_rendered(*x->plan, direction_of(x), &goal, &x->why) < 0 ||
+            plan_rendered(*x->plan, plan_other_direction(direction_of(x)), &other, &x->why) < 0 ||
             put_objects(x, other.config, goal.config, findings) < 0)
                 return STAGE_WAIT;
         for (size_t i = 0; i < json_array_size(findings); i++)
@@ -267,7 +267,7 @@ static enum stage_result publish(struct stage *x) {
 enum stage_result stage_next(struct stage *x) {
         enum stage_result r;
 
-        if (!progress_whose(x->declared, x->listed)) { /* the master it was waiting for was removed */
+        if (!progress_next_master(x->declared, x->listed)) { /* the master it was waiting for was removed */
                 progress_advance(x->declared, x->listed);
                 return STAGE_RECORD;
         }

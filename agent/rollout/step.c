@@ -48,8 +48,8 @@ int step_store(const struct step *s, struct error *e) {
                               (json_int_t)s->lock_id, "id", (json_int_t)s->id, "round", (json_int_t)s->round,
                               "settleUs", (json_int_t)s->settle_us, "new", s->way == PLAN_NEW, "beganUs",
                               (json_int_t)s->began_us, "done", s->done, "takenBack", s->rolled_back, "unitUs",
-                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->risen, "baseline",
-                              (int)s->baseline, "why", finding_string(s->why));
+                              (json_int_t)s->unit_us, "failures", s->failures, "risen", s->all_upgraded,
+                              "baseline", (int)s->baseline, "why", finding_string(s->why));
         int r = state_file_store("", STEP_FILE, o);
 
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "failed to write") : 0;

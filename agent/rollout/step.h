@@ -21,7 +21,7 @@ struct step {
         bool done, rolled_back; /* for parts other than pods */
         int64_t unit_us;        /* when its unit became active after the last restart */
         int failures;           /* the unit's failure count at that time */
-        bool risen;             /* all etcd members run the new minor version: the old one would not start */
+        bool all_upgraded;      /* all etcd members run the new minor version: the old one would not start */
         char why[DECLARED_WHY]; /* why the step failed, or "" */
         unsigned baseline;      /* a pod's probes that failed before the step (readiness.h) */
 };
@@ -41,7 +41,7 @@ struct step_watch {
         uint64_t failing_us; /* since when a probe of that container is misconfigured; 0: none is */
         struct error lacks;  /* what the verification is waiting for; its message may be "" */
 };
-/* Evaluates the step, and sets effect, proof, foreign and settle_us in *f. A part that the operator has
+/* Evaluates the step, and sets effect, check, drift and settle_us in *f. A part that the operator has
  * fixed manually counts as not done from then on. */
 void step_verify(const struct config *c, const struct etcd_client *etcd, json_t *plan,
                  const struct lock_journal *j, struct step_watch *w, struct lock_facts *f);

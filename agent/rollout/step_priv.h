@@ -13,7 +13,7 @@ static inline enum plan_part step_part(const struct lock_journal *j) {
 /* Returns the direction of a rollback. Past the point of no return the new file stays, and is verified as
  * the old one would be. */
 static inline enum plan_direction step_rollback_direction(const struct step *s) {
-        return s->risen ? PLAN_NEW : plan_other_direction(s->way);
+        return s->all_upgraded ? PLAN_NEW : plan_other_direction(s->way);
 }
 
 static inline int64_t step_microseconds(struct timespec t) {

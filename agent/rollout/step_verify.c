@@ -188,10 +188,10 @@ static enum lock_check verify_unit(struct verifying *x, const char *unit) {
 
 static enum lock_check verify_agent(struct verifying *x) {
         CLEANUP(jread_decref) json_t *report = NULL;
-        enum lock_check proof = verify_unit(x, UNIT_AGENT);
+        enum lock_check check = verify_unit(x, UNIT_AGENT);
 
-        if (proof != LOCK_CHECK_PASSED)
-                return proof;
+        if (check != LOCK_CHECK_PASSED)
+                return check;
         if (agent_status(x->config->socket_path, &report, &x->watch->lacks) < 0)
                 return LOCK_CHECK_PENDING;
         if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
@@ -232,10 +232,10 @@ static bool is_done(const struct verifying *x, enum plan_direction way) {
 static void record_no_return(struct verifying *x, const struct etcd_client *etcd) {
         struct error unused;
 
-        if (x->part != PLAN_ETCD || x->step.risen || x->step.way != PLAN_NEW || x->step.rolled_back ||
+        if (x->part != PLAN_ETCD || x->step.all_upgraded || x->step.way != PLAN_NEW || x->step.rolled_back ||
             !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
                 return;
-        x->step.risen = true;
+        x->step.all_upgraded = true;
         (void)step_store(&x->step, NULL);
 }
 
@@ -259,15 +259,15 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, json_t 
         way = x.back ? step_rollback_direction(&x.step) : x.step.way;
         done = is_done(&x, way);
         f->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
-        f->foreign = plan_foreign(plan, x.part) != NULL;
-        if (f->foreign && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
+        f->drift = plan_drift(plan, x.part) != NULL;
+        if (f->drift && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
                 (void)plan_mark(plan, x.part, PLAN_BETWEEN, NULL);
         f->settle_us = (uint64_t)x.step.settle_us;
-        f->proof = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
+        f->check = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
                                                                            : LOCK_CHECK_PENDING;
-        if (f->proof != LOCK_CHECK_PASSED)
+        if (f->check != LOCK_CHECK_PASSED)
                 return;
         *w->lacks.message = '\0';
         if (!f->healthy)
-                f->proof = LOCK_CHECK_PENDING;
+                f->check = LOCK_CHECK_PENDING;
 }

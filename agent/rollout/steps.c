@@ -53,7 +53,7 @@ static bool report_failure(struct stage *x, const struct lock_journal *j) {
             !is_of_this_round(&s, j, x->declared) ||
             !progress_concerns(x->declared, x->listed, x->config->node_name))
                 return false;
-        if (j->due.step == LOCK_STEP_NEW_ETCD && !s.risen)
+        if (j->due.step == LOCK_STEP_NEW_ETCD && !s.all_upgraded)
                 x->declared->passed = false;
         progress_fail(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
         return true;
@@ -65,7 +65,7 @@ static bool is_unwanted(const struct declared *d, const struct lock_journal *j, 
         struct step s;
 
         step_load(&s);
-        return is_ours(j) && j->phase == LOCK_VERIFYING && f->proof == LOCK_CHECK_PENDING &&
+        return is_ours(j) && j->phase == LOCK_VERIFYING && f->check == LOCK_CHECK_PENDING &&
                s.lock_id == j->id && s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
 }
 
@@ -85,8 +85,8 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                         return;
                 g->base.active = progress_concerns(&d, listed, g->config->node_name);
                 if (is_unwanted(&d, j, f))
-                        f->proof = LOCK_CHECK_FAILED;
-                if (f->foreign && f->ended &&
+                        f->check = LOCK_CHECK_FAILED;
+                if (f->drift && f->ended &&
                     d.options.overwrite) /* --overwrite applied only to earlier edits */
                         d.options.overwrite = false;
                 else if (!report_failure(&x, j))

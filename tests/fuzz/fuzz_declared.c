@@ -15,7 +15,7 @@ static void again(struct declared *d) {
             strcmp(first, second) != 0)
                 abort();
         progress_advance(d, listed);
-        if (progress_whose(d, listed))
+        if (progress_next_master(d, listed))
                 progress_fail(d, listed, "a", "no");
 }
 

@@ -71,8 +71,8 @@ static void step(struct ts_world *w, unsigned n, struct lock_facts *f) {
 
         if (!p)
                 return;
-        f->foreign = p->foreign;
-        f->proof = proof_of(w, n, p, back);
+        f->drift = p->foreign;
+        f->check = proof_of(w, n, p, back);
         if (p->failed)
                 f->effect = LOCK_FAILED;
         else if (back)

@@ -51,7 +51,7 @@ static void through_text(struct declared *d) {
 /* The master whose go it is does its part; or begins it, and no more. */
 static void work(struct world *w, bool whole) {
         struct declared *d = &w->d;
-        const char *name = progress_whose(d, w->listed);
+        const char *name = progress_next_master(d, w->listed);
         int64_t goal = generation_number(d->back ? d->current_gen : declared_wanted(d));
 
         if (!name) {
@@ -74,7 +74,7 @@ static const char *trace(struct world *w, unsigned most) {
         size_t n = 0;
 
         *text = '\0';
-        for (const char *name; most-- > 0 && (name = progress_whose(&w->d, w->listed)); work(w, true))
+        for (const char *name; most-- > 0 && (name = progress_next_master(&w->d, w->listed)); work(w, true))
                 n += (size_t)snprintf(text + n, sizeof text - n, "%s:%s ", declared_stage_word(w->d.stage),
                                       name);
         return text;
@@ -166,7 +166,7 @@ static void check_claims(const struct world *w) {
         }
         if (w->objects != current_gen)
                 assert_true(declared_wanted(d) && d->published);
-        if (d->stage != DECLARED_PREPARE && progress_whose(d, w->listed))
+        if (d->stage != DECLARED_PREPARE && progress_next_master(d, w->listed))
                 assert_int_equal(at_work, 1); /* C1 */
         if (declared_wanted(d) && *d->failed_on && d->stage != DECLARED_HALTED)
                 assert_true(d->back); /* C3 */
@@ -176,7 +176,7 @@ static void check_claims(const struct world *w) {
 
 static void happen(struct world *w, unsigned dice) {
         struct declared *d = &w->d;
-        const char *whose = progress_whose(d, w->listed);
+        const char *whose = progress_next_master(d, w->listed);
         char name[2] = "";
 
         if (dice == 0 && whose) {

@@ -87,7 +87,7 @@ static void perform(struct host *h, const struct lock_action *a) {
                 }
                 tell(h, "TAKE BACK", "");
                 f->effect = LOCK_DONE;
-                f->proof = LOCK_CHECK_PASSED;
+                f->check = LOCK_CHECK_PASSED;
                 return;
         }
 }
@@ -118,7 +118,7 @@ static void test_restart_of_an_api_server(void **state) {
 
         (void)state;
         host_init(&h, LOCK_STEP_APISERVER);
-        h.facts.proof = LOCK_CHECK_PASSED;
+        h.facts.check = LOCK_CHECK_PASSED;
         run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "journal asking\nturn master-0\njournal ready\njournal ready\nstandby on\n"
@@ -169,7 +169,7 @@ static void test_what_is_refuted_is_taken_back_and_told(void **state) {
         (void)state;
         host_init(&h, LOCK_STEP_SCHEDULER);
         h.facts.due.can_roll_back = true;
-        h.facts.proof = LOCK_CHECK_FAILED;
+        h.facts.check = LOCK_CHECK_FAILED;
         run(&h, LOCK_WHY_FAILED);
         assert_string_equal(h.story, "journal asking\nturn master-0\njournal ready\njournal begun\nACT\n"
                                      "journal proving\njournal taking-back\nturn master-0\nTAKE BACK\n"
@@ -183,7 +183,7 @@ static void test_a_way_back_that_fails_waits_for_a_person(void **state) {
         (void)state;
         host_init(&h, LOCK_STEP_NEW_HOST);
         h.facts.due.can_roll_back = h.back_fails = true;
-        h.facts.proof = LOCK_CHECK_FAILED;
+        h.facts.check = LOCK_CHECK_FAILED;
         run(&h, LOCK_WHY_HALTED);
         assert_int_equal(h.lock_state.journal.phase, LOCK_HALTED);
         h.facts.ended = true;
@@ -204,7 +204,7 @@ static void test_files_that_a_person_has_mended_stay(void **state) {
                         h.lock_state.journal.outcome = LOCK_FAILED_HERE;
                 }
                 h.facts.effect = LOCK_NOT_DONE;
-                h.facts.foreign = true;
+                h.facts.drift = true;
                 run(&h, LOCK_WHY_DRIFT);
                 h.facts.ended = true;
                 run(&h, back ? LOCK_WHY_FAILED : LOCK_WHY_NOTHING);
@@ -224,7 +224,7 @@ static void test_killed_after_the_stop_it_goes_on_with_the_proof(void **state) {
         assert_int_equal(disk.phase, LOCK_VERIFYING);
         h.n = 0;
         lock_init(&h.lock_state, &disk);
-        h.facts.proof = LOCK_CHECK_PASSED;
+        h.facts.check = LOCK_CHECK_PASSED;
         run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "turn master-0\nturn master-0\njournal ending\nturn free\njournal idle\n");

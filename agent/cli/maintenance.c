@@ -1,13 +1,11 @@
 #include "agent/base/clean.h"
 #include "agent/base/opt.h"
-#include "agent/base/wait.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_request.h"
 #include "agent/cli/upkeep_status.h"
-#include "agent/clients/etcd_kv.h"
 #include "agent/maintenance/command.h"
-#include "agent/maintenance/state.h"
+#include "agent/maintenance/control.h"
 #include "agent/rollout/vacate.h"
 #include <errno.h>
 
@@ -23,8 +21,6 @@ static const char usage[] =
         "been healthy for two minutes, also after a reboot. If run is interrupted before COMMAND starts, it\n"
         "releases the lock. begin and end do the same for tools that need two calls. A master that dies\n"
         "keeps the lock until it returns, or until you run `end --node` on another master.";
-
-enum { LOCK_PAUSE_MS = 500, LOCK_MS = 30000 };
 
 struct maintenance {
         const char *node;
@@ -111,54 +107,21 @@ static int begin_alone(const struct maintenance *m, struct error *e) {
         return r;
 }
 
-/* Releases the lock on behalf of a master that cannot release it itself. */
 static int end_other(const struct config *config, const char *node, struct error *e) {
-        char text[LOCK_RECORD_MAX];
-        struct upkeep_etcd etcd;
-        struct lock_journal own;
-        struct lock_record record;
-        uint64_t revision;
-        int r, n;
+        int r = upkeep_end_other(config, node, e);
 
-        if ((r = upkeep_journal_load(&own, e)) < 0 || (r = upkeep_etcd_init(&etcd, config, e)) < 0)
-                return r;
-        if (facts_record(&etcd, &record, &revision) != LOCK_RECORD_READ)
-                return error_set(e, EXIT_FAILED, "failed to read the maintenance lock from etcd");
-        if (lock_record_clear(&record, node, own.seen) < 0)
-                return error_set(e, EXIT_FAILED, "%s does not hold the maintenance lock", node);
-        if ((n = lock_record_render(&record, text, sizeof text)) < 0)
-                return error_memory(e);
-        if ((r = etcd_put_if(&etcd.client, LOCK_KEY, revision, text, (size_t)n, e)) == 0)
-                return error_set(e, EXIT_FAILED,
-                                 "the maintenance lock has just changed, so it was not released. Run "
-                                 "`triarch maintenance status` to see its state");
-        if (r > 0)
+        if (r == 0)
                 clean_line(stdout, "%s no longer holds the maintenance lock", node);
-        return r < 0 ? r : 0;
+        return r;
 }
 
 static int end_own(const struct config *config, struct error *e) {
-        CLEANUP(runner_done) struct runner r = { .lock = -1, .config = config };
-        struct waiting w = wait_begin(LOCK_MS * UINT64_C(1000), LOCK_PAUSE_MS);
-        struct upkeep_note note;
-        int k;
+        int r = upkeep_end_own(config, e);
 
-        if ((k = upkeep_runner(&r, e)) < 0)
-                return k;
-        while ((k = runner_lock(&r, e)) == -EBUSY && wait_more(&w))
-                ;
-        if (k < 0 || (k = upkeep_note_load(&note, e)) < 0)
-                return k;
-        if (r.lock_state.journal.phase == LOCK_IDLE || r.lock_state.journal.phase == LOCK_LATER) {
+        if (r == 0)
                 puts("this machine is not in maintenance");
-                return 0;
-        }
-        if (note.id != r.lock_state.journal.id)
-                note = (struct upkeep_note){ .id = r.lock_state.journal.id };
-        note.ended = true;
-        if ((k = upkeep_note_store(&note, e)) < 0)
-                return k;
-        runner_unlock(&r);
+        if (r <= 0)
+                return r;
         puts("the maintenance lock will be released after this master has been healthy for two minutes");
         return upkeep_start_service(e);
 }

@@ -3,12 +3,11 @@
 #define AGENT_CLI_SNAPSHOT_TEXT_H
 
 #include "agent/snapshot/check.h"
+#include "agent/snapshot/size.h"
 #include "agent/snapshot/store.h"
 
-enum { SNAPSHOT_TEXT = 48 };
-/* These format a size ("38.1 MiB") and an age ("3 hours"), and return `out`. The age is negative ("-3
- * hours") if time_s is in the future, which means that one of the two clocks was wrong. */
-const char *snapshot_size_text(uint64_t bytes, char out[SNAPSHOT_TEXT]);
+/* Formats an age ("3 hours") and returns `out`. The age is negative ("-3 hours") if time_s is in the future,
+ * which means that one of the two clocks was wrong. */
 const char *snapshot_age_text(int64_t time_s, char out[SNAPSHOT_TEXT]);
 
 /* Returns the result of a snapshot check as JSON, or NULL if out of memory. */

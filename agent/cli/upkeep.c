@@ -6,7 +6,8 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
-#include "agent/clients/etcd_kv.h"
+#include "agent/maintenance/control.h"
+#include "agent/maintenance/runner_text.h"
 #include "agent/remove/dns_service.h"
 #include "agent/rollout/watch.h"
 #include <errno.h>
@@ -132,26 +133,18 @@ static int run(const struct config *c, struct error *e) {
 }
 
 static int pause_upkeep(const struct config *c, struct error *e) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        CLEANUP(freep) char *text = upkeep_paused_text(c);
-        struct upkeep_etcd x;
-        int r;
+        int r = upkeep_pause(c, e);
 
-        if ((r = upkeep_etcd_init(&x, c, e)) < 0 || (r = etcd_get(&x.client, UPKEEP_PAUSED, &v, e)) < 0)
-                return r;
-        if (!text)
-                return error_memory(e);
-        if (v.revision == 0 && (r = etcd_put_if(&x.client, UPKEEP_PAUSED, 0, text, strlen(text), e)) < 0)
-                return r;
-        puts("automatic maintenance is paused on all masters. Run `triarch upkeep resume` to resume it");
-        return 0;
+        if (r == 0)
+                puts("automatic maintenance is paused on all masters. Run `triarch upkeep resume` to resume "
+                     "it");
+        return r;
 }
 
 static int resume(const struct config *c, struct error *e) {
-        struct upkeep_etcd x;
-        int r;
+        int r = upkeep_resume(c, e);
 
-        if ((r = upkeep_etcd_init(&x, c, e)) < 0 || (r = etcd_delete(&x.client, UPKEEP_PAUSED, e)) < 0)
+        if (r < 0)
                 return r;
         puts("automatic maintenance is resumed");
         return upkeep_start_service(e);

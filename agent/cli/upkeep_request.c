@@ -2,6 +2,8 @@
 #include "agent/base/clean.h"
 #include "agent/base/wait.h"
 #include "agent/cli/upkeep_common.h"
+#include "agent/maintenance/control.h"
+#include "agent/maintenance/runner_text.h"
 #include <errno.h>
 
 enum { LOCK_PAUSE_MS = 500, CANCEL_MS = 20000, FAILED_MS = 2000 };

@@ -2,10 +2,10 @@
 #include "agent/base/opt.h"
 #include "agent/cli/command.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/cli/upkeep_request.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/maintenance/command.h"
 #include "agent/maintenance/control.h"
+#include "agent/maintenance/loop.h"
 #include "agent/rollout/vacate.h"
 #include <errno.h>
 

@@ -1,9 +1,9 @@
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/base/clean.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/cli/upkeep_request.h"
 #include "agent/maintenance/control.h"
 #include "agent/maintenance/defrag.h"
+#include "agent/maintenance/loop.h"
 #include "agent/maintenance/runner_text.h"
 #include <errno.h>
 #include <time.h>

@@ -1,9 +1,14 @@
-/* An operator request that waits for the maintenance lock and reports on standard error what it is waiting
- * for. */
-#ifndef AGENT_CLI_UPKEEP_REQUEST_H
-#define AGENT_CLI_UPKEEP_REQUEST_H
+/* The runner's main loop, for triarch-upkeep.service and for an operator's request. Blocking. It installs
+ * signal handlers. The service logs to standard output, and a request reports on standard error. */
+#ifndef AGENT_MAINTENANCE_LOOP_H
+#define AGENT_MAINTENANCE_LOOP_H
 
 #include "agent/maintenance/runner.h"
+
+/* Performs the unfinished and due steps of this machine. Returns 0 when the rest can wait for the timer's
+ * next run, or after SIGTERM. Returns a negative errno with *e if the journal cannot be locked or read.
+ * Requires r->ops. */
+int service_follow(struct runner *r, struct error *e);
 
 /* Called after each round. Returns 0 to continue, 1 if the requested step has started, or a negative errno
  * with *e set if it will not start. */

@@ -3,9 +3,8 @@
 #ifndef AGENT_CLI_CHANGE_H
 #define AGENT_CLI_CHANGE_H
 
-#include "agent/render/file_set.h"
+#include "agent/rollout/control.h"
 #include "agent/rollout/preview.h"
-#include "agent/rollout/session.h"
 
 /* The command-line options. The strings are borrowed. */
 struct change_flags {
@@ -22,18 +21,8 @@ struct change_flags {
         { "overwrite", 0, OPT_FLAG, &(f)->overwrite, NULL, "overwrite drift and keep backup copies" }
 // clang-format on
 
-struct proposal {
-        enum declared_kind kind;
-        json_t *route, *findings; /* owned */
-        bool undoes;
-        const struct file_set *files; /* new shared files; borrowed, may be NULL */
-};
-void proposal_done(struct proposal *p);
-
 /* Opens a session. Requires root on a master. */
 int change_open(struct session *s, struct error *e);
-/* Returns -EBUSY and sets *e if a rollout or a join is in progress. */
-int change_check_idle(const struct session *s, struct error *e);
 
 /* Queries the masters and prints a preview of the change. Returns -EPERM and sets *e (EXIT_PREFLIGHT) if
  * an error blocks the change. */

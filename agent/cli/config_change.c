@@ -4,9 +4,7 @@
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
-#include "agent/rollout/rendered.h"
 #include "agent/rollout/route.h"
-#include "agent/util/file.h"
 
 static const char usage[] =
         "Usage: triarch config show [-o json]\n"
@@ -50,85 +48,18 @@ static int show(struct session *s, const struct input *in, struct error *e) {
         return 0;
 }
 
-static int read_file(const struct session *s, const json_t *base, const char *file, struct desired *ret,
-                     json_t *findings, struct error *e) {
-        CLEANUP(secret_freep) char *text = NULL;
-        size_t size;
-        int r = config_read_file(file, &text, &size, e);
-
-        if (r == 0 && strlen(text) != size)
-                r = error_at(e, config_file_name(file), 0, 0,
-                             "the file contains a NUL byte. Save it as UTF-8 text");
-        return r < 0 ? r : desired_parse(text, config_file_name(file), base, s->own, ret, findings, e);
-}
-
-static int desired_of_generation(const struct session *s, const json_t *generation, struct desired *ret,
-                                 struct error *e) {
-        ret->patches = json_incref(generation_patches(generation));
-        return generation_config(generation, s->own, &ret->config, e);
-}
-
-/* Builds the route to the desired configuration. With --overwrite, even an unchanged configuration gets a
- * new generation, so that files with drift are restored. */
-static int propose(const struct session *s, const struct input *in, struct desired *w, struct proposal *p,
-                   struct error *e) {
-        const struct declared *d = &s->declared;
-        json_t *again = NULL;
-        int r;
-
-        p->files = &w->files;
-        if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
-            json_array_size(p->route) > 0 || !in->flags.overwrite ||
-            (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
-                return r;
-        return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
-}
-
 static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(desired_done) struct desired w = { 0 };
         const json_t *current_gen = s->declared.current_gen;
         int r;
 
-        if ((r = change_check_idle(s, e)) < 0 ||
-            (r = in->file ? read_file(s, current_gen, in->file, &w, p.findings, e)
-                          : desired_of_generation(s, current_gen, &w, e)) < 0 ||
-            (r = propose(s, in, &w, &p, e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0 ||
+            (r = in->file ? proposal_read_file(s, current_gen, in->file, &w, p.findings, e)
+                          : proposal_read_generation(s, current_gen, &w, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
-}
-
-/* Returns true if the file describes the change in progress. In a route of two generations, the first may
- * already be current, while the file is still based on the generation before the route. */
-static bool is_in_progress(const struct session *s, const struct input *in) {
-        struct declared before = s->declared; /* a shallow copy: owns nothing */
-        CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(desired_done) struct desired w = { 0 };
-        const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
-        struct error unused;
-
-        if (!goal || before.kind != DECLARED_CONFIG)
-                return false;
-        if (!before.first_hop && before.previous)
-                before.current_gen = before.previous;
-        if (read_file(s, before.current_gen, in->file, &w, NULL, &unused) < 0 ||
-            route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
-                return false;
-        last = json_array_get(route, json_array_size(route) - 1);
-        return generation_same(last ? last : before.current_gen, goal);
-}
-
-/* Returns true if an `undo` is in progress and the file matches the current generation. Applying such a
- * file cancels the `undo`; repeating `undo` would only follow it. */
-static bool cancels_undo(const struct session *s, const struct input *in) {
-        CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(desired_done) struct desired w = { 0 };
-        const struct declared *d = &s->declared;
-        struct error unused;
-
-        return declared_wanted(d) && d->options.undoes &&
-               read_file(s, d->current_gen, in->file, &w, NULL, &unused) == 0 &&
-               route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
@@ -136,28 +67,15 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(desired_done) struct desired w = { 0 };
         int r;
 
-        if (cancels_undo(s, in))
+        if (proposal_cancels_undo(s, in->file))
                 return change_roll_back(s, &in->flags, e);
-        if (is_in_progress(s, in))
+        if (proposal_is_in_progress(s, in->file))
                 return change_rejoin(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0 ||
-            (r = read_file(s, s->declared.current_gen, in->file, &w, p.findings, e)) < 0 ||
-            (r = propose(s, in, &w, &p, e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0 ||
+            (r = proposal_read_file(s, s->declared.current_gen, in->file, &w, p.findings, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
-}
-
-static int check_undo(const struct session *s, const struct config *before, struct error *e) {
-        CLEANUP(config_freep) struct config *now = NULL;
-        char old[RENDERED_TAG], new[RENDERED_TAG];
-        int r = generation_config(s->declared.current_gen, s->own, &now, e);
-
-        if (r < 0 ||
-            (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
-             rendered_minor(rendered_etcd_tag(now, new)) == rendered_minor(rendered_etcd_tag(before, old))))
-                return r;
-        return error_set(e, EXIT_FAILED,
-                         "the last change was a version change. Run `triarch upgrade undo` to roll it back");
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
@@ -168,14 +86,15 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
 
         if (declared_wanted(d) && d->kind < DECLARED_UPGRADE)
                 return change_undo(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0)
                 return r;
         if (!d->previous)
                 return error_set(e, EXIT_FAILED,
                                  "cannot roll back: there is no generation before generation %lld",
                                  (long long)generation_number(d->current_gen));
-        if ((r = desired_of_generation(s, d->previous, &w, e)) < 0 || (r = check_undo(s, w.config, e)) < 0 ||
-            (r = propose(s, in, &w, &p, e)) < 0)
+        if ((r = proposal_read_generation(s, d->previous, &w, e)) < 0 ||
+            (r = proposal_check_undo(s, w.config, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
         printf("rolling back to the configuration of generation %lld\n",
                (long long)generation_number(d->previous));
@@ -189,8 +108,8 @@ static int adopt(struct session *s, const struct input *in, struct error *e) {
 
         if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
                 return change_rejoin(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0 || (r = desired_from_live(&s->declared, s->own, &w, e)) < 0 ||
-            (r = propose(s, in, &w, &p, e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0 || (r = desired_from_live(&s->declared, s->own, &w, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
         if (json_array_size(p.route) == 0 && s->declared.revision == 0)
                 finding_add(p.findings, FINDING_NOTE,

@@ -44,7 +44,7 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
         char patch[ROUTE_VERSION], minor[ROUTE_VERSION], goal[ROUTE_VERSION];
         CLEANUP(proposal_done) struct proposal p = { 0 };
         const char *now = json_text(runs, "kubernetesVersion");
-        int r = change_check_idle(s, e);
+        int r = rollout_check_idle(s, e);
 
         newest_of(rendered_minor(now), now, patch);
         newest_of(rendered_minor(now) + 1, now, minor);
@@ -86,7 +86,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
                 return change_rejoin(s, &in->flags, e);
         if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->current_gen, goal))
                 return change_roll_back(s, &in->flags, e);
-        if (r < 0 || (r = change_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0)
+        if (r < 0 || (r = rollout_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
@@ -117,7 +117,7 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
 
         if (declared_wanted(d) && d->kind >= DECLARED_UPGRADE)
                 return change_undo(s, &in->flags, e);
-        if ((r = change_check_idle(s, e)) < 0 || (r = check_undo(d, e)) < 0 ||
+        if ((r = rollout_check_idle(s, e)) < 0 || (r = check_undo(d, e)) < 0 ||
             (r = generation_config(d->previous, s->own, &c, e)) < 0 ||
             (r = generation_new(d->last + 1, c, generation_patches(d->previous), &g, e)) < 0)
                 return r;

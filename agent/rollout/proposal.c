@@ -1,0 +1,84 @@
+#include "agent/rollout/proposal.h"
+#include "agent/base/jread.h"
+#include "agent/rollout/rendered.h"
+#include "agent/rollout/route.h"
+#include "agent/util/file.h"
+
+void proposal_done(struct proposal *p) {
+        json_decref(p->route);
+        json_decref(p->findings);
+}
+
+int proposal_read_file(const struct session *s, const json_t *base, const char *file, struct desired *ret,
+                       json_t *findings, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        size_t size;
+        int r = config_read_file(file, &text, &size, e);
+
+        if (r == 0 && strlen(text) != size)
+                r = error_at(e, config_file_name(file), 0, 0,
+                             "the file contains a NUL byte. Save it as UTF-8 text");
+        return r < 0 ? r : desired_parse(text, config_file_name(file), base, s->own, ret, findings, e);
+}
+
+int proposal_read_generation(const struct session *s, const json_t *generation, struct desired *ret,
+                             struct error *e) {
+        ret->patches = json_incref(generation_patches(generation));
+        return generation_config(generation, s->own, &ret->config, e);
+}
+
+int proposal_route(const struct session *s, bool overwrite, struct desired *w, struct proposal *p,
+                   struct error *e) {
+        const struct declared *d = &s->declared;
+        json_t *again = NULL;
+        int r;
+
+        p->files = &w->files;
+        if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
+            json_array_size(p->route) > 0 || !overwrite ||
+            (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
+                return r;
+        return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
+}
+
+bool proposal_is_in_progress(const struct session *s, const char *file) {
+        struct declared before = s->declared; /* a shallow copy: owns nothing */
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(desired_done) struct desired w = { 0 };
+        const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
+        struct error unused;
+
+        if (!goal || before.kind != DECLARED_CONFIG)
+                return false;
+        if (!before.first_hop && before.previous)
+                before.current_gen = before.previous;
+        if (proposal_read_file(s, before.current_gen, file, &w, NULL, &unused) < 0 ||
+            route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
+                return false;
+        last = json_array_get(route, json_array_size(route) - 1);
+        return generation_same(last ? last : before.current_gen, goal);
+}
+
+bool proposal_cancels_undo(const struct session *s, const char *file) {
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(desired_done) struct desired w = { 0 };
+        const struct declared *d = &s->declared;
+        struct error unused;
+
+        return declared_wanted(d) && d->options.undoes &&
+               proposal_read_file(s, d->current_gen, file, &w, NULL, &unused) == 0 &&
+               route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
+}
+
+int proposal_check_undo(const struct session *s, const struct config *before, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        char old[RENDERED_TAG], new[RENDERED_TAG];
+        int r = generation_config(s->declared.current_gen, s->own, &now, e);
+
+        if (r < 0 ||
+            (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
+             rendered_minor(rendered_etcd_tag(now, new)) == rendered_minor(rendered_etcd_tag(before, old))))
+                return r;
+        return error_set(e, EXIT_FAILED,
+                         "the last change was a version change. Run `triarch upgrade undo` to roll it back");
+}

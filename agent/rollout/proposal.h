@@ -1,0 +1,36 @@
+/* A change that the operator proposes, and how it relates to the rollout in progress. */
+#ifndef AGENT_ROLLOUT_PROPOSAL_H
+#define AGENT_ROLLOUT_PROPOSAL_H
+
+#include "agent/rollout/desired.h"
+#include "agent/rollout/session.h"
+
+struct proposal {
+        enum declared_kind kind;
+        json_t *route, *findings; /* owned */
+        bool undoes;
+        const struct file_set *files; /* new shared files; borrowed, may be NULL */
+};
+void proposal_done(struct proposal *p);
+
+/* Parses the operator's file on top of generation `base`. `findings` may be NULL. */
+int proposal_read_file(const struct session *s, const json_t *base, const char *file, struct desired *ret,
+                       json_t *findings, struct error *e);
+/* Uses a stored generation as the desired configuration. */
+int proposal_read_generation(const struct session *s, const json_t *generation, struct desired *ret,
+                             struct error *e);
+/* Builds the route to the desired configuration; `p` borrows the files of `w`. With `overwrite`, even an
+ * unchanged configuration gets a new generation, so that files with drift are restored. */
+int proposal_route(const struct session *s, bool overwrite, struct desired *w, struct proposal *p,
+                   struct error *e);
+
+/* Returns true if the file describes the change in progress. In a route of two generations, the first may
+ * already be current, while the file is still based on the generation before the route. */
+bool proposal_is_in_progress(const struct session *s, const char *file);
+/* Returns true if an `undo` is in progress and the file matches the current generation. Applying such a
+ * file cancels the `undo`; repeating `undo` would only follow it. */
+bool proposal_cancels_undo(const struct session *s, const char *file);
+/* Fails if returning to `before` would change the Kubernetes version or etcd's minor version. */
+int proposal_check_undo(const struct session *s, const struct config *before, struct error *e);
+
+#endif

@@ -3,9 +3,10 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
+#include "agent/dns/service.h"
 #include "agent/maintenance/control.h"
 #include "agent/maintenance/loop.h"
-#include "agent/remove/dns_service.h"
+#include "agent/remove/forget.h"
 #include "agent/rollout/watch.h"
 #include <errno.h>
 
@@ -69,7 +70,7 @@ static int dispatch(const struct common *common, bool force, struct error *e) {
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "watch"))
                 return watch_run(e);
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "dns"))
-                return dns_service_run(e);
+                return dns_service_run(upkeep_holder_name, e);
         if (r == 0 && status)
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)

@@ -1,6 +1,7 @@
 #include "agent/remove/forget.h"
 #include "agent/certs/peer_status.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/maintenance/facts.h"
 #include "agent/maintenance/node_state.h"
 #include <errno.h>
 
@@ -25,6 +26,19 @@ int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct e
         int r = upkeep_lock_read(c, ret, &revision, e);
 
         return r < 0 ? r : *ret->node != '\0';
+}
+
+int upkeep_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size, struct error *e) {
+        struct lock_record record;
+        struct upkeep_etcd etcd;
+        int r = upkeep_etcd_init(&etcd, c, e);
+
+        if (r < 0)
+                return r;
+        etcd.client.timeout_ms = timeout_ms;
+        if ((r = upkeep_holder(&etcd.client, &record, e)) >= 0)
+                snprintf(out, size, "%s", record.node);
+        return r;
 }
 
 static int drop_from_lock(const struct etcd_client *c, const char *node, struct error *e) {

@@ -4,6 +4,7 @@
 #define AGENT_REMOVE_FORGET_H
 
 #include "agent/clients/etcd.h"
+#include "agent/config/settings.h"
 #include "agent/maintenance/lock_record.h"
 
 /* Reads the lock record and its revision. Both are zero if there is no record. */
@@ -11,6 +12,8 @@ int upkeep_lock_read(const struct etcd_client *c, struct lock_record *ret, uint6
                      struct error *e);
 /* Reads who holds the lock and what it may stop. Returns 1 if ret->node holds it, or 0 if it is free. */
 int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e);
+/* Does the same through this machine's etcd client, and returns only the name in `out`. */
+int upkeep_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size, struct error *e);
 
 /* Deletes the state of a master that is no longer a member: its lock, its failed changes, its maintenance
  * status and its certificate status. Another master's lock is kept. Idempotent. Returns 1 if that master

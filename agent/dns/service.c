@@ -1,15 +1,15 @@
-#include "agent/remove/dns_service.h"
+#include "agent/dns/service.h"
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
+#include "agent/base/node_name.h"
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/curl.h"
+#include "agent/config/settings.h"
 #include "agent/dns/failover.h"
 #include "agent/dns/monitor.h"
 #include "agent/dns/move.h"
-#include "agent/maintenance/facts.h"
-#include "agent/remove/forget.h"
 #include <errno.h>
 
 enum {
@@ -24,6 +24,7 @@ enum {
 
 struct service {
         const struct config *config;
+        dns_lock_holder_fn lock_holder;
         struct kube *kube;
         struct dns_pods pods;
         struct dns_monitor monitor;
@@ -66,20 +67,10 @@ static void fail_over(struct service *s, struct dns_target *t) {
         t->armed = r < 0;
 }
 
-static int lock_holder(const struct config *c, struct lock_record *ret, struct error *e) {
-        struct upkeep_etcd etcd;
-        int r = upkeep_etcd_init(&etcd, c, e);
-
-        if (r < 0)
-                return r;
-        etcd.client.timeout_ms = URGENT_MS;
-        return upkeep_holder(&etcd.client, ret, e);
-}
-
 static int spread(struct service *s, struct error *e) {
         const struct kube_ref all_nodes = { .api_version = "v1", .kind = "Node" };
         CLEANUP(jread_decref) json_t *nodes = NULL;
-        struct lock_record lock;
+        char holder[NODE_NAME_SIZE];
         struct dns_plan plan;
         int r;
 
@@ -88,9 +79,9 @@ static int spread(struct service *s, struct error *e) {
                 return r;
         plan = dns_plan_spread(&s->pods, nodes, "", time(NULL));
         if (plan.action == DNS_SURGE) {
-                if ((r = lock_holder(s->config, &lock, e)) < 0)
+                if ((r = s->lock_holder(s->config, URGENT_MS, holder, sizeof holder, e)) < 0)
                         return r;
-                plan = dns_plan_spread(&s->pods, nodes, lock.node, time(NULL));
+                plan = dns_plan_spread(&s->pods, nodes, holder, time(NULL));
         }
         /* The list of nodes is large in a large cluster. */
         s->next_spread = plan.action == DNS_DONE && json_array_size(nodes) > 8 ? NODES_ROUNDS : 0;
@@ -150,8 +141,8 @@ static int serve(struct service *s, struct config *c, struct error *e) {
         return 0;
 }
 
-int dns_service_run(struct error *e) {
-        CLEANUP(service_done) struct service s = { 0 };
+int dns_service_run(dns_lock_holder_fn lock_holder, struct error *e) {
+        CLEANUP(service_done) struct service s = { .lock_holder = lock_holder };
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         for (;;) {

@@ -9,6 +9,7 @@
 #include "agent/cli/upkeep_common.h"
 #include "agent/enroll/token_command.h"
 #include "agent/members/retired.h"
+#include "agent/remove/target.h"
 #include "agent/render/named_files.h"
 #include <errno.h>
 
@@ -33,33 +34,6 @@ static int list(struct master *m, struct error *e) {
                 return print_json(master_list_json(&m->r, &m->lost), e);
         master_list_text(&m->r, &m->lost);
         return 0;
-}
-
-/* Finds the master that NODE refers to. An unfinished removal takes precedence, because a replacement may
- * already use the same name. */
-static bool find(const struct master *m, struct leaver *ret) {
-        const struct roster_master *listed = roster_find(&m->r.roster, m->node);
-        const struct leaver *found = listed ? &listed->who : NULL;
-
-        for (size_t i = 0; i < m->r.n_open; i++)
-                if (leaver_is(&m->r.open[i], m->node))
-                        found = &m->r.open[i];
-        if (!found)
-                return false;
-        *ret = *found;
-        ret->destroyed = m->destroyed;
-        return true;
-}
-
-static int unknown(const struct master *m, struct error *e) {
-        char names[512] = "";
-
-        for (size_t i = 0, at = 0; i < m->r.roster.n; i++, at = strlen(names))
-                snprintf(names + at, sizeof names - at, "%s%s", i ? ", " : "", m->r.roster.v[i].who.name);
-        return error_set(e, EXIT_INPUT,
-                         "master \"%.253s\" not found. The masters are: %s. To add a master, run `triarch "
-                         "token create --print-join-command`",
-                         m->node, names);
 }
 
 static int forget_lost(struct master *m, struct error *e) {
@@ -96,24 +70,16 @@ static int remove_member(struct master *m, const struct leaver *old, struct erro
 static int remove_one(struct master *m, struct error *e) {
         const struct roster_master *listed;
         struct leaver old;
-        bool found = find(m, &old);
+        bool found = target_find(&m->r, m->node, m->destroyed, &old);
         int r;
 
         if ((!found || m->destroyed) && gone_find(&m->lost, m->node) >= 0)
                 return forget_lost(m, e);
         if (!found)
-                return unknown(m, e);
+                return target_not_found(&m->r, m->node, e);
         listed = roster_by_id(&m->r.roster, old.id);
-        if (listed && listed->self)
-                return error_set(e, EXIT_FAILED,
-                                 "cannot remove %s because it is this machine. Run the command on another "
-                                 "master, or run `triarch reset` here",
-                                 old.name);
-        if (listed && listed->answers && m->destroyed)
-                return error_set(e, EXIT_FAILED,
-                                 "%s is not destroyed: it responds at %s. To remove a running master, omit "
-                                 "--old-machine-destroyed",
-                                 old.name, old.address);
+        if ((r = target_check(listed, &old, e)) < 0)
+                return r;
         removal_print_quorum(&m->r, listed, stdout);
         if ((r = roster_may_remove(&m->r.roster, listed, e)) < 0 ||
             (listed && (r = removal_check_lock(&m->r, &old, e)) < 0))
@@ -152,8 +118,8 @@ static int replace(struct master *m, struct error *e) {
         bool is_up;
         int r;
 
-        if (!find(m, &terms.replaces))
-                return unknown(m, e);
+        if (!target_find(&m->r, m->node, m->destroyed, &terms.replaces))
+                return target_not_found(&m->r, m->node, e);
         listed = roster_by_id(&m->r.roster, terms.replaces.id);
         is_up = listed && listed->up;
         removal_print_quorum(&m->r, is_up ? NULL : listed, stderr);

@@ -98,15 +98,15 @@ static void cut(struct story *s, unsigned i, bool hears, bool is_heard) {
         "n3 starts\n"
 #define FIRST_OWNER                                                                                          \
         STARTED                                                                                              \
-        "n1 backup -> candidate: no active member is heard\n"                                                \
-        "n1 candidate -> active: a majority acknowledged\n"                                                  \
+        "n1 backup -> candidate: no active member is reachable\n"                                            \
+        "n1 candidate -> active: elected by a majority\n"                                                    \
         "n1 address on\n"
 #define LEASE_LOST                                                                                           \
         "n1 active -> leaving: the lease could not be renewed\n"                                             \
         "n1 address off (guard)\n"                                                                           \
-        "n1 leaving -> backup: the address is removed\n"                                                     \
-        "n2 backup -> candidate: no active member is heard\n"                                                \
-        "n2 candidate -> active: a majority acknowledged\n"                                                  \
+        "n1 leaving -> backup: the VIP was removed\n"                                                        \
+        "n2 backup -> candidate: no active member is reachable\n"                                            \
+        "n2 candidate -> active: elected by a majority\n"                                                    \
         "n2 address on\n"
 
 static void power_loss_of_the_active(void **state) {
@@ -118,8 +118,8 @@ static void power_loss_of_the_active(void **state) {
         expect(s, 5000,
                "n1 loses its power\n"
                "n1 address off\n"
-               "n2 backup -> candidate: no active member is heard\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 backup -> candidate: no active member is reachable\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n"
                "n1 starts\n"); /* and nothing moves back */
         within(s, "n1 loses its power", "n2 address on", TAKEOVER);
@@ -224,7 +224,7 @@ static void one_becomes_two_becomes_three(void **state) {
         (void)state;
         expect(s, 2000,
                "n1 starts\n"
-               "n1 backup -> active: alone in the list of members\n"
+               "n1 backup -> active: this node is the only member\n"
                "n1 address on\n");
         /* Started D before it is listed, a member can vote at once: the address stays where it is. */
         assert_int_equal(sim_members_create(&s->w), 1);
@@ -250,7 +250,7 @@ static void second_member_that_has_just_started(void **state) {
         (void)state;
         expect(s, 2000,
                "n1 starts\n"
-               "n1 backup -> active: alone in the list of members\n"
+               "n1 backup -> active: this node is the only member\n"
                "n1 address on\n");
         assert_int_equal(sim_members_create(&s->w), 1);
         sim_host_boot(&s->w, 1);
@@ -272,10 +272,10 @@ static void three_become_two(void **state) {
         assert_true(sim_members_shrink(&s->w, 0)); /* the owner: what was promised to it runs out first */
         expect(s, 8000,
                "list 3: 1 members\n"
-               "n1 active -> leaving: not in the list of members any more\n"
+               "n1 active -> leaving: this node is no longer in the member list\n"
                "n1 address off\n"
-               "n1 leaving -> backup: the address is removed\n"
-               "n2 backup -> active: alone in the list of members\n"
+               "n1 leaving -> backup: the VIP was removed\n"
+               "n2 backup -> active: this node is the only member\n"
                "n2 address on\n");
         within(s, "n1 address off", "n2 address on", TAKEOVER);
         end(s);
@@ -291,10 +291,10 @@ static void sigterm_hands_over_without_waiting(void **state) {
                "n1: SIGTERM\n"
                "n1 active -> leaving: stopped\n"
                "n1 address off\n"
-               "n1 leaving -> backup: the address is removed\n"
+               "n1 leaving -> backup: the VIP was removed\n"
                "n1 ends\n"
                "n2 backup -> candidate: named as successor\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n"
                "n1 starts\n"); /* preempt: health. The preferred node is no healthier */
         within(s, "n1: SIGTERM", "n2 address on", HANDOVER);
@@ -310,15 +310,15 @@ static void preferred_node_takes_it_back_where_told_to(void **state) {
         expect(s, 8000,
                "n1 loses its power\n"
                "n1 address off\n"
-               "n2 backup -> candidate: no active member is heard\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 backup -> candidate: no active member is reachable\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n"
                "n1 starts\n"
-               "n2 active -> leaving: a better member asked for the address\n"
+               "n2 active -> leaving: preempted by a member with better health or a higher priority\n"
                "n2 address off\n"
-               "n2 leaving -> backup: the address is removed\n"
+               "n2 leaving -> backup: the VIP was removed\n"
                "n1 backup -> candidate: named as successor\n"
-               "n1 candidate -> active: a majority acknowledged\n"
+               "n1 candidate -> active: elected by a majority\n"
                "n1 address on\n");
         within(s, "n2 address off", "n1 address on", HANDOVER);
         end(s);
@@ -332,11 +332,11 @@ static void class_falls(void **state) {
         sim_host_rank(&s->w, 0, VRRP_DEGRADED, 250);
         expect(s, 4000,
                "n1: class 1, priority 250\n"
-               "n1 active -> leaving: a better member asked for the address\n"
+               "n1 active -> leaving: preempted by a member with better health or a higher priority\n"
                "n1 address off\n"
-               "n1 leaving -> backup: the address is removed\n"
+               "n1 leaving -> backup: the VIP was removed\n"
                "n2 backup -> candidate: named as successor\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n");
         assert_true(at(s, "n1 address off") > at(s, "n1: class 1") + D); /* what lasts, not what flickers */
         within(s, "n1 address off", "n2 address on", HANDOVER);
@@ -355,9 +355,9 @@ static void class_falls_to_failed(void **state) {
                "n1: class 2, priority 250\n"
                "n1 active -> leaving: the class changed\n"
                "n1 address off\n"
-               "n1 leaving -> backup: the address is removed\n"
+               "n1 leaving -> backup: the VIP was removed\n"
                "n2 backup -> candidate: named as successor\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n");
         within(s, "n1: class 2", "n2 address on", HANDOVER);
         end(s);
@@ -385,14 +385,14 @@ static void frozen_active(void **state) {
         sim_host_freeze(&s->w, 0, SIM_MS(5000));
         expect(s, 9000,
                "n1: SIGSTOP for 5000000 us\n"
-               "n2 backup -> candidate: no active member is heard\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 backup -> candidate: no active member is reachable\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n" /* two addresses until the kernel's lifetime ends */
                "n1 address off (lifetime)\n"
                "n1: SIGCONT\n"
                "n1 woke up late\n"
                "n1 active -> leaving: the lease could not be renewed\n"
-               "n1 leaving -> backup: the address is removed\n");
+               "n1 leaving -> backup: the VIP was removed\n");
         assert_int_equal(s->w.count.overlaps, 1);
         within(s, "n1: SIGSTOP", "n2 address on", TAKEOVER);
         within(s, "n1: SIGSTOP", "n1 address off", SIM_LIFETIME_S * 1000000 + SIM_LIFETIME_SLACK_US);
@@ -408,12 +408,12 @@ static void stuck_loop_of_the_active(void **state) {
         expect(s, 9000,
                "n1: the loop is stuck for 1000000 us\n"
                "n1 address off (guard)\n"
-               "n2 backup -> candidate: no active member is heard\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 backup -> candidate: no active member is reachable\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n"
                "n1 woke up late\n"
                "n1 active -> leaving: the lease could not be renewed\n"
-               "n1 leaving -> backup: the address is removed\n");
+               "n1 leaving -> backup: the VIP was removed\n");
         assert_int_equal(s->w.count.overlaps, 0);
         within(s, "n1: the loop is stuck", "n2 address on", TAKEOVER);
         end(s);
@@ -425,12 +425,12 @@ static void kernel_refuses_the_address(void **state) {
         (void)state;
         s->w.host[0].failing_adds = 1;
         expect(s, 5000,
-               STARTED "n1 backup -> candidate: no active member is heard\n"
-                       "n1 candidate -> active: a majority acknowledged\n"
-                       "n1 active -> leaving: the kernel did not take the address\n"
-                       "n1 leaving -> backup: the address is removed\n"
+               STARTED "n1 backup -> candidate: no active member is reachable\n"
+                       "n1 candidate -> active: elected by a majority\n"
+                       "n1 active -> leaving: failed to add the VIP to the interface\n"
+                       "n1 leaving -> backup: the VIP was removed\n"
                        "n2 backup -> candidate: named as successor\n"
-                       "n2 candidate -> active: a majority acknowledged\n"
+                       "n2 candidate -> active: elected by a majority\n"
                        "n2 address on\n");
         within(s, "n1 candidate -> active", "n2 address on", HANDOVER);
         end(s);
@@ -452,8 +452,8 @@ static void claims_replayed_at_a_member_that_has_just_started(void **state) {
                "n1 address off\n"
                "n3 loses its power\n"
                "n3 starts\n"
-               "n2 backup -> candidate: no active member is heard\n"
-               "n2 candidate -> active: a majority acknowledged\n"
+               "n2 backup -> candidate: no active member is reachable\n"
+               "n2 candidate -> active: elected by a majority\n"
                "n2 address on\n");
         assert_true(s->w.count.replays_to_new > 100);
         within(s, "n3 starts", "n2 address on", TAKEOVER); /* as without the replays */

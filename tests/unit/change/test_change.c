@@ -102,7 +102,7 @@ static void test_what_stays_has_a_say_in_the_rest(void **state) {
         assert_has(hop(&c, 0), "address: 192.0.2.100/24");
         assert_null(strstr(hop(&c, 0), "podSubnet"));
         assert_int_equal(apply(&c, AGENT "cni: flannel"), -EINVAL);
-        assert_has(c.e.message, "podSubnet cannot change");
+        assert_has(c.e.message, "podSubnet cannot be changed");
 }
 
 static void test_a_field_of_one_master_is_not_dropped_in_silence(void **state) {
@@ -112,7 +112,7 @@ static void test_a_field_of_one_master_is_not_dropped_in_silence(void **state) {
         assert_int_equal(apply(&c, AGENT "vip:\n  address: 192.0.2.100/24\n  interface: eth0\n  priority: 7"),
                          0);
         assert_int_equal(json_array_size(c.findings), 1);
-        assert_has(json_text(json_array_get(c.findings, 0), "text"), "F:6: vip.priority is passed over");
+        assert_has(json_text(json_array_get(c.findings, 0), "text"), "F:6: vip.priority is ignored");
 }
 
 static void test_another_external_etcd(void **state) {
@@ -123,7 +123,7 @@ static void test_another_external_etcd(void **state) {
         (void)state;
         assert_int_equal(apply(&c, CLUSTER EXTERNAL("'http://c:2379', 'http://b:2379'")), 0);
         assert_int_equal(apply(&c, CLUSTER EXTERNAL("'http://c:2379'")), -EINVAL);
-        assert_has(c.e.message, "another etcd");
+        assert_has(c.e.message, "a different etcd cluster");
 }
 
 static void test_refusals(void **state) {
@@ -140,7 +140,7 @@ static void test_refusals(void **state) {
                 { CLUSTER "etcd: {external: {endpoints: ['http://192.0.2.9:2379']}}", "local and external",
                   3 },
                 { CLUSTER "apiServer:\n  extraArgs: [{name: etcd-prefix, value: /x}]",
-                  "etcd-prefix cannot change", 4 },
+                  "etcd-prefix cannot be changed", 4 },
                 { CLUSTER "apiServer:\n  extraArgs: [{name: cloud-provider, value: x}]", "was removed in",
                   4 },
                 { CLUSTER "apiserver: {}", "apiserver", 3 },
@@ -148,8 +148,8 @@ static void test_refusals(void **state) {
                 { INIT "localAPIEndpoint: {bindPort: 7443}", "port", 3 },
                 { INIT "dryRun: true", "config diff", 3 },
                 { KUBELET "cgroupDriver: cgroupfs", "cgroupDriver", 3 },
-                { "\n# generation: 5\n" CLUSTER, "made from generation 5", 2 },
-                { "# nothing\n", "no document", 0 },
+                { "\n# generation: 5\n" CLUSTER, "based on generation 5", 2 },
+                { "# nothing\n", "no YAML document", 0 },
         };
         CLEANUP(cluster_done) struct cluster c = cluster("v1.33.4", "");
 
@@ -218,7 +218,7 @@ static void test_bridges(void **state) {
         assert_string_equal(upgrade("v1.36.2", "3.5.24-0", "v1.37.3", NULL),
                             "v1.36.2/3.5.32-0 v1.36.2/3.6.11-0 v1.37.3/");
         assert_has(upgrade("v1.33.4", NULL, "v1.34.3", "3.5.24-0"), "older than 3.5.32-0");
-        assert_has(upgrade("v1.33.4", NULL, "v1.35.0", NULL), "no minor version is skipped");
+        assert_has(upgrade("v1.33.4", NULL, "v1.35.0", NULL), "minor versions cannot be skipped");
         assert_has(upgrade("v1.33.4", NULL, "v1.33.4", NULL), "already");
         assert_has(upgrade("v1.33.4", NULL, "v1.33.2", NULL), "older");
         assert_has(upgrade("v1.37.3", NULL, "v2.0.0", NULL), "not a supported Kubernetes release");
@@ -303,8 +303,8 @@ static void test_findings(void **state) {
         assert_has(json_text(json_array_get(up, 0), "command"), "kubelet v1.35.1");
         assert_string_equal(json_text(json_array_get(up, 1), "command"), "");
         assert_int_equal(json_array_size(a.findings) + json_array_size(b.findings), 2);
-        assert_has(finding_first_error(a.findings), "v1.31.2 of old");
-        assert_has(finding_first_error(b.findings), "v1.35.1 of new");
+        assert_has(finding_first_error(a.findings), "v1.31.2 on node old");
+        assert_has(finding_first_error(b.findings), "v1.35.1 on node new");
 
         survey_webhooks(hooks, "K", found);
         assert_int_equal(json_array_size(found), 1);

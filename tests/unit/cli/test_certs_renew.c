@@ -48,12 +48,12 @@ static void test_only_what_is_due(void **state) {
         edit(*state, CONFIG, "kind: ClusterConfiguration\n",
              "kind: ClusterConfiguration\napiServer: {certSANs: [api.example.com]}\n");
         assert_int_equal(run(*state, "certs", "renew", "--due", NULL), 0);
-        assert_non_null(strstr(out, "renewed apiserver: " CERT_DIR "/apiserver.crt ends 20"));
+        assert_non_null(strstr(out, "renewed apiserver: " CERT_DIR "/apiserver.crt expires on 20"));
         assert_non_null(strstr(out, "renewed etcd-peer: "));
         assert_null(strstr(out, ".conf"));
         assert_has_san(*state, "api.example.com");
         assert_int_equal(run(*state, "certs", "renew", "--due", NULL), 0);
-        assert_string_equal(out, "nothing is due\n");
+        assert_string_equal(out, "no certificates are due for renewal\n");
 }
 
 static void test_json(void **state) {
@@ -76,7 +76,8 @@ static void test_one_that_fails(void **state) {
         edit(*state, CONFIG, "certificateValidityPeriod: 8760h", "certificateValidityPeriod: 87600h");
         put(*state, CERT_DIR "/etcd/server.key", "not a key\n", 0600);
         assert_int_equal(run(*state, "certs", "renew", NULL, NULL), 1);
-        assert_non_null(strstr(out, "etcd/server.key: holds no private key in PEM form"));
+        assert_non_null(
+                strstr(out, "etcd/server.key: the file contains no unencrypted private key in PEM format"));
         assert_non_null(strstr(out, "renewed etcd-peer: "));
         assert_non_null(strstr(out, "renewed scheduler.conf: "));
 }
@@ -89,13 +90,13 @@ static void test_nothing_to_do_here(void **state) {
         assert_int_equal(run(*state, "certs", "renew", "--due", NULL), 3); /* no configuration at all */
         make_master(*state);
         assert_int_equal(run(*state, "certs", "renew", "nothing", NULL), 3);
-        assert_non_null(strstr(out, "there is no certificate \"nothing\""));
+        assert_non_null(strstr(out, "no renewable certificate is named \"nothing\""));
         assert_int_equal(run(*state, "certs", "renew", "ca", NULL), 3);
         put(*state, CONFIG, alone, 0644);
         assert_int_equal(run(*state, "certs", "renew", "--due", NULL), 0);
         assert_string_equal(out, "");
         assert_int_equal(run(*state, "certs", "renew", NULL, NULL), 3);
-        assert_non_null(strstr(out, "there is no Kubernetes here"));
+        assert_non_null(strstr(out, "configures a VIP for other services, without Kubernetes"));
 }
 
 int main(void) {

@@ -159,10 +159,12 @@ static void test_what_ports_serve(void **state) {
         assert_non_null(strstr(text, "   EXTERNALLY MANAGED   SERVED\n"));
         expect_line(text, "apiserver                  Mar 04, 2025 15:35 UTC   24h             ca            "
                           "          no                   yes");
-        assert_non_null(strstr(text, " no, port 2379 serves one that ends May 08, 2024 15:35 UTC\n"));
+        assert_non_null(
+                strstr(text, " no, port 2379 serves a certificate that expires May 08, 2024 15:35 UTC\n"));
         assert_non_null(strstr(text, " nothing listens on port 2380\n"));
         assert_non_null(strstr(text, "\n!MISSING! scheduler.conf   "));
-        assert_non_null(strstr(text, " no, port 8443 serves one that ends Mar 04, 2025 15:35 UTC\n"));
+        assert_non_null(
+                strstr(text, " no, port 8443 serves a certificate that expires Mar 04, 2025 15:35 UTC\n"));
         doc = expiration_json(v, n, ENDS - DAY);
         o = json_object_get(json_array_get(json_object_get(doc, "certificates"), 7), "served");
         assert_string_equal(json_text(o, "certificate"), "another");

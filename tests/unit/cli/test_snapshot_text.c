@@ -51,7 +51,7 @@ static void test_status(void **state) {
         expect_status(json_pack("{s:n, s:n}", "file", "ageSeconds"), "none yet");
         expect_status(json_pack("{s:s, s:i}", "file", "x", "ageSeconds", 5 * HOUR), "snapshot 5 hours old\n");
         expect_status(json_pack("{s:s, s:i}", "file", "x", "ageSeconds", 5 * DAY),
-                      "5 days old; there is one a day");
+                      "5 days old; the daily snapshot is overdue");
 }
 
 int main(void) {

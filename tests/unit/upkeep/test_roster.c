@@ -48,7 +48,7 @@ static void test_the_first_of_these(void **state) {
                 { "dduuu", NULL, "triarch master remove n2" },
                 { "uudu", NULL, "n3 is down" },
                 { "uuudd", "2 of 4", "n5 is down" },
-                { "usu", "agent of n2", NULL },
+                { "usu", "agent on n2", NULL },
                 { "uaw", "only API server", NULL },
                 { "uw", "last master", NULL },
                 { "u", "last master", NULL },

@@ -80,7 +80,7 @@ static void test_encryption_keys(void **state) {
         put(*state, "/etc/kubernetes/manifests/kube-apiserver.yaml", POD("/enc/deep/conf.yaml"));
         assert_int_equal(find(*state, &c, &f, &e), -ENOENT);
         assert_string_equal(e.file, "/srv/conf.yaml"); /* the mount that is nearest */
-        assert_non_null(strstr(e.message, "without it a snapshot is of no use"));
+        assert_non_null(strstr(e.message, "a snapshot cannot be restored without"));
         snapshot_files_done(&f);
         put(*state, "/srv/conf.yaml", "secret");
         assert_int_equal(find(*state, &c, &f, &e), 0);

@@ -138,11 +138,11 @@ static void test_what_is_missing(void **state) {
         assert_int_equal(snapshot_check_file(path, NULL, v, &e), 0);
         assert_int_equal(v->missing.n, 4);
         assert_true(says(&v->missing, "SHA-256"));
-        assert_true(says(&v->missing, "etcd/ca.key is not the key of etcd/ca.crt"));
+        assert_true(says(&v->missing, "etcd/ca.key does not match etcd/ca.crt"));
         assert_true(says(&v->missing, "sa.pub is missing"));
         assert_true(says(&v->missing, "/root/enc.yaml is missing"));
         assert_int_equal(v->notes.n, 1);
-        assert_true(says(&v->notes, "ca.key is not in it"));
+        assert_true(says(&v->notes, "ca.key is not in the snapshot"));
         free(v);
 }
 
@@ -196,25 +196,25 @@ static void test_foreign_and_hostile(void **state) {
                 int r;
                 const char *says;
         } cases[] = {
-                { { { "a", "", NULL, PLAIN } }, -EBADMSG, "is not a triarch snapshot" },
-                { { { SNAPSHOT_ABOUT, "{}", NULL, PLAIN } }, -EBADMSG, "not readable" },
-                { { { SNAPSHOT_ABOUT, "{\"format\": 2, " ABOUT, NULL, PLAIN } }, -EPROTO, "later release" },
-                { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN } }, -EBADMSG, "cut short" },
+                { { { "a", "", NULL, PLAIN } }, -EBADMSG, "not a triarch snapshot" },
+                { { { SNAPSHOT_ABOUT, "{}", NULL, PLAIN } }, -EBADMSG, "in the snapshot is invalid" },
+                { { { SNAPSHOT_ABOUT, "{\"format\": 2, " ABOUT, NULL, PLAIN } }, -EPROTO, "newer release" },
+                { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN } }, -EBADMSG, "is truncated" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN }, { "../../etc/passwd", "x", NULL, PLAIN } },
                   -EBADMSG,
-                  "no snapshot has" },
+                  "unexpected archive entry" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN }, { "/etc/passwd", "x", NULL, PLAIN } },
                   -EBADMSG,
-                  "no snapshot has" },
+                  "unexpected archive entry" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN }, { "files/a/../../b", "x", NULL, PLAIN } },
                   -EBADMSG,
-                  "no snapshot has" },
+                  "unexpected archive entry" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN }, { "files/a", "", NULL, AE_IFIFO } },
                   -EBADMSG,
-                  "no snapshot has" },
+                  "unexpected archive entry" },
                 { { { SNAPSHOT_ABOUT, "{" ABOUT, NULL, PLAIN }, { SNAPSHOT_SUMS, "x", NULL, PLAIN } },
                   -EBADMSG,
-                  "does not fit" },
+                  "content does not match" },
         };
         struct snapshot_verdict *v = calloc(1, sizeof *v);
         char path[PATH_MAX];
@@ -243,7 +243,7 @@ static void test_no_archive_at_all(void **state) {
                 const struct bytes b = { (char *)(uintptr_t)texts[i], strlen(texts[i]) };
 
                 assert_int_equal(check(&b, v, &e), -EBADMSG);
-                assert_non_null(strstr(e.message, "is not a triarch snapshot"));
+                assert_non_null(strstr(e.message, "not a triarch snapshot"));
         }
         assert_int_equal(snapshot_check_file("/nowhere/x", NULL, v, &e), -ENOENT);
         assert_int_equal(snapshot_check_file("/dev/null", NULL, v, &e), -EINVAL);

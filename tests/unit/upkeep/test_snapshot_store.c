@@ -88,7 +88,7 @@ static void test_room(void **state) {
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room + 2 * gib + slack), &e), -ENOSPC);
         assert_int_equal(snapshot_store_make_room(&crowded, 1, &e), -ENOSPC);
         assert_int_equal(tmp_count(*state), 3); /* nothing goes for nothing */
-        assert_non_null(strstr(e.message, "The old ones are kept"));
+        assert_non_null(strstr(e.message, "No old snapshot was deleted"));
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room + slack), &e), 0);
         assert_int_equal(tmp_count(*state), 2); /* one is enough */
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room + gib + slack), &e), -ENOSPC);
@@ -175,7 +175,7 @@ static void test_little_room(void **state) {
                 r = snapshot_out_write(&out, block, sizeof block);
         assert_int_equal(r, -ENOSPC);
         snapshot_out_error(&out, &e);
-        assert_non_null(strstr(e.message, "would stay free"));
+        assert_non_null(strstr(e.message, "would remain free"));
         snapshot_out_done(&out);
         assert_int_equal(tmp_count(*state), 0);
 }

@@ -113,16 +113,16 @@ static void test_kept_until_the_last_weeks(void **state) {
         struct master m;
 
         start(&m, *state, KEEPS, 15 * DAY_S);
-        assert_non_null(strstr(run(&m), " still serves one that ends 20"));
+        assert_non_null(strstr(run(&m), " still serves a certificate that expires on 20"));
         assert_true(has_old(&m) && others_wait(&m) && !wants_restart(&m));
         m.p.now += DAY_S;
-        assert_non_null(strstr(run(&m), "The new one stays"));
+        assert_non_null(strstr(run(&m), "The new certificate is kept"));
         assert_true(!has_old(&m) && wants_restart(&m));
         stop(&m); /* and it does not start with it */
         begin_run(&m);
         assert_true(serving_is_starting(&m.t));
-        assert_non_null(
-                strstr(run(&m), "is closed since. The one before is back in its place, but is not served"));
+        assert_non_null(strstr(run(&m), "has been closed since the renewal. The previous certificate was "
+                                        "restored, but is not being served"));
         assert_true(has_old(&m));
 }
 
@@ -130,10 +130,10 @@ static void test_broken_until_the_last_day(void **state) {
         struct master m;
 
         start(&m, *state, BREAKS, 3 * DAY_S);
-        assert_non_null(
-                strstr(run(&m), "no handshake since. The one before is back in its place, and is served"));
+        assert_non_null(strstr(run(&m), "has not completed a TLS handshake since the renewal. The previous "
+                                        "certificate was restored and is being served"));
         m.p.now += DAY_S;
-        assert_non_null(strstr(run(&m), "The new one stays"));
+        assert_non_null(strstr(run(&m), "The new certificate is kept"));
         stop(&m);
 }
 

@@ -246,10 +246,11 @@ static void test_a_dead_machine_keeps_its_turn_until_a_person_takes_it(void **st
         assert_true(lock_why_needs_operator(a.why));
         lock_why_text(&a, text, sizeof text);
         assert_string_equal(
-                text, "master-2 has the turn for a step that may stop the machine, and is not heard: start "
-                      "master-2, or take its turn away: triarch maintenance end --node master-2");
+                text, "master-2 is unreachable and holds the maintenance lock for a step that may stop the "
+                      "machine. "
+                      "Start master-2, or release its lock with `triarch maintenance end --node master-2`");
         lock_why_text(&a, text, 12);
-        assert_string_equal(text, "master-2 ha");
+        assert_string_equal(text, "master-2 is");
 
         assert_int_not_equal(lock_record_clear(&h.facts.record, "master-1", 0), 0);
         assert_int_equal(lock_record_clear(&h.facts.record, "master-2", h.lock_state.journal.seen), 0);

@@ -69,26 +69,51 @@ static bool same_networks(const char *a, const char *b) {
         return n == m;
 }
 
-/* Tells whether one of the URLs in "https://HOST:PORT,..." listens on host:port. */
-static bool listens(const char *urls, const char *host, unsigned port) {
-        for (const char *s = urls; *s; s += *s == ',') {
-                size_t n = strcspn(s, ",");
-                char word[256], *authority, *colon;
+struct listen_url {
+        char text[256];
+        const char *host, *port; /* point into text; an IPv6 host has no brackets */
+};
 
-                snprintf(word, sizeof word, "%.*s", (int)n, s);
-                s += n;
-                if (!(authority = strstr(word, "://")))
+/* Parses the next URL of "https://HOST:PORT,..." and advances *urls. Skips entries of any other form. */
+static bool next_url(const char **urls, struct listen_url *url) {
+        while (**urls) {
+                size_t n = strcspn(*urls, ",");
+                char *authority, *colon;
+
+                snprintf(url->text, sizeof url->text, "%.*s", (int)n, *urls);
+                *urls += n + ((*urls)[n] == ',');
+                if (!(authority = strstr(url->text, "://")))
                         continue;
                 authority += 3;
                 authority[strcspn(authority, "/ ")] = '\0';
-                if (!(colon = strrchr(authority, ':')) || !is_number(colon + 1, port))
+                if (!(colon = strrchr(authority, ':')))
                         continue;
                 *colon = '\0';
                 authority += *authority == '[';
                 authority[strcspn(authority, "]")] = '\0';
-                if (is_wildcard(authority) || same_host(authority, host))
-                        return true;
+                url->host = authority;
+                url->port = colon + 1;
+                return true;
         }
+        return false;
+}
+
+/* Tells whether one of the URLs listens on host:port. */
+static bool listens(const char *urls, const char *host, unsigned port) {
+        struct listen_url url;
+
+        while (next_url(&urls, &url))
+                if (is_number(url.port, port) && (is_wildcard(url.host) || same_host(url.host, host)))
+                        return true;
+        return false;
+}
+
+bool config_urls_have_host(const char *urls, const char *address) {
+        struct listen_url url;
+
+        while (next_url(&urls, &url))
+                if (same_host(url.host, address))
+                        return true;
         return false;
 }
 

@@ -15,6 +15,9 @@ enum { CONTRADICTION_SIZE = 400 };
 bool config_contradicts(const struct config *c, enum config_part part, const char *flag, const char *value,
                         bool rendered, char out[CONTRADICTION_SIZE]);
 
+/* Tells whether the IP address is the host of one of the URLs in "https://HOST:PORT,...". */
+bool config_urls_have_host(const char *urls, const char *address);
+
 /* Points the agent's health checks of etcd and the kubelet to the endpoints that their arguments select,
  * unless an endpoint was set explicitly. Returns 0 or -ENOMEM. */
 int config_follow_arguments(struct config *c);

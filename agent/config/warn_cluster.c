@@ -47,7 +47,7 @@ static void warn_own_addresses(const struct warner *w, const struct config *c) {
 
         for (size_t i = 0; i < args->n && c->advertise_address; i++)
                 if (!strncmp(args->items[i].name, "listen-", 7) &&
-                    strstr(args->items[i].value, c->advertise_address))
+                    config_urls_have_host(args->items[i].value, c->advertise_address))
                         config_warn(w,
                                     "etcd.local.extraArgs: %s contains the node IP %s, but all masters get "
                                     "this argument. Use 0.0.0.0, or set it for this node only with --patches",

@@ -104,7 +104,7 @@ static void test_addresses_of_one_machine(void **state) {
         } t[] = {
                 { "etcd: {local: {extraArgs: [{name: listen-metrics-urls, value: "
                   "'http://172.18.0.154:2381'}]}}\n",
-                  "listen-metrics-urls has 172.18.0.154" },
+                  "listen-metrics-urls contains the node IP 172.18.0.154" },
                 { "apiServer: {extraArgs: [{name: etcd-servers, value: 'https://172.18.0.154:2379'}]}\n",
                   NULL },
         };
@@ -124,18 +124,52 @@ static void test_addresses_of_one_machine(void **state) {
         }
 }
 
+static void test_node_ip_is_compared_as_an_address(void **state) {
+        static const struct {
+                const char *node_ip, *urls;
+                bool warns;
+        } t[] = {
+                { "10.0.0.1", "http://127.0.0.1:2381,http://10.0.0.1:2381", true },
+                { "10.0.0.1", "http://127.0.0.1:2381,http://10.0.0.10:2381", false },
+                { "10.0.0.1", "http://127.0.0.1:2381,http://110.0.0.1:2381", false },
+                { "10.0.0.1", "http://0.0.0.0:2381", false },
+                { "fd00::1", "http://[::1]:2381,http://[FD00:0::1]:2381", true },
+                { "fd00::1", "http://[::1]:2381,http://[fd00::1:2]:2381", false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(t); i++) {
+                bool ipv6 = strchr(t[i].node_ip, ':');
+                const struct config_flags flags = { .advertise_address = t[i].node_ip,
+                                                    .vip = ipv6 ? "fd00::9/64" : "10.0.0.9/24" };
+                struct heard heard = { 0 };
+                char text[512];
+
+                snprintf(text, sizeof text,
+                         "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
+                         "etcd: {local: {extraArgs: [{name: listen-metrics-urls, value: '%s'}]}}\n"
+                         "networking: {podSubnet: '%s', serviceSubnet: '%s'}\n",
+                         t[i].urls, ipv6 ? "fd00:244::/56" : "10.244.0.0/16",
+                         ipv6 ? "fd00:96::/112" : "10.96.0.0/12");
+                CLEANUP(config_freep) struct config *c = with(&flags, text);
+                config_warnings(c, hear, &heard);
+                if ((strstr(heard.text, "contains the node IP") != NULL) != t[i].warns)
+                        fail_msg("%s: %s", t[i].urls, heard.text);
+        }
+}
+
 static void test_warnings(void **state) {
         static const struct {
                 struct config_flags flags;
                 const char *warning; /* NULL: none */
         } t[] = {
                 { { .pod_subnet = "10.244.0.0/16" }, NULL },
-                { { .pod_subnet = "10.244.0.0/24" }, "10.244.0.0/24 has room for the pods of 1 node, and" },
-                { { .pod_subnet = "10.244.0.0/23" }, "has room for the pods of 2 nodes" },
+                { { .pod_subnet = "10.244.0.0/24" }, "10.244.0.0/24 has pod CIDRs for only 1 node, which" },
+                { { .pod_subnet = "10.244.0.0/23" }, "has pod CIDRs for only 2 nodes" },
                 { { .pod_subnet = "10.244.0.0/22" }, NULL },
                 { { .pod_subnet = "10.0.0.0/8", .service_subnet = "10.96.0.0/16" },
-                  "holds serviceSubnet 10.96.0.0/16" },
-                { { .control_plane_endpoint = "api.example:8443" }, "listens on port 6443 alone" },
+                  "contains serviceSubnet 10.96.0.0/16" },
+                { { .control_plane_endpoint = "api.example:8443" }, "listens on the VIP only on port 6443" },
                 { { .control_plane_endpoint = "api.example:6443" }, NULL },
                 { { .control_plane_endpoint = "api.example" }, NULL },
         };
@@ -171,7 +205,7 @@ static void test_encodings(void **state) {
         free(text);
         write_file(path, wide, sizeof wide - 1);
         assert_int_equal(pki_text_read(path, 100, &text, &size), -EILSEQ);
-        assert_string_equal(pki_text_strerror(-EILSEQ), "it is UTF-16; save it as UTF-8");
+        assert_string_equal(pki_text_strerror(-EILSEQ), "the file is encoded as UTF-16. Save it as UTF-8");
         write_file(path, unmarked, sizeof unmarked - 1);
         assert_int_equal(pki_text_read(path, 100, &text, &size), -EILSEQ);
         write_file(path, "", 0);
@@ -216,12 +250,12 @@ static void test_lookalikes(void **state) {
         } t[] = {
                 { "vip: a-b \"c\"", NULL },
                 { "Zürich, 北京", NULL },
-                { "\xe2\x80\x93-config", "(U+2013) is no \"-\"" },
-                { "vip\xef\xbc\x9a x", "(U+FF1A) is no \":\"" },
-                { "\xe2\x80\x9cip\xe2\x80\x9d", "(U+201C) is no '\"'" },
+                { "\xe2\x80\x93-config", "(U+2013) only looks like \"-\"" },
+                { "vip\xef\xbc\x9a x", "(U+FF1A) only looks like \":\"" },
+                { "\xe2\x80\x9cip\xe2\x80\x9d", "(U+201C) only looks like '\"'" },
                 { "a,\xc2\xa0"
                   "b",
-                  "a U+00A0, which only looks like a blank" },
+                  "a U+00A0 character, which only looks like a space" },
                 { "\xe3\x80\x80vip", "U+3000" },
         };
         char said[80];
@@ -251,14 +285,14 @@ static void test_lookalikes_are_named(void **state) {
         static const struct {
                 const char *text, *said;
         } t[] = {
-                { "vip\xef\xbc\x9a {address: 10.0.0.9/24}\nsocket: /x\n", "(U+FF1A) is no \":\"" },
+                { "vip\xef\xbc\x9a {address: 10.0.0.9/24}\nsocket: /x\n", "(U+FF1A) only looks like \":\"" },
                 { "vip:\n\xc2\xa0\xc2\xa0"
                   "address: 10.0.0.9/24\n  transport: ip\n",
                   "U+00A0" },
                 { "vip: {address: 10.0.0.9/24, transport: \xe2\x80\x9cip\xe2\x80\x9d}\n", "(U+201C)" },
-                { "vip:\n\taddress: 10.0.0.9/24\n", "there is a tab" },
-                { "clusterName: caf\xe9\n", "the file is not UTF-8: save it as that" },
-                { "```\n", "leave out the ```" },
+                { "vip:\n\taddress: 10.0.0.9/24\n", "indented with a tab" },
+                { "clusterName: caf\xe9\n", "The file is not valid UTF-8. Save it as UTF-8" },
+                { "```\n", "Remove the ```" },
         };
 
         (void)state;
@@ -281,6 +315,7 @@ int main(void) {
                 cmocka_unit_test(test_sockets),
                 cmocka_unit_test(test_flags_with_blanks_and_lists),
                 cmocka_unit_test(test_addresses_of_one_machine),
+                cmocka_unit_test(test_node_ip_is_compared_as_an_address),
                 cmocka_unit_test(test_warnings),
                 tmp_test(test_encodings),
                 tmp_test(test_pipes),

@@ -21,6 +21,8 @@ void pki_pair_done(struct pki_pair *pair) {
 static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_error *e) {
         int r = file_read(path, PKI_MAX_FILE, ret, ret_size);
 
+        if (r == -ENOENT)
+                return pki_fail(e, r, path, NULL, "the file is missing");
         if (r == -EINVAL)
                 return pki_fail(e, r, path, NULL, "not a regular file");
         if (r == 0 && !pki_text_is_plain(*ret, *ret_size)) { /* kube-apiserver would not find the PEM in it */
@@ -29,7 +31,7 @@ static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_
                                 "the file starts with a byte-order mark or is UTF-16, which is common for "
                                 "files saved on Windows");
         }
-        return r < 0 && r != -ENOENT ? pki_fail_errno(e, r, path, "read") : r;
+        return r < 0 ? pki_fail_errno(e, r, path, "read") : 0;
 }
 
 int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error *e) {

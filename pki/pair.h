@@ -42,7 +42,7 @@ int pki_pair_load_keys(struct pki_pair *pair, struct pki_error *e);
 int pki_pair_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e);
 int pki_pair_write_key(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e);
 
-/* Load a single key or certificate, for other storage forms. -ENOENT is returned without filling *e. */
+/* Load a single key or certificate, for other storage forms. Every error fills *e, also -ENOENT. */
 int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error *e);
 int pki_load_cert(const char *path, X509 **ret, struct pki_error *e);
 /* Creates the directory (0755) and writes the file. An existing file is overwritten only with `replace`. */

@@ -369,6 +369,39 @@ static void test_the_one_before_comes_back(void **state) {
         free(after);
 }
 
+static void test_undo_names_a_missing_certificate(void **state) {
+        struct pki_params p = fixture_master(*state, LATER);
+        struct pki_error e = { 0 };
+        struct pki_leaf leaf;
+        char path[PATH_MAX];
+
+        assert_int_equal(renew(&p, "apiserver"), PKI_RENEW_DONE);
+        leaf = fixture_leaf(&p, "apiserver");
+        assert_int_equal(unlink(tmp_path(*state, SERVER, path)), 0);
+        assert_int_equal(pki_renew_undo(&p, &leaf, &e), -ENOENT);
+        assert_non_null(strstr(e.file, SERVER));
+        assert_string_equal(e.reason, "the file is missing");
+}
+
+static int remove_key(void *path, const unsigned char hash[32], struct pki_error *e) {
+        (void)hash;
+        (void)e;
+        assert_int_equal(unlink(path), 0);
+        return 0;
+}
+
+static void test_key_removed_during_renewal_is_named(void **state) {
+        struct pki_params p = fixture_master(*state, LATER);
+        char path[PATH_MAX];
+        const struct pki_renew_watch watch = { remove_key, path };
+        struct pki_error e = { 0 };
+
+        tmp_path(*state, CERT_DIR "/apiserver.key", path);
+        assert_int_equal(pki_renew_watched(&p, "apiserver", &watch, &e), -ENOENT);
+        assert_non_null(strstr(e.file, CERT_DIR "/apiserver.key"));
+        assert_string_equal(e.reason, "the file is missing");
+}
+
 /* Links are followed only where there is no root. */
 static void test_a_link_stays_when_it_comes_back(void **state) {
         struct pki_params p = fixture_master(*state, LATER);
@@ -449,6 +482,8 @@ int main(void) {
                 tmp_test(test_a_key_without_its_certificate_gets_one),
                 tmp_test(test_keys_that_others_may_read),
                 tmp_test(test_the_one_before_comes_back),
+                tmp_test(test_undo_names_a_missing_certificate),
+                tmp_test(test_key_removed_during_renewal_is_named),
                 tmp_test(test_a_link_stays_when_it_comes_back),
                 tmp_test(test_left_alone),
                 tmp_test(test_clocks_that_are_wrong),

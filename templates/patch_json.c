@@ -80,8 +80,8 @@ static int step(struct op *op, const char *token, size_t size, struct place *pla
                 return 0;
         }
         if (!parse_index(key, at, &place->index))
-                return tmpl_patch_fail(op->p, op->node, "\"%s\" is not a valid index for a list of %zu items",
-                                       key, at->n);
+                return tmpl_patch_fail(op->p, op->node,
+                                       "\"%s\" is not a valid index for a list of length %zu", key, at->n);
         place->item = place->index < at->n ? at->items[place->index] : NULL;
         return 0;
 }

@@ -12,7 +12,7 @@ static const struct verdict {
         const char *remedy;
 } verdicts[] = {
         { "AlreadyExists", 409, -EEXIST, "" },
-        { "Conflict", 409, -EBUSY, ". The object was modified concurrently. Run the command again" },
+        { "Conflict", 409, -EBUSY, ". Another client wrote to it at the same time. Run the command again" },
         { NULL, 401, -EACCES,
           ". Authentication failed. Check whether the certificate or token has expired or belongs to another "
           "cluster" },

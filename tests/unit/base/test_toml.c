@@ -84,7 +84,7 @@ static void test_adds(void **state) {
 
 static void test_refuses_what_it_would_break(void **state) {
         (void)state;
-        refuses("x = 1\na = { b = 2 }\n", PATH("a", "b"), 2, "on one line");
+        refuses("x = 1\na = { b = 2 }\n", PATH("a", "b"), 2, "in an inline table");
         refuses("a = 1\n", PATH("a", "b"), 1, "not a table");
         refuses("a.b.c = 1\n", PATH("a", "b", "d"), 1, "dotted");
         refuses("[a]\nb.c = 1\n", PATH("a", "b", "d"), 2, "dotted");
@@ -96,15 +96,15 @@ static void test_refuses_what_it_would_break(void **state) {
 static void test_refuses_what_is_no_toml(void **state) {
         (void)state;
         refuses("a = \n", PATH("a"), 1, "value");
-        refuses("\na = \"x\n", PATH("a"), 2, "no end");
-        refuses("a = '''x\n\n", PATH("a"), 3, "no end");
-        refuses("a = [1, 2\n", PATH("b"), 2, "no end");
-        refuses("a = { b = 1\n", PATH("b"), 1, "no end");
-        refuses("[a\n", PATH("b"), 1, "no end");
-        refuses("[a] x\n", PATH("b"), 1, "follows");
+        refuses("\na = \"x\n", PATH("a"), 2, "unterminated");
+        refuses("a = '''x\n\n", PATH("a"), 3, "unterminated");
+        refuses("a = [1, 2\n", PATH("b"), 2, "unterminated");
+        refuses("a = { b = 1\n", PATH("b"), 1, "unterminated");
+        refuses("[a\n", PATH("b"), 1, "unterminated");
+        refuses("[a] x\n", PATH("b"), 1, "unexpected text");
         refuses("a b\n", PATH("b"), 1, "=");
         refuses("= 1\n", PATH("b"), 1, "key");
-        refuses("a = 1 \"x\" ]\n", PATH("b"), 1, "neither a string");
+        refuses("a = 1 \"x\" ]\n", PATH("b"), 1, "expected a string in straight quotes");
 }
 
 static void test_reads(void **state) {
@@ -132,13 +132,14 @@ static void test_whole_text(void **state) {
                 const char *text, *what;
                 unsigned line;
         } wrong[] = {
-                { "a = 1\n\na = 2\n", "a is there twice, first on line 1", 3 },
-                { "[a.'b.c']\nx = 1\n[d]\n[a.\"b.c\"]\n", "a.b.c is there twice, first on line 1", 4 },
-                { "[a]\nb = 1\n[a.b]\n", "a.b is there twice, first on line 2", 3 },
+                { "a = 1\n\na = 2\n", "a is defined twice, first on line 1", 3 },
+                { "[a.'b.c']\nx = 1\n[d]\n[a.\"b.c\"]\n", "a.b.c is defined twice, first on line 1", 4 },
+                { "[a]\nb = 1\n[a.b]\n", "a.b is defined twice, first on line 2", 3 },
                 { "[[a]]\nb = 1\nb = 2\n", "twice", 3 },
                 { "a = [1, # x'\n", "value", 2 },
-                { "a = -1.5e3\nb = 1979-05-27 07:32:00\nc = True\n", "neither a string", 3 },
-                { "a = /var/lib\n", "neither a string", 1 },
+                { "a = -1.5e3\nb = 1979-05-27 07:32:00\nc = True\n", "expected a string in straight quotes",
+                  3 },
+                { "a = /var/lib\n", "expected a string in straight quotes", 1 },
                 { "a = 'C:\\d'\nb = \"C:\\d\"\n", "backslash", 2 },
         };
         static const char right[] = "a = 1\n[b]\na = 1\n[[c]]\na = 1\n[c.d]\n[[c]]\na = 1\n[c.d]\n";

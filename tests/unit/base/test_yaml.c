@@ -88,21 +88,21 @@ static void test_errors(void **state) {
                 unsigned line, column;
                 const char *message;
         } t[] = {
-                { "a: 1\nb: 2\na: 3\n", 0, 3, 1, "\"a\" is given twice; the first is in line 1" },
-                { "x:\n  'a': 1\n  a: 3\n", 0, 3, 3, "\"a\" is given twice; the first is in line 2" },
+                { "a: 1\nb: 2\na: 3\n", 0, 3, 1, "duplicate key \"a\": it is already defined on line 1" },
+                { "x:\n  'a': 1\n  a: 3\n", 0, 3, 3, "duplicate key \"a\": it is already defined on line 2" },
                 { "a: &x 1\n", 0, 1, 4, "anchors and aliases" },
                 { "a: &x [1]\n", 0, 1, 4, "anchors and aliases" },
                 { "a: &x {b: 1}\n", 0, 1, 4, "anchors and aliases" },
                 { "a: *x\n", 0, 1, 4, "anchors and aliases" },
                 { "*x : 1\n", 0, 1, 1, "anchors and aliases" },
-                { "a: !foo x\n", 0, 1, 4, "tags are not understood" },
-                { "a: !!int 7\n", 0, 1, 4, "tags are not understood" },
-                { "a: !!map {}\n", 0, 1, 4, "tags are not understood" },
-                { "a: !!seq []\n", 0, 1, 4, "tags are not understood" },
-                { "[a, b]: 1\n", 0, 1, 1, "a key must be a word, not a list" },
-                { "? {a: b}\n: 1\n", 0, 1, 3, "a key must be a word, not a map" },
-                { "a: 1\n?\n: 1\n", 0, 2, 2, "a key must be a word, not empty (null)" },
-                { "a: 1\nnull: 1\n", 0, 2, 1, "a key must be a word, not empty (null)" },
+                { "a: !foo x\n", 0, 1, 4, "tags are not supported" },
+                { "a: !!int 7\n", 0, 1, 4, "tags are not supported" },
+                { "a: !!map {}\n", 0, 1, 4, "tags are not supported" },
+                { "a: !!seq []\n", 0, 1, 4, "tags are not supported" },
+                { "[a, b]: 1\n", 0, 1, 1, "a key must be a string, not a list" },
+                { "? {a: b}\n: 1\n", 0, 1, 3, "a key must be a string, not a map" },
+                { "a: 1\n?\n: 1\n", 0, 2, 2, "a key must be a string, not empty (null)" },
+                { "a: 1\nnull: 1\n", 0, 2, 1, "a key must be a string, not empty (null)" },
                 { "a: \"x\\0y\"\n", 0, 1, 4, "NUL character" },
                 { "a: x\0y\n", 7, 1, 5, "control characters are not allowed" },
                 { "a: b: c\n", 0, 1, 5, "mapping values are not allowed" },
@@ -167,7 +167,7 @@ static void test_limits(void **state) {
         expect_refused("", "? ", 10000, "nested too deeply");
         expect_refused("", "- x\n", YAML_MAX_NODES + 1, "too many values");
         expect_refused("", "--- x\n", YAML_MAX_NODES + 1, "too many values");
-        expect_refused("", "#aaaaaaa", YAML_MAX_SIZE / 8 + 1, "too many for a configuration");
+        expect_refused("", "#aaaaaaa", YAML_MAX_SIZE / 8 + 1, "the configuration is too large");
 }
 
 static void test_nothing_is_no_error(void **state) {

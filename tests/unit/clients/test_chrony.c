@@ -190,28 +190,29 @@ static void test_verdicts(void **state) {
 
         (void)state;
         judge("tracking-offset", 1, 0.002, 0.1, &s);
-        expect(&s, CLOCK_GOOD, "clock is 2.000 ms slow of 127.0.0.1, error at most 2.030 ms");
+        expect(&s, CLOCK_GOOD, "clock is 2.000 ms behind 127.0.0.1, error at most 2.030 ms");
         judge("tracking-offset", 1, 0.25, 0.1, &s);
-        expect(&s, CLOCK_OFFSET, "clock is 250.000 ms slow of 127.0.0.1, limit 100.000 ms");
+        expect(&s, CLOCK_OFFSET, "clock is 250.000 ms behind 127.0.0.1, limit 100.000 ms");
         judge("tracking-offset", 1, -3600, 0.1, &s);
-        expect(&s, CLOCK_OFFSET, "clock is 3600.000 s fast of 127.0.0.1, limit 100.000 ms");
+        expect(&s, CLOCK_OFFSET, "clock is 3600.000 s ahead of 127.0.0.1, limit 100.000 ms");
         judge("tracking-offset", 1, 0.25, 0.3, &s);
         assert_int_equal(s.verdict, CLOCK_GOOD);
         judge("tracking-offset", 1, 0.09999, 0.1, &s);
         expect(&s, CLOCK_OFFSET,
                "clock may be off by 100.020 ms (offset + root distance to 127.0.0.1), limit 100.000 ms");
         judge("tracking-offset", 511, 0, 0.1, &s);
-        expect(&s, CLOCK_GOOD, "clock is 0.000 ms fast of 127.0.0.1, error at most 0.030 ms");
+        expect(&s, CLOCK_GOOD, "clock is 0.000 ms ahead of 127.0.0.1, error at most 0.030 ms");
         judge("tracking-offset", 7200, 0, 0.1, &s); /* its source is silent, its error is what it says */
         expect(&s, CLOCK_GOOD,
-               "clock is 0.000 ms fast of 127.0.0.1, error at most 0.030 ms; last heard of it 120 min ago");
+               "clock is 0.000 ms ahead of 127.0.0.1, error at most 0.030 ms; last update 120 min ago");
         judge("tracking-offset", -3600, 0, 0.1, &s);
         expect(&s, CLOCK_STALE,
-               "last time update from 127.0.0.1 lies 3600.000 s ahead: the clock was set back");
+               "last update from 127.0.0.1 is 3600.000 s in the future: the clock was set back");
         judge("tracking-unsynchronised", 0, 0, 0.1, &s);
-        expect(&s, CLOCK_UNSYNCHRONISED, "chronyd is not synchronised to any time source");
+        expect(&s, CLOCK_UNSYNCHRONISED, "chronyd is not synchronized to any time source");
         judge("tracking-local", 0, 0, 0.1, &s);
-        expect(&s, CLOCK_UNSYNCHRONISED, "chronyd follows only its own clock (local mode), no time source");
+        expect(&s, CLOCK_UNSYNCHRONISED,
+               "chronyd has no time source and uses only the local clock (local mode)");
 }
 
 static void test_reference_clock_has_a_name(void **state) {
@@ -220,7 +221,7 @@ static void test_reference_clock_has_a_name(void **state) {
 
         (void)state;
         clock_judge(&t, (struct timespec){ 0 }, 0.1, &s);
-        expect(&s, CLOCK_GOOD, "clock is 0.000 ms fast of reference clock PPS, error at most 0.000 ms");
+        expect(&s, CLOCK_GOOD, "clock is 0.000 ms ahead of reference clock PPS, error at most 0.000 ms");
 }
 
 static void test_kernel_fallback(void **state) {
@@ -229,12 +230,11 @@ static void test_kernel_fallback(void **state) {
 
         (void)state;
         clock_judge_kernel(&tx, 0.1, &s);
-        expect(&s, CLOCK_UNSYNCHRONISED,
-               "chronyd does not answer and the kernel's clock is not synchronised");
+        expect(&s, CLOCK_UNSYNCHRONISED, "chronyd is unreachable and the kernel clock is not synchronized");
         tx = (struct timex){ .maxerror = 200000, .status = STA_NANO | STA_UNSYNC, .offset = 3000000 };
         clock_judge_kernel(&tx, 0.1, &s);
         expect(&s, CLOCK_GOOD,
-               "chronyd does not answer; the kernel says the clock is 3.000 ms slow, limit 100.000 ms");
+               "chronyd is unreachable; the kernel reports the clock as 3.000 ms slow, limit 100.000 ms");
         tx.status = 0; /* microseconds */
         clock_judge_kernel(&tx, 0.1, &s);
         assert_int_equal(s.verdict, CLOCK_OFFSET);

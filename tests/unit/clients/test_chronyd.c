@@ -180,7 +180,7 @@ static void test_offset(void **state) {
 
         (void)state;
         wait_for(CLIENT_CMD, CLOCK_OFFSET, 0.25, &s);
-        assert_non_null(strstr(s.reason, "slow of 127.0.0.1, limit 100.000 ms"));
+        assert_non_null(strstr(s.reason, "behind 127.0.0.1, limit 100.000 ms"));
         compare_with_chronyc(CLIENT_CMD);
         end(client);
         end(server);
@@ -196,7 +196,7 @@ static void test_local_mode_and_no_server(void **state) {
         end(server);
         client = start_client("");
         wait_for(CLIENT_CMD, CLOCK_UNSYNCHRONISED, 0, &s);
-        assert_string_equal(s.reason, "chronyd is not synchronised to any time source");
+        assert_string_equal(s.reason, "chronyd is not synchronized to any time source");
         end(client);
 }
 
@@ -231,7 +231,7 @@ static void test_nobody_there(void **state) {
         (void)state;
         assert_int_equal(chrony_query(CLIENT_CMD, PATIENCE_MS, &t), -ECONNREFUSED);
         clock_read(CLIENT_CMD, PATIENCE_MS, 0.1, &s); /* the kernel's word, whatever this host's is */
-        assert_non_null(strstr(s.reason, "chronyd does not answer"));
+        assert_non_null(strstr(s.reason, "chronyd is unreachable"));
 }
 
 static void test_silent_peer_times_out(void **state) {

@@ -137,13 +137,13 @@ static void test_pick(void **state) {
         static const struct {
                 const char *body[2];
                 size_t from, picked;
-                unsigned asked[2];
+                unsigned asked[2]; /* an endpoint that answers costs three reads, one that fails only one */
         } t[] = {
-                { { ETCD_OF("a"), ETCD_OF("b") }, 0, 0, { 1, 0 } },
-                { { NULL, ETCD_OF("b") }, 0, 1, { 0, 1 } },
-                { { NO_LEADER, ETCD_OF("b") }, 0, 1, { 1, 1 } },
-                { { ETCD_OF("a"), ETCD_OF("b") }, 1, 1, { 0, 1 } },
-                { { ETCD_OF("a"), NULL }, 1, 0, { 1, 0 } },
+                { { ETCD_OF("a"), ETCD_OF("b") }, 0, 0, { 3, 0 } },
+                { { NULL, ETCD_OF("b") }, 0, 1, { 0, 3 } },
+                { { NO_LEADER, ETCD_OF("b") }, 0, 1, { 1, 3 } },
+                { { ETCD_OF("a"), ETCD_OF("b") }, 1, 1, { 0, 3 } },
+                { { ETCD_OF("a"), NULL }, 1, 0, { 3, 0 } },
                 { { NULL, NO_LEADER }, 0, 0, { 0, 1 } },
                 { { NO_LEADER, NULL }, 1, 1, { 1, 0 } },
         };
@@ -164,7 +164,7 @@ static void test_pick(void **state) {
                 endpoint_stop(&p[1]);
                 if (strcmp(client.endpoint, p[t[i].picked].url) != 0)
                         fail_msg("row %zu: %s of %s and %s", i, client.endpoint, p[0].url, p[1].url);
-                if (!p[0].asked != !t[i].asked[0] || !p[1].asked != !t[i].asked[1])
+                if (p[0].asked != t[i].asked[0] || p[1].asked != t[i].asked[1])
                         fail_msg("row %zu: asked %u and %u times", i, p[0].asked, p[1].asked);
         }
 }

@@ -127,7 +127,7 @@ static void test_message(void **state) {
         assert_string_equal(e.message,
                             "etcd member/x: etcdserver: too many learner members in cluster (code 9)");
         parse("404 page not found\n", NULL, NULL, &e);
-        assert_string_equal(e.message, "etcd member/x: not a reply of etcd: no JSON");
+        assert_string_equal(e.message, "etcd member/x: malformed response: not valid JSON");
 }
 
 static void test_malformed(void **state) {

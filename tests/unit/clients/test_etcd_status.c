@@ -45,11 +45,11 @@ static void test_in_step(void **state) {
         } cases[] = {
                 { { .leader = 7, .applied = 99000 }, "" },
                 { { .leader = 7, .applied = 100001 }, "" }, /* it was asked later */
-                { { .leader = 7, .applied = 99000, .learner = true }, "it does not vote yet" },
-                { { .leader = 0, .applied = 99000 }, "it has no leader" },
-                { { .leader = 8, .applied = 99000 }, "it follows another leader" },
+                { { .leader = 7, .applied = 99000, .learner = true }, "the member is still a learner" },
+                { { .leader = 0, .applied = 99000 }, "the member has no leader" },
+                { { .leader = 8, .applied = 99000 }, "the member follows a different leader" },
                 { { .leader = 7, .applied = 99000, .problem = "CORRUPT" }, "CORRUPT" },
-                { { .leader = 7, .applied = 90000 }, "it is 10000 entries behind" },
+                { { .leader = 7, .applied = 90000 }, "the member is 10000 entries behind" },
         };
         char why[ETCD_STATUS_WHY];
 

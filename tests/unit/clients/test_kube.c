@@ -128,11 +128,11 @@ static void test_verdicts_are_final(void **state) {
         } cases[] = {
                 { REPLY("403 Forbidden", "{\"kind\":\"Status\",\"reason\":\"Forbidden\"}"), -EPERM,
                   "Node n1: the API server at https://127.0.0.1:" },
-                { REPLY("404 Not Found", ""), -ENOENT, "without saying why" },
+                { REPLY("404 Not Found", ""), -ENOENT, "without a Status object" },
                 { "HTTP/1.1 302 Found\r\nLocation: https://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n",
                   -EBADMSG, "redirect" },
-                { REPLY("200 OK", "<html/>"), -EBADMSG, "not with a JSON object: \"<html/>\"" },
-                { REPLY("200 OK", "[]"), -EBADMSG, "not with a JSON object" },
+                { REPLY("200 OK", "<html/>"), -EBADMSG, "is not a JSON object: \"<html/>\"" },
+                { REPLY("200 OK", "[]"), -EBADMSG, "is not a JSON object" },
         };
 
         server_make_pki(*state);
@@ -158,8 +158,8 @@ static void test_too_much_is_not_taken(void **state) {
                 int result;
                 const char *says;
         } cases[] = {
-                { "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n{", -EMSGSIZE, "more than 16 MiB" },
-                { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", -EAGAIN, "no answer" },
+                { "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n{", -EMSGSIZE, "larger than 16 MiB" },
+                { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", -EAGAIN, "failed: transfer closed" },
         };
 
         server_make_pki(*state);
@@ -286,8 +286,8 @@ static void test_patience_ends(void **state) {
 
         kube_limits(k, 1000, 300);
         assert_int_equal(kube_get(k, &n1, NULL, &e), -EAGAIN);
-        assert_non_null(strstr(e.message, "Node n1: no answer of https://127.0.0.1:"));
-        assert_non_null(strstr(e.message, "does kube-apiserver run there?"));
+        assert_non_null(strstr(e.message, "Node n1: request to https://127.0.0.1:"));
+        assert_non_null(strstr(e.message, "Check that kube-apiserver is running there"));
 }
 
 /* Another CA than the one in the kubeconfig: nothing is sent. */
@@ -354,7 +354,7 @@ static void test_no_kubeconfig(void **state) {
         assert_string_equal(e.file, path);
         assert_int_equal(file_write(path, 0600, (gid_t)-1, "a: b\n", 5, 0), 0);
         assert_int_equal(kube_open(path, NULL, &k, &e), -EINVAL);
-        assert_string_equal(e.message, "has no current-context");
+        assert_string_equal(e.message, "the kubeconfig has no current-context");
 }
 
 #define CM_AT(version)                                                                                       \

@@ -389,11 +389,13 @@ static void test_texts_of_objects(void **state) {
         } bad[] = {
                 { "- a\n", 1, "a list" },
                 { "apiVersion: v1\nkind: Node\n", 1, "metadata.name" },
-                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: yes\n", 4, "yes: readers of YAML" },
-                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: [0x10]\n", 4, "in quotes" },
-                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 007\n", 4, "in quotes" },
-                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 1e3\n", 4, "in quotes" },
-                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 99999999999999999999\n", 4, "quotes" },
+                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: yes\n", 4,
+                  "ambiguous value yes: YAML parsers" },
+                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: [0x10]\n", 4, "Quote it" },
+                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 007\n", 4, "Quote it" },
+                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 1e3\n", 4, "Quote it" },
+                { "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nx: 99999999999999999999\n", 4,
+                  "Quote it" },
                 { "---\n---\na: [\n", 4, "" },
         };
         CLEANUP(jread_decref)
@@ -425,9 +427,9 @@ static void test_values_are_asked_for_by_name(void **state) {
         (void)state;
         assert_int_equal(tmpl_render_objects("nothing", NULL, NULL, &text, &size, &why), -ENOENT);
         assert_int_equal(tmpl_render_objects("cluster-info", NULL, NULL, &text, &size, &why), -ENOENT);
-        assert_non_null(strstr(why.what, "${kubeconfig} is unknown"));
+        assert_non_null(strstr(why.what, "unknown variable ${kubeconfig}"));
         assert_int_equal(tmpl_render_objects("cluster-info", bad, NULL, &text, &size, &why), -EINVAL);
-        assert_non_null(strstr(why.what, "not UTF-8"));
+        assert_non_null(strstr(why.what, "not valid UTF-8"));
 }
 
 /* No value changes the structure, whatever is in it. */

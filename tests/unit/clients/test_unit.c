@@ -191,8 +191,9 @@ static void test_failed_job_names_result_and_state(void **state) {
         struct error e = { 0 };
 
         assert_true(unit_start(f->bus, "fails.service", 5, &e) < 0);
-        assert_non_null(
-                strstr(e.message, "start of fails.service ended with \"failed\", the unit is failed"));
+        assert_non_null(strstr(
+                e.message,
+                "failed to start fails.service: the job result is \"failed\" and the unit state is failed"));
         assert_int_equal(e.status, EXIT_FAILED);
 }
 
@@ -210,7 +211,7 @@ static void test_job_that_never_ends_times_out(void **state) {
         time_t start = time(NULL);
 
         assert_int_equal(unit_stop(f->bus, "slow.service", 1, &e), -ETIMEDOUT);
-        assert_non_null(strstr(e.message, "stop of slow.service has not ended within 1 s"));
+        assert_non_null(strstr(e.message, "failed to stop slow.service within 1 s"));
         assert_true(time(NULL) - start <= 10); /* not after D-Bus's own 25 s: the machine may be busy */
 }
 
@@ -253,7 +254,7 @@ static void test_no_bus_is_explained(void **state) {
         setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus", 1);
         assert_true(unit_bus_open(&bus, &e) < 0);
         assert_null(bus);
-        assert_non_null(strstr(e.message, "cannot reach the system bus: No such file or directory"));
+        assert_non_null(strstr(e.message, "failed to connect to the system bus: No such file or directory"));
 }
 
 int main(void) {

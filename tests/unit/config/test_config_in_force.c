@@ -18,36 +18,36 @@ static void test_contradictions(void **state) {
                 const char *text, *message;
         } t[] = {
                 { "apiServer: {extraArgs: [{name: secure-port, value: '8443'}]}\n",
-                  "apiServer.extraArgs: secure-port is 8443, but kubeconfigs, probes and the agent go by "
+                  "apiServer.extraArgs: secure-port is 8443, but kubeconfigs, probes and the agent use "
                   "localAPIEndpoint.bindPort" },
                 { "apiServer: {extraArgs: [{name: advertise-address, value: 10.0.0.1}]}\n",
                   "advertise-address is 10.0.0.1" },
                 { "apiServer: {extraArgs: [{name: bind-address, value: 172.18.0.154}]}\n",
-                  "nothing listens on the virtual address" },
+                  "must also listen on the VIP" },
                 { "apiServer: {extraArgs: [{name: anonymous-auth, value: 'false'}]}\n", "probes" },
                 { "apiServer: {extraArgs: [{name: service-cluster-ip-range, value: 10.97.0.0/16}]}\n",
                   "networking.serviceSubnet" },
                 { "controllerManager: {extraArgs: [{name: cluster-cidr, value: 10.97.0.0/16}]}\n",
                   "networking.podSubnet" },
                 { "controllerManager: {extraArgs: [{name: allocate-node-cidrs, value: 'false'}]}\n",
-                  "flannel takes each node's network from there" },
+                  "flannel needs the pod CIDR that is allocated to each node" },
                 { "scheduler: {extraArgs: [{name: secure-port, value: '10258'}]}\n", "port 10259" },
                 { "etcd: {local: {extraArgs: [{name: name, value: other}]}}\n",
                   "etcd.local.extraArgs: name is other" },
                 { "etcd: {local: {extraArgs: [{name: data-dir, value: /data}]}}\n", "etcd.local.dataDir" },
                 { "etcd: {local: {extraArgs: [{name: listen-client-urls, value: "
                   "'https://172.18.0.154:2379'}]}}\n",
-                  "port 2379 of the loopback" },
+                  "port 2379 on the loopback" },
                 { "etcd: {local: {extraArgs: [{name: listen-peer-urls, value: 'https://127.0.0.1:2380'}]}}\n",
-                  "port 2380 of this machine's address" },
+                  "port 2380 on the node IP" },
                 { "etcd: {local: {extraArgs: [{name: listen-metrics-urls, value: "
                   "'https://0.0.0.0:2381'}]}}\n",
                   "over plain HTTP" },
                 { "scheduler: {extraArgs: [{name: v, value: \xe2\x80\x9c"
                   "5\xe2\x80\x9d}]}\n",
-                  "is mistyped (\"\xe2\x80\x9c\" (U+201C)" },
+                  "contains an invalid character (\"\xe2\x80\x9c\" (U+201C)" },
                 { "etcd: {local: {extraArgs: [{name: force-new-cluster, value: 'true'}]}}\n",
-                  "cut off all other members" },
+                  "remove all other etcd members" },
         };
 
         (void)state;
@@ -142,7 +142,7 @@ static void test_the_agent_follows(void **state) {
 /* Of a machine that joins no second cluster is made. */
 static void test_a_joiners_file(void **state) {
         static const struct wrong t[] = {
-                { JOIN "nodeRegistration: {name: n2}\n", 2, 7, "is for `triarch join --config`" },
+                { JOIN "nodeRegistration: {name: n2}\n", 2, 7, "is only for `triarch join --config`" },
         };
 
         (void)state;

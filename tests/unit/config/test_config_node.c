@@ -66,13 +66,13 @@ static void test_wrong_node(void **state) {
                   "must be NoSchedule" },
                 { INIT "nodeRegistration: {taints: [{effect: NoExecute}]}\n", 3, 29, "\"key\" is missing" },
                 { INIT "nodeRegistration: {imagePullPolicy: Sometimes}\n", 3, 37,
-                  "it may be: IfNotPresent, Always, Never" },
-                { INIT "bootstrapTokens: [{token: abc}]\n", 3, 27, "six letters and digits" },
+                  "expected one of IfNotPresent, Always, Never" },
+                { INIT "bootstrapTokens: [{token: abc}]\n", 3, 27, "6 lowercase letters or digits" },
                 { VIP "---\n" INIT "bootstrapTokens: [{token: " TOKEN
                       ", ttl: 1h, expires: '2027-01-01T00:00:00Z'}]\n",
-                  10, 70, "ttl and expires exclude each other" },
+                  10, 70, "ttl and expires are mutually exclusive" },
                 { VIP "---\n" INIT "bootstrapTokens: [{token: " TOKEN "}, {token: " TOKEN "}]\n", 10, 61,
-                  "the same six letters" },
+                  "duplicate token ID" },
                 { INIT "bootstrapTokens: [{token: " TOKEN ", expires: tomorrow}]\n", 3, 61,
                   "must be a time such as" },
                 { INIT "bootstrapTokens: [{token: " TOKEN ", usages: [x]}]\n", 3, 61,
@@ -81,10 +81,10 @@ static void test_wrong_node(void **state) {
                   "system:bootstrappers:" },
                 { VIP "---\n" INIT "bootstrapTokens: [{token: " TOKEN ", usages: [signing], groups: "
                       "['system:bootstrappers:a']}]\n",
-                  10, 79, "usage authentication" },
-                { INIT "timeouts: {discovery: 0s}\n", 3, 23, "out of range; it must be from 1s to 1h" },
+                  10, 79, "usages includes authentication" },
+                { INIT "timeouts: {discovery: 0s}\n", 3, 23, "out of range: expected 1s to 1h" },
                 { INIT "patches: {directory: p}\n", 3, 22, "must be an absolute path" },
-                { CLUSTER "certificateValidityPeriod: 10s\n", 3, 28, "out of range; it must be from 1m" },
+                { CLUSTER "certificateValidityPeriod: 10s\n", 3, 28, "out of range: expected 1m" },
                 { VIP "---\n" CLUSTER "certificateValidityPeriod: 90000h\n", 10, 28,
                   "longer than caCertificateValidityPeriod" },
         };
@@ -184,9 +184,10 @@ static void test_join_file_for_a_worker(void **state) {
 
 static void test_wrong_join_files(void **state) {
         static const struct wrong t[] = {
-                { JOIN "---\n" CLUSTER, 5, 7, "ClusterConfiguration is not taken by join" },
-                { HAS_VIP, 2, 7, "AgentConfiguration is not taken by join" },
-                { "# nothing\n", 0, 0, "there is no document in it" },
+                { JOIN "---\n" CLUSTER, 5, 7,
+                  "join does not accept a document of kind ClusterConfiguration" },
+                { HAS_VIP, 2, 7, "join does not accept a document of kind AgentConfiguration" },
+                { "# nothing\n", 0, 0, "the file contains no YAML document" },
                 { JOIN "discovery: {bootstrapToken: {caCertHashes: ['sha256:ab']}}\n", 3, 45,
                   "64 hexadecimal digits" },
                 { JOIN "discovery: {bootstrapToken: {apiServerEndpoint: 'fd00::9]:1'}}\n", 3, 49,

@@ -81,9 +81,9 @@ static void test_the_one_that_holds_the_vip(void **state) {
         expect(&h, "eth1", NULL, "eth1", "172.18.1.5");
         expect(&h, NULL, "172.18.1.6", "eth1", "172.18.1.6");
         expect_error(&h, "eth0",
-                     "\"eth0\" has no address of its own in the VIP's network 172.18.0.192/22; "
-                     "those that have: eth1");
-        expect_error(&h, "eth7", "there is no interface \"eth7\"; there are: eth0, eth1");
+                     "\"eth0\" has no node IP in the VIP's network 172.18.0.192/22. Interfaces that have "
+                     "one: eth1");
+        expect_error(&h, "eth7", "interface \"eth7\" does not exist. Available interfaces: eth0, eth1");
 }
 
 static void test_none_and_several(void **state) {
@@ -92,16 +92,15 @@ static void test_none_and_several(void **state) {
         (void)state;
         add(&none, "eth0", "10.0.0.1");
         add(&none, "eth1", "172.18.0.192");
-        expect_error(
-                &none, NULL,
-                "no interface has an address in the VIP's network 172.18.0.192/22 besides the VIP itself "
-                "(there are: eth0, eth1)");
+        expect_error(&none, NULL,
+                     "no interface has an address in the VIP's network 172.18.0.192/22 besides the VIP "
+                     "itself (interfaces: eth0, eth1)");
         add(&several, "eth0", "172.18.0.1");
         add(&several, "eth00", "172.18.0.2");
         add(&several, "eth0", "172.18.0.3");
         expect_error(&several, NULL,
                      "several interfaces have an address in the VIP's network 172.18.0.192/22: "
-                     "eth0, eth00; choose with --interface");
+                     "eth0, eth00. Choose one with --interface");
         expect(&several, "eth00", NULL, "eth00", "172.18.0.2");
 }
 
@@ -164,7 +163,8 @@ static void test_without_a_vip(void **state) {
         add(&two, "eth0", "10.0.0.2");
         assert_int_equal(config_parse("", 0, "", &flags, &c, &e), 0);
         assert_int_equal(config_resolve_from(c, two.v, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "--apiserver-advertise-address (there are: 10.0.0.1, 10.0.0.2)"));
+        assert_non_null(
+                strstr(e.message, "(candidates: 10.0.0.1, 10.0.0.2). Set --apiserver-advertise-address"));
         assert_int_equal(config_resolve_from(c, one.v, &e), 0);
         assert_string_equal(c->advertise_address, "10.0.0.1");
         config_free(c);

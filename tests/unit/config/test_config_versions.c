@@ -101,31 +101,34 @@ static void test_gates(void **state) {
                                  NULL);
         static const struct wrong t[] = {
                 { VIP "---\n" CLUSTER "featureGates: {Bogus: true}\n", 10, 16,
-                  "kubeadm 1.36 has no gate \"Bogus\"" },
+                  "kubeadm 1.36 does not have the feature gate \"Bogus\"" },
                 { VIP "---\n" CLUSTER "featureGates: {NodeLocalCRISocket: false}\n", 10, 36,
-                  "cannot be false in 1.36" },
-                { VIP "---\n" CLUSTER "featureGates: {EtcdLearnerMode: true}\n", 10, 16, "has no gate" },
+                  "cannot be false in Kubernetes 1.36" },
+                { VIP "---\n" CLUSTER "featureGates: {EtcdLearnerMode: true}\n", 10, 16,
+                  "does not have the feature gate" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.30.1\nfeatureGates: {EtcdLearnerMode: false}\n",
-                  11, 33, "cannot be false: a member of etcd always joins as a learner" },
+                  11, 33, "cannot be false: an etcd member always joins as a learner" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.31.0\nfeatureGates: {NodeLocalCRISocket: true}\n",
-                  11, 16, "kubeadm 1.31 has no gate" },
+                  11, 16, "kubeadm 1.31 does not have the feature gate" },
                 { VIP "---\n" CLUSTER "featureGates: {RootlessControlPlane: true}\n", 10, 38, "run as root" },
                 { VIP "---\n" CLUSTER
                       "kubernetesVersion: 1.35.0\nfeatureGates: {ControlPlaneKubeletLocalMode: false}\n",
-                  11, 46, "cannot be false in 1.35" },
+                  11, 46, "cannot be false in Kubernetes 1.35" },
                 { VIP "---\n" CLUSTER
                       "kubernetesVersion: 1.35.0\nfeatureGates: {WaitForAllControlPlaneComponents: true}\n",
-                  11, 16, "kubeadm 1.35 has no gate \"WaitForAllControlPlaneComponents\" any more" },
+                  11, 16,
+                  "kubeadm 1.35 does not have the feature gate \"WaitForAllControlPlaneComponents\" "
+                  "anymore" },
                 { VIP "---\n" CLUSTER
                       "kubernetesVersion: 1.31.0\nfeatureGates: {UpgradeAddonsBeforeControlPlane: false}\n",
-                  11, 16, "kubeadm 1.31 has no gate" },
+                  11, 16, "kubeadm 1.31 does not have the feature gate" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\nfeatureGates: {PublicKeysECDSA: true}\n",
-                  11, 16, "encryptionAlgorithm: ECDSA-P256 says the same" },
+                  11, 16, "Use encryptionAlgorithm: ECDSA-P256 instead" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\nfeatureGates: {NodeLocalCRISocket: true}\n",
-                  11, 16, "kubeadm 1.37 has no gate" },
+                  11, 16, "kubeadm 1.37 does not have the feature gate" },
                 { VIP "---\n" CLUSTER
                       "encryptionAlgorithm: RSA-2048\nfeatureGates: {PublicKeysECDSA: true}\n",
-                  10, 22, "leave the gate out" },
+                  10, 22, "Remove the gate" },
                 { VIP "---\n" CLUSTER "featureGates: {PublicKeysECDSA: 'true'}\n", 10, 33,
                   "must be true or false" },
                 { VIP "---\n" CLUSTER "featureGates: [PublicKeysECDSA]\n", 10, 15,
@@ -167,7 +170,7 @@ static void test_own_file_has_an_old_gate(void **state) {
 static void test_removed_arguments(void **state) {
         static const struct wrong t[] = {
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.33.0\netcd: {local: {imageTag: 3.7.0-0}}\n", 11,
-                  26, "etcd 3.7.0-0 does not start with the flags of Kubernetes v1.33.0" },
+                  26, "etcd 3.7.0-0 does not start with the default flags of Kubernetes v1.33.0" },
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\n---\n"
                       "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
                       "featureGates:\n  SidecarContainers: true\n",

@@ -181,21 +181,21 @@ static void expect_size(enum vip_election e, size_t n, size_t witnesses, const c
 static void test_numbers_of_members(void **state) {
         (void)state;
         expect_size(VIP_ELECTION_MAJORITY, 0, 0, NULL); /* not known yet */
-        expect_size(VIP_ELECTION_MAJORITY, 1, 0, "one member: when it dies, nobody has the address");
-        expect_size(VIP_ELECTION_MAJORITY, 2, 0, "two members: the death of either takes the address away");
-        expect_size(VIP_ELECTION_MAJORITY, 2, 1, "two members: the death of either takes the address away");
+        expect_size(VIP_ELECTION_MAJORITY, 1, 0, "one member, the VIP is unavailable if that member fails");
+        expect_size(VIP_ELECTION_MAJORITY, 2, 0, "two members, the VIP is unavailable if either fails");
+        expect_size(VIP_ELECTION_MAJORITY, 2, 1, "two members, the VIP is unavailable if either fails");
         expect_size(VIP_ELECTION_MAJORITY, 3, 0, NULL);
         expect_size(VIP_ELECTION_MAJORITY, 3, 1, NULL);
         expect_size(VIP_ELECTION_MAJORITY, 3, 2, "all members but one are witnesses");
-        expect_size(
-                VIP_ELECTION_MAJORITY, 4, 0,
-                "4 members: the address survives 1 death, as it does with 3; 2 deaths take it away, for 2 "
-                "of 4 are no majority");
+        expect_size(VIP_ELECTION_MAJORITY, 4, 0,
+                    "4 members, the VIP tolerates 1 failure, the same as with 3. After 2 failures, 2 of 4 "
+                    "are not a majority");
         expect_size(VIP_ELECTION_MAJORITY, 6, 0,
-                    "survives 2 deaths, as it does with 5; 3 deaths take it away");
-        expect_size(VIP_ELECTION_MAJORITY, 14, 0, "survives 6 deaths, as it does with 13; 7 deaths");
+                    "tolerates 2 failures, the same as with 5. After 3 failures, 3 of 6 are not a majority");
+        expect_size(VIP_ELECTION_MAJORITY, 14, 0,
+                    "tolerates 6 failures, the same as with 13. After 7 failures");
         expect_size(VIP_ELECTION_PRIORITY, 1, 0, NULL);
-        expect_size(VIP_ELECTION_PRIORITY, 2, 0, "both take the address");
+        expect_size(VIP_ELECTION_PRIORITY, 2, 0, "both take the VIP");
         expect_size(VIP_ELECTION_PRIORITY, 4, 0, NULL);
 }
 

@@ -49,8 +49,9 @@ static void test_order_and_ignored(void **state) {
         assert_int_equal(p.v[2].type, TMPL_PATCH_MERGE);
         assert_string_equal(p.v[5].target, "kube-scheduler");
         assert_int_equal(p.n_ignored, 2);
-        assert_string_equal(p.ignored[0] + strlen(*state), "/README: ends neither in .yaml nor in .json");
-        assert_string_equal(p.ignored[1] + strlen(*state), "/etcd5.yaml: is empty");
+        assert_string_equal(p.ignored[0] + strlen(*state),
+                            "/README: the file name does not end in .yaml or .json");
+        assert_string_equal(p.ignored[1] + strlen(*state), "/etcd5.yaml: the patch is empty");
         patches_done(&p);
 }
 
@@ -63,10 +64,12 @@ static void test_no_directory(void **state) {
         assert_int_equal(p.n, 0);
         assert_int_equal(patches_load(tmp_path(*state, "none", path), &p, &e), -EINVAL);
         assert_int_equal(e.status, EXIT_INPUT);
-        assert_non_null(strstr(e.message, "/none cannot be read: No such file or directory"));
+        assert_non_null(strstr(e.message, "/none: No such file or directory"));
+        assert_non_null(strstr(e.message, "failed to read"));
         write_file(*state, "file", "x");
         assert_int_equal(patches_load(tmp_path(*state, "file", path), &p, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "/file cannot be read: Not a directory"));
+        assert_non_null(strstr(e.message, "/file: Not a directory"));
+        assert_non_null(strstr(e.message, "failed to read"));
         patches_done(&p);
 }
 
@@ -76,8 +79,8 @@ static void test_unknown_type(void **state) {
 
         write_file(*state, "etcd+yaml.yaml", "x: 1\n");
         assert_int_equal(patches_load(*state, &p, &e), -EINVAL);
-        assert_string_equal(e.message, "patches: etcd+yaml.yaml: \"yaml\" after the '+' is no type of patch; "
-                                       "there are strategic, merge and json");
+        assert_string_equal(e.message, "patches: etcd+yaml.yaml: unknown patch type \"yaml\" after the '+': "
+                                       "expected strategic, merge or json");
         patches_done(&p);
 }
 

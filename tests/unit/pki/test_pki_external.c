@@ -135,7 +135,7 @@ static void test_what_is_missing_is_said(void **state) {
         make_ca(*state, "ca");
         assert_int_equal(fixture_all(&p, &log, &e), -EINVAL);
         assert_non_null(strstr(e.file, "/apiserver.crt"));
-        assert_non_null(strstr(e.reason, "needs a certificate, and the key of its CA"));
+        assert_non_null(strstr(e.reason, "failed to issue a certificate: the key of the CA"));
         assert_non_null(strstr(e.remedy, "triarch certs generate-csr"));
         assert_false(exists(*state, CERT_DIR "/apiserver.key")); /* nothing was begun */
         assert_int_equal(request_all(*state, &log, &e), 0);
@@ -143,11 +143,11 @@ static void test_what_is_missing_is_said(void **state) {
         assert_int_equal(unlink(tmp_path(*state, KUBE_DIR "/admin.conf.crt", path)), 0);
         assert_int_equal(fixture_all(&p, &log, &e), -EINVAL);
         assert_non_null(strstr(e.file, "/admin.conf"));
-        assert_non_null(strstr(e.reason, "waits for its certificate"));
+        assert_non_null(strstr(e.reason, "has no client certificate yet"));
         assert_non_null(strstr(e.remedy, "admin.conf.csr"));
         sign(*state, KUBE_DIR "/scheduler.conf.csr", KUBE_DIR "/admin.conf.crt", "ca"); /* of another */
         assert_int_equal(fixture_all(&p, &log, &e), -EINVAL);
-        assert_non_null(strstr(e.reason, "is not the key of"));
+        assert_non_null(strstr(e.reason, "client-key-data does not match"));
 }
 
 /* Each CA for itself. */
@@ -213,7 +213,7 @@ static void test_commands(void **state) {
         size_t size;
 
         assert_int_equal(run(*state, cmd_certs, "certs", "generate-csr", out), 1);
-        assert_non_null(strstr(out, "ca.crt: is missing"));
+        assert_non_null(strstr(out, "ca.crt: the CA certificate is missing"));
         make_ca(*state, "ca");
         assert_int_equal(run(*state, cmd_init, "init", NULL, out), 1);
         assert_non_null(strstr(out, "triarch certs generate-csr"));
@@ -223,8 +223,9 @@ static void test_commands(void **state) {
         sign_all(*state);
         if (run(*state, cmd_init, "init", NULL, out) != 0)
                 fail_msg("%s", out);
-        assert_non_null(
-                strstr(out, "no token was made: who joins is given the CA's key, and it is not here"));
+        assert_non_null(strstr(
+                out,
+                "no token was created: a joining master needs the CA key, which is not on this machine"));
         tmp_path(*state, "/etc/kubernetes/manifests/kube-controller-manager.yaml", path);
         assert_int_equal(file_read(path, 1 << 20, &text, &size), 0);
         assert_non_null(strstr(text, "--cluster-signing-cert-file=\n"));

@@ -142,7 +142,8 @@ static void test_a_folder_under_the_temporary_name(void **state) {
         assert_int_equal(mkdir(tmp_path(*state, ".f.triarch/below", below), 0700), 0);
         assert_int_equal(file_write(path, 0600, (gid_t)-1, "two", 3, 0), -ENOTEMPTY);
         assert_content(path, "one");
-        assert_ptr_equal(strstr(file_strerror(-ENOTEMPTY, path, why), temp), why);
+        assert_ptr_equal(strstr(file_strerror(-ENOTEMPTY, path, why), temp),
+                         why + strlen("failed to remove "));
         assert_string_equal(file_strerror(-ENOSPC, path, why), "No space left on device");
 }
 

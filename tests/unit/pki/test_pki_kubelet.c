@@ -204,7 +204,7 @@ static void test_a_pair_of_another_node_is_refused(void **state) {
         p.node_name = "host2";
         assert_int_equal(pki_kubeconfig_ensure(&p, "kubelet", NULL, NULL, &e), -EINVAL);
         assert_non_null(strstr(e.reason, "subject is CN=system:node:host1,O=system:nodes, "
-                                         "wanted is CN=system:node:host2,O=system:nodes"));
+                                         "expected CN=system:node:host2,O=system:nodes"));
         assert_non_null(strstr(e.file, DATED));
 }
 
@@ -215,7 +215,7 @@ static void test_finalize_needs_kubelet_conf(void **state) {
         assert_int_equal(pki_certs_ensure(&p, "ca", NULL, NULL, &e), 0);
         assert_int_equal(pki_kubelet_finalize(&p, NULL, NULL, &e), -EINVAL);
         assert_non_null(strstr(e.file, CONF));
-        assert_string_equal(e.remedy, "make it first: init phase kubeconfig kubelet");
+        assert_string_equal(e.remedy, "run `triarch init phase kubeconfig kubelet` first");
         p = finished(*state);
         remove_file(*state, DATED);
         assert_int_equal(pki_kubelet_finalize(&p, NULL, NULL, &e), -EINVAL);

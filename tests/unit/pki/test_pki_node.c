@@ -127,12 +127,12 @@ static void test_requests_that_are_refused(void **state) {
         CLEANUP(freep) char *foreign = request_of(key, other), *small = request_of(weak, weak);
         CLEANUP(freep) char *curve = request_of(odd, odd);
 
-        expect_refused(&p, "", "no certificate request");
+        expect_refused(&p, "", "failed to parse the certificate request");
         expect_refused(&p, "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n",
-                       "no certificate request");
-        expect_refused(&p, foreign, "not signed by the key");
-        expect_refused(&p, small, "neither RSA");
-        expect_refused(&p, curve, "neither RSA");
+                       "failed to parse the certificate request");
+        expect_refused(&p, foreign, "not signed by its own key");
+        expect_refused(&p, small, "unsupported key in the certificate request");
+        expect_refused(&p, curve, "unsupported key in the certificate request");
 }
 
 static char *read_under(const char *root, const char *file) {

@@ -271,40 +271,40 @@ static void spoil_enroll_uri(void *state, struct pki_params *p) {
 
 /* clang-format off */
 static const struct refusal refusals[] = {
-        { "other issuer", spoil_issuer, LEAF, "issuer is CN=etcd-ca, wanted is CN=kubernetes of " },
-        { "signed by another key", spoil_signer, LEAF, "its signature is not by the key of " },
-        { "signature changed", spoil_signature, LEAF, "its signature is not by the key of " },
+        { "other issuer", spoil_issuer, LEAF, "issuer is CN=etcd-ca, expected CN=kubernetes (the subject of " },
+        { "signed by another key", spoil_signer, LEAF, "is not signed by the key of " },
+        { "signature changed", spoil_signature, LEAF, "is not signed by the key of " },
         { "another key of the issuer's", spoil_authority, LEAF, "authority and subject key identifier mismatch" },
-        { "other common name", spoil_cn, LEAF, "subject is CN=kube-apiserver, wanted is CN=" LEAF_CN },
-        { "other organization", spoil_o, LEAF, "subject is CN=" LEAF_CN ",O=system:masters, wanted is CN=" LEAF_CN },
-        { "other extended usage", spoil_eku, LEAF, "extended key usage lacks TLS Web Client Authentication" },
-        { "one of two usages", spoil_one_eku_of_two, "/etcd/server.crt", "lacks TLS Web Server Authentication" },
-        { "other usage", spoil_ku, LEAF, "key usage lacks Digital Signature" },
-        { "leaf that is a CA", spoil_leaf_is_ca, LEAF, "is a CA certificate" },
-        { "CA that is none", spoil_ca_is_none, CA, "is no CA certificate" },
-        { "CA that may not sign", spoil_ca_may_not_sign, CA, "key usage lacks Certificate Sign" },
-        { "CA signature changed", spoil_ca_signature, CA, "its signature is not by the key of its own subject" },
-        { "missing DNS SAN", spoil_dns_san, "/apiserver.crt", "lacks the SAN DNS:new.example" },
-        { "missing address SAN", spoil_ip_san, "/apiserver.crt", "lacks the SAN IP:172.18.0.200" },
-        { "missing SAN of etcd", spoil_etcd_san, "/etcd/peer.crt", "lacks the SAN IP:2001:db8::7" },
-        { "missing URI SAN", spoil_enroll_uri, "/enroll.crt", "lacks the SAN URI:triarch://" },
+        { "other common name", spoil_cn, LEAF, "subject is CN=kube-apiserver, expected CN=" LEAF_CN },
+        { "other organization", spoil_o, LEAF, "subject is CN=" LEAF_CN ",O=system:masters, expected CN=" LEAF_CN },
+        { "other extended usage", spoil_eku, LEAF, "extended key usage does not include TLS Web Client Authentication" },
+        { "one of two usages", spoil_one_eku_of_two, "/etcd/server.crt", "does not include TLS Web Server Authentication" },
+        { "other usage", spoil_ku, LEAF, "key usage does not include Digital Signature" },
+        { "leaf that is a CA", spoil_leaf_is_ca, LEAF, "must not be a CA certificate" },
+        { "CA that is none", spoil_ca_is_none, CA, "is not a CA certificate" },
+        { "CA that may not sign", spoil_ca_may_not_sign, CA, "key usage does not include Certificate Sign" },
+        { "CA signature changed", spoil_ca_signature, CA, "is not signed by the key of its own subject" },
+        { "missing DNS SAN", spoil_dns_san, "/apiserver.crt", "is missing the SAN DNS:new.example" },
+        { "missing address SAN", spoil_ip_san, "/apiserver.crt", "is missing the SAN IP:172.18.0.200" },
+        { "missing SAN of etcd", spoil_etcd_san, "/etcd/peer.crt", "is missing the SAN IP:2001:db8::7" },
+        { "missing URI SAN", spoil_enroll_uri, "/enroll.crt", "is missing the SAN URI:triarch://" },
         { "expired CA", spoil_clock_very_late, CA, "expired at 2036-11-20" },
-        { "not yet valid", spoil_clock_early, CA, "is not yet valid: from 2026-11-23 02:08:20 UTC, and now is 2026-11-22" },
-        { "key of another", spoil_key_of_another, "/apiserver.key", "is not the private key of the certificate in " },
-        { "key of another CA", spoil_ca_key_of_another, CA_KEY, "is not the private key of the certificate in " },
-        { "sa.pub of another", spoil_sa_pub_of_another, "/sa.pub", "is not the public half of " },
-        { "garbage", spoil_crt_garbage, LEAF, "holds no certificate" },
-        { "empty", spoil_crt_empty, LEAF, "holds no certificate" },
-        { "truncated certificate", spoil_crt_truncated, CA, "holds no certificate" },
-        { "truncated key", spoil_key_truncated, "/etcd/peer.key", "holds no private key" },
-        { "truncated sa.key", spoil_sa_key_truncated, "/sa.key", "holds no private key" },
-        { "truncated sa.pub", spoil_sa_pub_truncated, "/sa.pub", "holds no public key" },
-        { "encrypted key", spoil_key_encrypted, "/apiserver.key", "without a passphrase" },
-        { "key of another kind", spoil_key_algorithm, "/apiserver.key", "algorithm that is not supported" },
-        { "key readable by the group", spoil_key_mode, "/apiserver.key", "holds a private key and has mode 0640" },
-        { "key readable by others", spoil_sa_key_mode, "/sa.key", "holds a private key and has mode 0604" },
-        { "directory", spoil_crt_is_directory, LEAF, "is not a regular file" },
-        { "huge", spoil_crt_huge, LEAF, "cannot be read: File too large" },
+        { "not yet valid", spoil_clock_early, CA, "is not valid until 2026-11-23 02:08:20 UTC, and the current time is 2026-11-22" },
+        { "key of another", spoil_key_of_another, "/apiserver.key", "the private key does not match the certificate in " },
+        { "key of another CA", spoil_ca_key_of_another, CA_KEY, "the private key does not match the certificate in " },
+        { "sa.pub of another", spoil_sa_pub_of_another, "/sa.pub", "the public key does not match " },
+        { "garbage", spoil_crt_garbage, LEAF, "contains no certificate" },
+        { "empty", spoil_crt_empty, LEAF, "contains no certificate" },
+        { "truncated certificate", spoil_crt_truncated, CA, "contains no certificate" },
+        { "truncated key", spoil_key_truncated, "/etcd/peer.key", "contains no unencrypted private key" },
+        { "truncated sa.key", spoil_sa_key_truncated, "/sa.key", "contains no unencrypted private key" },
+        { "truncated sa.pub", spoil_sa_pub_truncated, "/sa.pub", "contains no public key" },
+        { "encrypted key", spoil_key_encrypted, "/apiserver.key", "unencrypted" },
+        { "key of another kind", spoil_key_algorithm, "/apiserver.key", "unsupported algorithm" },
+        { "key readable by the group", spoil_key_mode, "/apiserver.key", "contains a private key but has the insecure mode 0640" },
+        { "key readable by others", spoil_sa_key_mode, "/sa.key", "contains a private key but has the insecure mode 0604" },
+        { "directory", spoil_crt_is_directory, LEAF, "not a regular file" },
+        { "huge", spoil_crt_huge, LEAF, "failed to read: File too large" },
 };
 /* clang-format on */
 
@@ -356,7 +356,7 @@ static void test_a_bundle_is_no_ca_to_begin_with(void **state) {
         assert_int_equal(fwrite(text, 1, n, f), n);
         fclose(f);
         assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, &e), -EINVAL);
-        assert_non_null(strstr(e.reason, "holds several certificates"));
+        assert_non_null(strstr(e.reason, "contains more than one certificate"));
 }
 
 static void test_names_that_are_none(void **state) {
@@ -390,7 +390,7 @@ static void test_names_that_are_none(void **state) {
                 p.cert_sans = sans;
                 assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, &e), -EINVAL);
                 assert_string_equal(e.file, "");
-                assert_non_null(strstr(e.reason, "certSANs \""));
+                assert_non_null(strstr(e.reason, "invalid certSANs entry \""));
                 assert_non_null(strstr(e.reason, bad[i]));
                 assert_int_equal(tmp_count(*state), 0);
         }
@@ -402,7 +402,7 @@ static void test_node_names_that_are_none(void **state) {
 
         p.node_name = "Host 1";
         assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, &e), -EINVAL);
-        assert_non_null(strstr(e.reason, "the node's name \"Host 1\" is neither"));
+        assert_non_null(strstr(e.reason, "invalid node name \"Host 1\": expected"));
         p.node_name = "host1";
         p.dns_domain = "cluster local";
         assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, &e), -EINVAL);

@@ -112,7 +112,7 @@ static void test_answers_that_are_none(void **state) {
         assert_non_null(strstr(e.reason, "was not signed by "));
         sign(*state, ADMIN ".csr", ADMIN ".crt", AWAY, "somebody else");
         assert_int_equal(renew(&p, "admin.conf", &e), -EINVAL);
-        assert_non_null(strstr(e.reason, "has another subject than "));
+        assert_non_null(strstr(e.reason, "subject differs from the subject in "));
         after = slurp(*state, ADMIN);
         assert_string_equal(before, after);
         free(before);

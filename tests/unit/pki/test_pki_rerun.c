@@ -320,7 +320,7 @@ static void test_each_name_alone(void **state) {
 
         assert_int_equal(pki_certs_ensure(&p, "apiserver", NULL, NULL, &e), -EINVAL);
         assert_true(is_under(e.file, CERT_DIR "/ca.crt"));
-        assert_string_equal(e.remedy, "make it first: init phase certs ca");
+        assert_string_equal(e.remedy, "run `triarch init phase certs ca` first");
         assert_int_equal(tmp_count(*state), 0);
         for (size_t i = 0; i < PKI_ROWS && pki_rows[i].dir != PKI_TRIARCH_DIR; i++) {
                 bool conf = pki_rows[i].dir == PKI_KUBE_DIR;
@@ -382,12 +382,12 @@ static void test_agent_key_belongs_to_the_agents_group(void **state) {
         assert_int_equal(pki_triarch_ensure(&p, (gid_t)-1, NULL, NULL, &e), 0); /* not known: not checked */
         assert_int_equal(pki_triarch_ensure(&p, gid + 1, NULL, NULL, &e), -EINVAL);
         assert_string_equal(e.file, path);
-        assert_non_null(strstr(e.reason, "cannot be read by the agent"));
+        assert_non_null(strstr(e.reason, "the agent cannot read this file"));
         assert_int_equal(chmod(path, 0600), 0);
         assert_int_equal(pki_triarch_ensure(&p, gid, NULL, NULL, &e), -EINVAL);
         assert_int_equal(chmod(path, 0644), 0);
         assert_int_equal(pki_triarch_ensure(&p, gid, NULL, NULL, &e), -EINVAL);
-        assert_string_equal(e.remedy, "chmod it to 0640");
+        assert_string_equal(e.remedy, "change its mode to 0640");
         assert_int_equal(chmod(path, 0640), 0);
         assert_int_equal(pki_triarch_ensure(&p, gid, NULL, NULL, &e), 0);
 }

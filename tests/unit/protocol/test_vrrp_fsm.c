@@ -28,7 +28,7 @@ static const struct row {
           255,
           VRRP_PREEMPT_ALWAYS,
           { VRRP_EV_START, 0, 0, 0, { 0 } },
-          "active, interval: advertise=255 claim (started as the owner of the address)" },
+          "active, interval: advertise=255 claim (started as the address owner (priority 255))" },
         { "Initialize, Startup, priority < 255",
           VRRP_INIT,
           254,
@@ -89,10 +89,11 @@ static const struct row {
           ADVERT_AT(SINCE + A / 2, 0, 200000, GREATER), "active, interval: advertise=192 announce" },
         { "Active, advert, higher priority", VRRP_ACTIVE, 192, VRRP_PREEMPT_NEVER,
           ADVERT_AT(SINCE + A / 2, 193, 200000, SMALLER),
-          "backup, learned down interval: release (heard a higher priority)" },
+          "backup, learned down interval: release (another router has a higher priority)" },
         { "Active, advert, equal priority, greater address", VRRP_ACTIVE, 192, VRRP_PREEMPT_NEVER,
           ADVERT_AT(SINCE + A / 2, 192, 200000, GREATER),
-          "backup, learned down interval: release (heard equal priority from a greater address)" },
+          "backup, learned down interval: release (another router has the same priority and a higher IP "
+          "address)" },
         { "Active, advert, equal priority, smaller address", VRRP_ACTIVE, 192, VRRP_PREEMPT_ALWAYS,
           ADVERT_AT(SINCE + A / 2, 192, 200000, SMALLER), "active, runs on: advertise=192 announce" },
         { "Active, advert, lower priority, greater address", VRRP_ACTIVE, 192, VRRP_PREEMPT_ALWAYS,
@@ -179,9 +180,9 @@ static void backup_owner_preempts_in_every_mode(void **state) {
 
         (void)state;
         expect(&f, ev(VRRP_EV_START, 0),
-               "active, interval: advertise=255 claim (started as the owner of the address)");
+               "active, interval: advertise=255 claim (started as the address owner (priority 255))");
         expect(&f, advert(10, 255, A, greater),
-               "backup, down interval: release (another owner of the address (priority 255) has a greater "
+               "backup, down interval: release (another address owner (priority 255) has a higher IP "
                "address)");
         expect(&f, advert(20, 254, A, greater), "backup, runs on");
 }
@@ -192,10 +193,10 @@ static void owners_settle_by_address(void **state) {
 
         (void)state;
         expect(&f, ev(VRRP_EV_START, 0),
-               "active, interval: advertise=255 claim (started as the owner of the address)");
+               "active, interval: advertise=255 claim (started as the address owner (priority 255))");
         expect(&f, advert(50000, 255, A, smaller), "active, runs on: advertise=255 announce");
         expect(&f, advert(50020, 255, A, greater),
-               "backup, down interval: release (another owner of the address (priority 255) has a greater "
+               "backup, down interval: release (another address owner (priority 255) has a higher IP "
                "address)");
         expect(&f, advert(50030, 255, A, greater), "backup, down interval"); /* put up with while it lives */
         expect(&f, due(&f), "active, interval: advertise=255 claim (no advertisement from an active router)");
@@ -207,7 +208,8 @@ static void active_tie_break(void **state) {
         (void)state;
         expect(&f, advert(SINCE + A / 2, 192, A, smaller), "active, runs on: advertise=192 announce");
         expect(&f, advert(SINCE + A / 2, 192, A, greater),
-               "backup, down interval: release (heard equal priority from a greater address)");
+               "backup, down interval: release (another router has the same priority and a higher IP "
+               "address)");
 }
 
 static void active_hears_lower(void **state) {
@@ -250,10 +252,11 @@ static void version_2_rows(void **state) {
         expect(&f, advert(3000000, 0, 2000000, greater), "active, interval: advertise=192 announce");
         expect(&f, due(&f), "active, interval: advertise=192");
         expect(&f, advert(5500000, 192, 2000000, greater),
-               "backup, down interval: release (heard equal priority from a greater address)");
+               "backup, down interval: release (another router has the same priority and a higher IP "
+               "address)");
         f = version_2(255);
         expect(&f, ev(VRRP_EV_START, 0),
-               "active, interval: advertise=255 claim (started as the owner of the address)");
+               "active, interval: advertise=255 claim (started as the address owner (priority 255))");
         expect(&f, advert(10, 255, 2000000, greater), "active, runs on"); /* an owner hears nobody */
 }
 

@@ -34,7 +34,8 @@ static void backup_preempt_health_looks_at_the_class(void **state) {
         (void)state;
         expect(&f, advert(50000, 130, A, smaller), "backup, down interval"); /* lower, healthy */
         expect(&f, advert(60000, 127, A, smaller), "backup, runs on");       /* degraded: timer runs */
-        expect(&f, due(&f), "active, interval: advertise=192 claim (the active router is of a worse class)");
+        expect(&f, due(&f),
+               "active, interval: advertise=192 claim (the active router has a worse health status)");
         f = backup(VRRP_PREEMPT_HEALTH);
         expect(&f, ev_prio(VRRP_EV_PRIORITY, 1000, 96), "backup, shifted"); /* degraded myself */
         expect(&f, advert(60000, 65, A, smaller), "backup, down interval"); /* same class */
@@ -84,8 +85,9 @@ static void preempt_delay_waits_for_nobody_else(void **state) {
         expect(&f, advert(200000, 0, A, smaller), "backup, skew");
         f = delaying(255);
         expect(&f, ev(VRRP_EV_START, 0),
-               "active, interval: advertise=255 claim (started as the owner of the address)");
-        expect(&f, ev_prio(VRRP_EV_GIVE_UP, 10, 255), "backup, down interval: advertise=0 release (gave up)");
+               "active, interval: advertise=255 claim (started as the address owner (priority 255))");
+        expect(&f, ev_prio(VRRP_EV_GIVE_UP, 10, 255),
+               "backup, down interval: advertise=0 release (gave up the VIP)");
         expect(&f, advert(100000, 254, A, greater), "backup, runs on"); /* an owner does not wait */
 }
 
@@ -151,7 +153,7 @@ static void give_up_forgets_the_learned_interval(void **state) {
         expect(&f, advert(10000, 250, 200000, greater), "backup, learned down interval");
         expect(&f, due(&f), "active, interval: advertise=192 claim (no advertisement from an active router)");
         expect(&f, ev_prio(VRRP_EV_GIVE_UP, f.sent_us + 1, 192),
-               "backup, down interval: advertise=0 release (gave up)");
+               "backup, down interval: advertise=0 release (gave up the VIP)");
 }
 
 static void init_resumes_as_active(void **state) {
@@ -159,7 +161,7 @@ static void init_resumes_as_active(void **state) {
 
         (void)state;
         expect(&f, ev(VRRP_EV_RESUME, 5),
-               "active, interval: advertise=150 claim (started with the address of another program here)");
+               "active, interval: advertise=150 claim (took over the VIP from another program on this node)");
         expect(&f, ev(VRRP_EV_RESUME, 6), "active, runs on");
         f = router(150, VRRP_PREEMPT_NEVER);
         expect(&f, ev(VRRP_EV_START, 0), "backup, down interval (started)");
@@ -196,10 +198,10 @@ static void active_that_slept_lost_the_role(void **state) {
         expect(&f, advert(f.deadline_us + 2 * A - 1, 191, A, smaller),
                "active, runs on: advertise=192 announce");
         expect(&f, advert(f.deadline_us + 2 * A, 191, A, smaller),
-               "backup, down interval: release (woke up late, another router had taken over)");
+               "backup, down interval: release (woke up late, and another router had taken over)");
         f = active(VRRP_PREEMPT_ALWAYS); /* it will preempt, but after a full down interval */
         expect(&f, advert(SINCE + 5 * A, 191, A, smaller),
-               "backup, down interval: release (woke up late, another router had taken over)");
+               "backup, down interval: release (woke up late, and another router had taken over)");
         expect(&f, due(&f), "active, interval: advertise=192 claim (the active router has a lower priority)");
         f = active(VRRP_PREEMPT_ALWAYS); /* nobody was heard: it goes on */
         expect(&f, ev(VRRP_EV_DEADLINE, 9000000), "active, interval: advertise=192");
@@ -214,7 +216,7 @@ static void active_priority_and_give_up(void **state) {
         expect(&f, ev_prio(VRRP_EV_PRIORITY, SINCE + A / 2, 96), "active, runs on");
         expect(&f, due(&f), "active, interval: advertise=96");
         expect(&f, ev_prio(VRRP_EV_GIVE_UP, SINCE + 2 * A, 1),
-               "backup, down interval: advertise=0 release (gave up)");
+               "backup, down interval: advertise=0 release (gave up the VIP)");
         expect(&f, due(&f), "active, interval: advertise=1 claim (no advertisement from an active router)");
 }
 
@@ -226,7 +228,7 @@ static void priorities_that_are_refused(void **state) {
         expect(&f, ev_prio(VRRP_EV_PRIORITY, SINCE + A / 2, 0), "active, runs on");
         expect(&f, due(&f), "active, interval: advertise=192");
         expect(&f, ev_prio(VRRP_EV_GIVE_UP, SINCE + 2 * A, 0),
-               "backup, down interval: advertise=0 release (gave up)");
+               "backup, down interval: advertise=0 release (gave up the VIP)");
         assert_int_equal(f.prio, 192);
 }
 

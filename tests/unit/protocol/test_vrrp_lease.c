@@ -109,7 +109,7 @@ static void the_active_refuses(void **state) {
         expect(&l, MSG(VACANT, CLAIM, 3, .ballot = BALLOT(1, 3), .k = 1, .rank = { VRRP_HEALTHY, 250, 3 }),
                "active by k1:");
         expect(&l, MSG(VACANT, PROBE, 3, .k = 1), "active by k1:");
-        expect(&l, EV(GIVE_UP, VACANT + 1), "leaving idle by k1: REMOVE (asked to give up)");
+        expect(&l, EV(GIVE_UP, VACANT + 1), "leaving idle by k1: REMOVE (asked to give up the VIP)");
         expect(&l, MSG(VACANT + 2, CLAIM, 3, .ballot = BALLOT(2, 3), .k = 1), "leaving idle by k1:");
         expect(&l, MSG(VACANT + 9 * D, CLAIM, 3, .ballot = BALLOT(2, 3), .k = 2), "leaving idle by k1:");
 }

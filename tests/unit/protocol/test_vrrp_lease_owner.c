@@ -21,7 +21,7 @@ static void asks_before_it_stands(void **state) {
         expect(&l, MSG(t + 100, YES, 1, .k = 3, .preempt = true), "backup:"); /* another question */
         expect(&l, MSG(t + 100, YES, 9, .k = 3), "backup:");                  /* not listed */
         expect(&l, MSG(t + 100, YES, 1, .k = 4), "backup:");                  /* not asked yet */
-        expect(&l, MSG(t + 100, YES, 3, .k = 2), "candidate: CLAIM b1/2 k1 (no active member is heard)");
+        expect(&l, MSG(t + 100, YES, 3, .k = 2), "candidate: CLAIM b1/2 k1 (no active member is reachable)");
         assert_int_equal(l.counters.probes, 3);
 }
 
@@ -46,7 +46,7 @@ static void a_majority_must_answer(void **state) {
         expect(&l, EV(TIMER, VACANT), "backup: PROBE k1");
         expect(&l, MSG(VACANT, YES, 1, .k = 1), "backup:");
         expect(&l, MSG(VACANT, YES, 1, .k = 1), "backup:");
-        expect(&l, MSG(VACANT, YES, 5, .k = 1), "candidate: CLAIM b1/2 k1 (no active member is heard)");
+        expect(&l, MSG(VACANT, YES, 5, .k = 1), "candidate: CLAIM b1/2 k1 (no active member is reachable)");
 }
 
 /* Rules 5 and 7: a list of one needs nobody, and still is renewed. */
@@ -58,11 +58,11 @@ static void alone(void **state) {
         p.list = members(1, 2);
         p.list.n = 1, p.list.v[0].id = 2;
         l = started(&p);
-        expect(&l, EV(TIMER, VACANT), "active by k1: ADD (alone in the list of members)");
+        expect(&l, EV(TIMER, VACANT), "active by k1: ADD (this node is the only member)");
         expect(&l, EV(ADDED, VACANT + 5), "active by k1: ANNOUNCE");
         expect(&l, DUE(l), "active by k3:");
         expect(&l, EV(STOP, VACANT + A + 1000), "leaving idle by k3: REMOVE (shutting down)");
-        expect(&l, EV(REMOVED, VACANT + A + 2000), "backup idle: (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + A + 2000), "backup idle: (the VIP was removed)");
 }
 
 /* Rule 6. */
@@ -77,13 +77,13 @@ static void claims_until_d_has_passed(void **state) {
                 step(&l, &DUE(l));
         assert_true(l.k > 3); /* several in D */
         assert_int_equal(l.deadline_us, VACANT + D);
-        expect(&l, DUE(l), "backup: RESIGN b1/2 (no majority acknowledged in time)");
+        expect(&l, DUE(l), "backup: RESIGN b1/2 (the election timed out without a majority)");
         assert_uint_in_range(l.deadline_us, VACANT + D + 1,
                              VACANT + D + 2 * A); /* a skew and a random wait */
         assert_int_equal(l.promise.src, 0);
         t = l.deadline_us;
         expect(&l, DUE(l), "backup: PROBE k2");
-        expect(&l, MSG(t + 1, YES, 1, .k = 2), "candidate: CLAIM b2/2 k1 (no active member is heard)");
+        expect(&l, MSG(t + 1, YES, 1, .k = 2), "candidate: CLAIM b2/2 k1 (no active member is reachable)");
         assert_int_equal(l.ballot.count, 2);
 }
 
@@ -94,7 +94,7 @@ static void stands_above_all_it_heard(void **state) {
         (void)state;
         step(&l, &MSG(2000, ACK, 9, .ballot = BALLOT(41, 9), .k = 1));
         step(&l, &EV(TIMER, VACANT));
-        expect(&l, MSG(VACANT, YES, 1, .k = 1), "candidate: CLAIM b42/2 k1 (no active member is heard)");
+        expect(&l, MSG(VACANT, YES, 1, .k = 1), "candidate: CLAIM b42/2 k1 (no active member is reachable)");
 }
 
 /* Rule 7: lease = the M-th newest acknowledged sending time + D - e. */
@@ -105,7 +105,7 @@ static void a_majority_makes_the_lease(void **state) {
         (void)state;
         step(&l, &DUE(l));
         expect(&l, MSG(t, ACK, 1, .ballot = BALLOT(1, 2), .k = 1),
-               "active by k1: ADD CLAIM b1/2 k3 active (a majority acknowledged)");
+               "active by k1: ADD CLAIM b1/2 k3 active (elected by a majority)");
         assert_int_equal(l.lease_us, VACANT + D - E);
         assert_int_equal(l.promise.src, 2);
         assert_int_equal(l.promise.until_us, t + D);
@@ -130,7 +130,7 @@ static void five_need_three(void **state) {
         expect(&l, MSG(t, ACK, 1, .ballot = BALLOT(1, 2), .k = 3), "candidate:");
         expect(&l, MSG(t, ACK, 1, .ballot = BALLOT(1, 2), .k = 2), "candidate:"); /* the same one */
         expect(&l, MSG(t, ACK, 4, .ballot = BALLOT(1, 2), .k = 2),
-               "active by k2: ADD CLAIM b1/2 k4 active (a majority acknowledged)");
+               "active by k2: ADD CLAIM b1/2 k4 active (elected by a majority)");
 }
 
 /* Rule 7: an ACK counts if ballot and generation are ours and k was sent. */
@@ -160,7 +160,7 @@ static void too_late_for_an_add(void **state) {
                 step(&l, &DUE(l));
         expect(&l, MSG(late, ACK, 1, .ballot = BALLOT(1, 2), .k = 1), "candidate:");
         expect(&l, MSG(late, ACK, 1, .ballot = BALLOT(1, 2), .k = 2),
-               "active by k2: ADD CLAIM b1/2 k13 active (a majority acknowledged)");
+               "active by k2: ADD CLAIM b1/2 k13 active (elected by a majority)");
 }
 
 /* Rules 4 and 9. */
@@ -173,7 +173,7 @@ static void a_candidate_yields_to_the_better(void **state) {
         expect(&l, MSG(VACANT + 10000, PROBE, 1, .k = 1), "candidate:");
         expect(&l, MSG(VACANT + 10000, PROBE, 3, .k = 1), "candidate: YES>3 k1");
         expect(&l, MSG(VACANT + 10000, CLAIM, 3, .ballot = BALLOT(1, 3), .k = 1),
-               "backup: RESIGN b1/2 ACK>3 b1/3 k1 (a better member stands)");
+               "backup: RESIGN b1/2 ACK>3 b1/3 k1 (a member with a higher rank is a candidate)");
         assert_int_equal(l.lease_us, 0);
         expect(&l, MSG(VACANT + 10001, ACK, 1, .ballot = BALLOT(1, 2), .k = 1), "backup:");
 }
@@ -200,7 +200,7 @@ static void the_lease_runs_out(void **state) {
         assert_int_equal(l.counters.expired, 1);
         assert_int_equal(l.promise.src, 2); /* rule 10: until the address is gone */
         expect(&l, EV(TIMER, LEASE_ENDS + 1), "leaving idle by k1:");
-        expect(&l, EV(REMOVED, LEASE_ENDS + 2), "backup: RESIGN b1/2 (the address is removed)");
+        expect(&l, EV(REMOVED, LEASE_ENDS + 2), "backup: RESIGN b1/2 (the VIP was removed)");
         assert_int_equal(l.promise.src, 0);
 }
 
@@ -213,7 +213,7 @@ static void gives_up_while_adding(void **state) {
         expect(&l, EV(GIVE_UP, VACANT + 1000, .reason = "moved"), "leaving idle by k1: REMOVE (moved)");
         expect(&l, EV(ADDED, VACANT + 2000), "leaving idle by k1:");
         expect(&l, EV(GIVE_UP, VACANT + 2000), "leaving idle by k1:");
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 to 1 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 to 1 (the VIP was removed)");
 }
 
 static void the_kernel_refuses_the_address(void **state) {
@@ -222,7 +222,7 @@ static void the_kernel_refuses_the_address(void **state) {
         (void)state;
         step(&l, &MSG(VACANT, ACK, 1, .ballot = BALLOT(1, 2), .k = 1));
         expect(&l, EV(ADDED, VACANT + 2000, .error = -EPERM),
-               "leaving idle by k1: REMOVE (the kernel did not take the address)");
+               "leaving idle by k1: REMOVE (failed to add the VIP to the interface)");
 }
 
 /* Rule 10: who is named. Member 3 is heard too; higher id of equals. */
@@ -258,8 +258,8 @@ static void names_nobody_who_cannot_stand(void **state) {
         (void)state;
         step(&l, &MSG(VACANT + 1000, YES, 1, .standby = true));
         step(&l, &MSG(VACANT + 1000, YES, 3, .gen = 2));
-        expect(&l, EV(STANDBY, VACANT + 2000, .on = true), "leaving idle by k1: REMOVE (on standby)");
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 standby (the address is removed)");
+        expect(&l, EV(STANDBY, VACANT + 2000, .on = true), "leaving idle by k1: REMOVE (in standby)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 standby (the VIP was removed)");
         expect(&l, EV(STANDBY, VACANT + D), "backup: PROBE k2"); /* off again */
 
         l = active();
@@ -278,11 +278,11 @@ static void waits_after_giving_up(void **state) {
 
         (void)state;
         step(&l, &EV(GIVE_UP, VACANT + 2000, .succ = VRRP_LEASE_NOBODY));
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 (the VIP was removed)");
         assert_uint_in_range(l.deadline_us, VACANT + 3000 + A, VACANT + 3000 + D);
         l = active();
         step(&l, &EV(GIVE_UP, VACANT + 2000));
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 to 1 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 to 1 (the VIP was removed)");
         assert_uint_in_range(l.deadline_us, VACANT + 3000 + A, VACANT + 3000 + D);
 }
 
@@ -291,7 +291,7 @@ static void the_link_goes(void **state) {
 
         (void)state;
         expect(&l, EV(LINK, VACANT + 2000), "leaving idle by k1: REMOVE (the link is down)");
-        expect(&l, EV(REMOVED, VACANT + 2500), "backup idle: RESIGN b1/2 to 1 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 2500), "backup idle: RESIGN b1/2 to 1 (the VIP was removed)");
         expect(&l, EV(LINK, VACANT + D, .on = true), "backup: PROBE k2");
         expect(&c, EV(LINK, VACANT + 2000), "backup idle: RESIGN b1/2 (the link is down)");
 }
@@ -308,7 +308,7 @@ static void hears_a_later_active(void **state) {
                "active by k1:");
         expect(&l, MSG(VACANT + 10000, CLAIM, 3, .ballot = BALLOT(2, 3), .k = 1), "active by k1:");
         expect(&l, MSG(VACANT + 10000, CLAIM, 3, .ballot = BALLOT(2, 3), .k = 1, .active = true),
-               "leaving idle by k1: REMOVE (another member is active under a later ballot)");
+               "leaving idle by k1: REMOVE (another member won a later election)");
 }
 
 /* A failed Active leaves only if somebody better was heard: the address must be somewhere. */
@@ -362,9 +362,7 @@ static void wakes_up_late(void **state) {
         expect(&c, EV(GAP, VACANT + 1000, .on = true), "candidate overdue: REMOVE");
         expect(&c, MSG(VACANT + 2000, ACK, 1, .ballot = BALLOT(1, 2), .k = 1), "candidate overdue:");
         expect(&c, EV(REMOVED, VACANT + 3000), "candidate:");
-        expect(&c, DUE(c),
-               "active by k1: CLAIM b1/2 k2 ADD CLAIM b1/2 k3 active (a majority "
-               "acknowledged)");
+        expect(&c, DUE(c), "active by k1: CLAIM b1/2 k2 ADD CLAIM b1/2 k3 active (elected by a majority)");
 }
 
 /* Rule 1: after a suspend. */
@@ -380,7 +378,7 @@ static void starts_again(void **state) {
         t = l.deadline_us;
         assert_true(t > l.silent_us);
         expect(&l, DUE(l), "backup: PROBE k1");
-        expect(&l, MSG(t, YES, 1, .k = 1), "candidate: CLAIM b1/2 k1 (no active member is heard)");
+        expect(&l, MSG(t, YES, 1, .k = 1), "candidate: CLAIM b1/2 k1 (no active member is reachable)");
         assert_int_equal(l.ballot.boot, 78);
         expect(&b, EV(START, VACANT + A, .boot = 78), "backup: (started)");
         assert_int_equal(b.active_id, 0);
@@ -405,7 +403,7 @@ static void stops(void **state) {
 
         (void)state;
         expect(&l, EV(STOP, VACANT + 2000), "leaving idle by k1: REMOVE (shutting down)");
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 to 1 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 to 1 (the VIP was removed)");
         expect(&l, MSG(VACANT + 4 * A, CLAIM, 1, .ballot = BALLOT(2, 1), .k = 1), "backup idle:");
         expect(&b, EV(STOP, VACANT + 2000), "backup idle:");
         expect(&b, MSG(VACANT + 2000, PROBE, 1, .k = 1), "backup idle:");
@@ -433,7 +431,7 @@ static void a_witness_never_stands(void **state) {
         step(&l, &MSG(VACANT, YES, 1, .k = 1));
         step(&l, &MSG(VACANT, ACK, 1, .ballot = BALLOT(1, 2), .k = 1));
         step(&l, &EV(GIVE_UP, VACANT, .succ = 1));
-        expect(&l, EV(REMOVED, VACANT), "backup: RESIGN b1/2 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT), "backup: RESIGN b1/2 (the VIP was removed)");
 }
 
 static const struct CMUnitTest tests[] = {

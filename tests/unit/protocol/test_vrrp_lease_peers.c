@@ -115,10 +115,10 @@ static void is_preempted(void **state) {
                "active by k1:");
         expect(&l, MSG(VACANT + 3000, PREEMPT, 3, .ballot = BALLOT(2, 2), .rank = better), "active by k1:");
         expect(&l, MSG(VACANT + 3000, PREEMPT, 3, .ballot = BALLOT(1, 2), .rank = better),
-               "leaving idle by k1: REMOVE (a better member asked for the address)");
+               "leaving idle by k1: REMOVE (preempted by a member with better health or a higher priority)");
         expect(&l, MSG(VACANT + 3000, PREEMPT, 1, .ballot = BALLOT(1, 2), .rank = better),
                "leaving idle by k1:");
-        expect(&l, EV(REMOVED, VACANT + 4000), "backup: RESIGN b1/2 to 3 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 4000), "backup: RESIGN b1/2 to 3 (the VIP was removed)");
 }
 
 /* Rule 11: holder and ballot must both match; then it waits for a skew only, and a little more if a successor
@@ -155,8 +155,7 @@ static void the_named_one_stands_at_once(void **state) {
         expect(&l, MSG(VACANT + 10000, RESIGN, 1, .ballot = BALLOT(9, 1), .succ = 2),
                "candidate: CLAIM b10/2 k1 released b9/1 (named as successor)");
         expect(&l, MSG(VACANT + 11000, ACK, 3, .ballot = BALLOT(10, 2), .k = 1),
-               "active by k1: ADD CLAIM b10/2 k2 active released b9/1 (a majority "
-               "acknowledged)");
+               "active by k1: ADD CLAIM b10/2 k2 active released b9/1 (elected by a majority)");
         expect(&other, MSG(VACANT + 10000, RESIGN, 3, .ballot = BALLOT(8, 3), .succ = 2), "backup:");
         expect(&free, MSG(free.silent_us, RESIGN, 3, .ballot = BALLOT(8, 3), .succ = 2),
                "candidate: CLAIM b9/2 k1 released b8/3 (named as successor)");
@@ -300,12 +299,12 @@ static void is_removed_from_the_list(void **state) {
         two.n = 2, two.v[1] = two.v[2];
         step(&l, &MSG(VACANT + 1000, ACK, 3, .gen = 2, .ballot = BALLOT(1, 2), .k = 2));
         expect(&l, EV(LIST, VACANT + 2000, .list = &two),
-               "leaving idle by k1: REMOVE NACK list 2 (not in the list of members any more)");
+               "leaving idle by k1: REMOVE NACK list 2 (this node is no longer in the member list)");
         assert_int_equal(l.succ, 3);
-        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 to 3 (the address is removed)");
+        expect(&l, EV(REMOVED, VACANT + 3000), "backup idle: RESIGN b1/2 to 3 (the VIP was removed)");
         expect(&l, MSG(VACANT + 4 * A, PROBE, 1, .gen = 2, .k = 1), "backup idle:");
         expect(&c, EV(LIST, VACANT + 2000, .list = &two),
-               "backup idle: RESIGN b1/2 NACK list 2 (not in the list of members any more)");
+               "backup idle: RESIGN b1/2 NACK list 2 (this node is no longer in the member list)");
 }
 
 static const struct CMUnitTest tests[] = {

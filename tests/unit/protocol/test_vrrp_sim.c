@@ -187,7 +187,7 @@ static void second_takes_over_when_the_active_is_cut(void **state) {
         expect_down_interval(&s, 1, MS(1000));
         s.cut[0] = false; /* both are active: the first advertisement heard decides */
         sim_run(&s, MS(6000));
-        sim_expect(&s, "1 active -> backup: heard a higher priority\n");
+        sim_expect(&s, "1 active -> backup: another router has a higher priority\n");
 }
 
 static void resignation_costs_the_skew_only(void **state) {
@@ -221,7 +221,7 @@ static void plain_preemption_returns_to_the_highest(void **state) {
                        "1 backup -> active: no advertisement from an active router\n"
                        "0 initialize -> backup: started\n"
                        "0 backup -> active: the active router has a lower priority\n"
-                       "1 active -> backup: heard a higher priority\n");
+                       "1 active -> backup: another router has a higher priority\n");
 }
 
 static void degraded_active_is_preempted_by_a_healthy_backup(void **state) {
@@ -233,8 +233,8 @@ static void degraded_active_is_preempted_by_a_healthy_backup(void **state) {
         tell(&s, 0, VRRP_EV_PRIORITY, 125);
         sim_run(&s, MS(5000));
         expect_down_interval(&s, 1, MS(1000)); /* since the last healthy advertisement */
-        sim_expect(&s, ELECTED "1 backup -> active: the active router is of a worse class\n"
-                               "0 active -> backup: heard a higher priority\n");
+        sim_expect(&s, ELECTED "1 backup -> active: the active router has a worse health status\n"
+                               "0 active -> backup: another router has a higher priority\n");
         tell(&s, 0, VRRP_EV_PRIORITY, 250); /* healthy again: stays where it is */
         sim_run(&s, MS(9000));
         sim_expect(&s, "");
@@ -260,7 +260,7 @@ static void failed_active_gives_up_and_does_not_return(void **state) {
         sim_run(&s, MS(1000));
         tell(&s, 0, VRRP_EV_GIVE_UP, 1);
         sim_run(&s, MS(5000));
-        sim_expect(&s, ELECTED "0 active -> backup: gave up\n"
+        sim_expect(&s, ELECTED "0 active -> backup: gave up the VIP\n"
                                "1 backup -> active: the active router gave up (priority 0)\n");
 }
 
@@ -273,7 +273,7 @@ static void frozen_active_yields_when_it_thaws(void **state) {
         s.frozen_us[0] = MS(4000);
         sim_run(&s, MS(9000));
         sim_expect(&s, ELECTED "1 backup -> active: no advertisement from an active router\n"
-                               "0 active -> backup: woke up late, another router had taken over\n");
+                               "0 active -> backup: woke up late, and another router had taken over\n");
 }
 
 static void frozen_backup_does_not_take_over(void **state) {
@@ -300,7 +300,7 @@ static void equal_priorities_tie_by_address(void **state) {
                        "1 initialize -> backup: started\n"
                        "0 backup -> active: no advertisement from an active router\n"
                        "1 backup -> active: no advertisement from an active router\n"
-                       "0 active -> backup: heard equal priority from a greater address\n");
+                       "0 active -> backup: another router has the same priority and a higher IP address\n");
 }
 
 static unsigned actives(const struct sim *s, unsigned *who) {

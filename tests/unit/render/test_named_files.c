@@ -196,7 +196,7 @@ static void test_unsuitable_directories_are_refused(void **state) {
 
         expect_refusal(*state, "/none", "No such file or directory");
         tree_put(*state, "/nested/sub/a", "x");
-        expect_refusal(*state, "/nested", "is not a regular file");
+        expect_refusal(*state, "/nested", "not a regular file");
         tree_put(*state, "/binary/a", "\xff\xfe");
         expect_refusal(*state, "/binary", "is not UTF-8 text");
         memset(large, 'x', sizeof large - 1);

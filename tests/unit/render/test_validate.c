@@ -28,13 +28,13 @@ static void test_patches_are_judged(void **state) {
                 const char *file, *patch, *said;
         } t[] = {
                 { "kube-apiserver+json.json", ADD("--secure-port=8443"),
-                  "kube-apiserver: secure-port is 8443, but kubeconfigs, probes and the agent go by" },
+                  "kube-apiserver: secure-port is 8443, but kubeconfigs, probes and the agent use" },
                 { "kube-apiserver+json.json", ADD("--anonymous-auth=false"),
                   "the kubelet's probes are anonymous" },
-                { "kube-scheduler+json.json", ADD("--secure-port=10258"), "its probes ask port 10259" },
+                { "kube-scheduler+json.json", ADD("--secure-port=10258"), "the pod's probes use port 10259" },
                 { "etcd+json.json", ADD("--listen-metrics-urls=http://127.0.0.1:2391"),
-                  "etcd answers at http://127.0.0.1:2391, but the agent would ask http://127.0.0.1:2381" },
-                { "kubeletconfiguration.yaml", "healthzPort: 10348\n", "the kubelet answers at" },
+                  "etcd listens at http://127.0.0.1:2391, but the agent would probe http://127.0.0.1:2381" },
+                { "kubeletconfiguration.yaml", "healthzPort: 10348\n", "the kubelet listens at" },
                 { "kubeletconfiguration.yaml", "staticPodPath: /etc/kubelet.d\n",
                   "staticPodPath is /etc/kubelet.d" },
         };
@@ -61,7 +61,7 @@ static void test_an_agents_part_alone_is_for_init(void **state) {
         write_file(*state, "cluster.yaml",
                    "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\nnodeName: n1\n"
                    "vip: {address: 172.18.0.192/22}\n");
-        expect(*state, 0, "this is for `triarch init`");
+        expect(*state, 0, "this file is valid only for `triarch init`");
 }
 
 int main(void) {

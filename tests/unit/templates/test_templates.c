@@ -195,11 +195,11 @@ static void test_versions(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
                 v.kubernetes_version = refused[i];
                 snprintf(what, sizeof what,
-                         "kubernetesVersion: %s is not supported. Use a release from v1.29.0 on", refused[i]);
+                         "kubernetesVersion: %s is not supported. Use release v1.29.0 or later", refused[i]);
                 expect_error("etcd", &v, -EOPNOTSUPP, what);
         }
         v.kubernetes_version = NULL;
-        expect_error("etcd", &v, -EINVAL, "kubernetesVersion: missing");
+        expect_error("etcd", &v, -EINVAL, "kubernetesVersion: a value is required");
         v.kubernetes_version = "v1.36.11";
         expect_in("kube-scheduler", &v, "image: registry.k8s.io/kube-scheduler:v1.36.11\n");
 }
@@ -210,25 +210,26 @@ static void test_errors(void **state) {
         (void)state;
         expect_error("kube-proxy", &v, -ENOENT, "kube-proxy: no such template");
         v.node_name = NULL;
-        expect_error("etcd", &v, -EINVAL, "nodeRegistration.name: missing");
+        expect_error("etcd", &v, -EINVAL, "nodeRegistration.name: a value is required");
         v = measured_values();
         v.bind_port = 65536;
-        expect_error("etcd", &v, -EINVAL, "localAPIEndpoint.bindPort: 65536 is not in 1..65535");
+        expect_error("etcd", &v, -EINVAL,
+                     "localAPIEndpoint.bindPort: invalid port 65536: expected a number from 1 to 65535");
         v = with_arg("a=b", "c");
-        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].name: \"a=b\" holds a '='");
+        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].name: \"a=b\" must not contain '='");
         v = with_arg("", "c");
-        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].name: missing");
+        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].name: a value is required");
         v = with_arg("a", NULL);
-        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].value: missing");
+        expect_error("etcd", &v, -EINVAL, "apiServer.extraArgs[0].value: a value is required");
         v = measured_values();
         v.kubelet_extra_args = &(struct tmpl_pair){ "a b", "c" };
         v.n_kubelet_extra_args = 1;
         expect_error("kubelet-flags", &v, -EINVAL,
-                     "nodeRegistration.kubeletExtraArgs[0].name: \"a b\" is no flag name");
+                     "nodeRegistration.kubeletExtraArgs[0].name: \"a b\" is not a valid flag name");
         v.kubelet_extra_args = &(struct tmpl_pair){ "a", "\x1b[0m" };
         expect_error("kubelet-flags", &v, -EINVAL,
-                     "nodeRegistration.kubeletExtraArgs[0].value: holds the control character 0x1b, "
-                     "which systemd does not pass on");
+                     "nodeRegistration.kubeletExtraArgs[0].value: the value contains the control character "
+                     "0x1b, which systemd cannot pass to the kubelet");
 }
 
 static void test_paths(void **state) {

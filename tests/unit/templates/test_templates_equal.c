@@ -44,21 +44,23 @@ static void test_same(void **state) {
 
 static void test_different(void **state) {
         static const char *const cases[][3] = {
-                { "a: 1", "a: '1'", "a: 1 and \"1\"" },
-                { "a: yes", "a: 'yes'", "a: yes and \"yes\"" },
-                { "a: ~", "a: '~'", "a: ~ and \"~\"" },
-                { "a: {b: [{c: 1}, {c: 2}]}", "a: {b: [{c: 1}, {c: 3}]}", "a.b[1].c: 2 and 3" },
-                { "a: [1]", "a: [1, 2]", "a: 1 items and 2 items" },
-                { "[1, 2]", "[2, 1]", "[0]: 1 and 2" },
-                { "a: 1\nb: 2", "a: 1", "(top): key b is only in the first" },
-                { "a: 1", "a: 1\nb: 2", "(top): key b is only in the second" },
-                { "a: 1\nb: 2", "a: 1\nc: 2", "(top): key b is only in the first" },
-                { "a: [1]", "a: {b: 1}", "a: a list and a mapping" },
-                { "", "a", "(top): nothing and a scalar" },
-                { "a: !x 1", "a: !y 1", "a: 1 and 1" },
-                { "a: 9007199254740993", "a: 9007199254740992", "a: 9007199254740993 and 9007199254740992" },
-                { "a: \"x\\0y\"", "a: \"x\\0z\"", "a: \"x\" and \"x\"" },
-                { "a: 1.5.2", "a: '1.5.3'", "a: \"1.5.2\" and \"1.5.3\"" },
+                { "a: 1", "a: '1'", "a: the values differ: 1 and \"1\"" },
+                { "a: yes", "a: 'yes'", "a: the values differ: yes and \"yes\"" },
+                { "a: ~", "a: '~'", "a: the values differ: ~ and \"~\"" },
+                { "a: {b: [{c: 1}, {c: 2}]}", "a: {b: [{c: 1}, {c: 3}]}",
+                  "a.b[1].c: the values differ: 2 and 3" },
+                { "a: [1]", "a: [1, 2]", "a: the lists differ in length: 1 and 2 items" },
+                { "[1, 2]", "[2, 1]", "[0]: the values differ: 1 and 2" },
+                { "a: 1\nb: 2", "a: 1", "(top): key b is only in the first document" },
+                { "a: 1", "a: 1\nb: 2", "(top): key b is only in the second document" },
+                { "a: 1\nb: 2", "a: 1\nc: 2", "(top): key b is only in the first document" },
+                { "a: [1]", "a: {b: 1}", "a: the types differ: a list and a mapping" },
+                { "", "a", "(top): the types differ: nothing and a scalar" },
+                { "a: !x 1", "a: !y 1", "a: the values differ: 1 and 1" },
+                { "a: 9007199254740993", "a: 9007199254740992",
+                  "a: the values differ: 9007199254740993 and 9007199254740992" },
+                { "a: \"x\\0y\"", "a: \"x\\0z\"", "a: the values differ: \"x\" and \"x\"" },
+                { "a: 1.5.2", "a: '1.5.3'", "a: the values differ: \"1.5.2\" and \"1.5.3\"" },
         };
         struct tmpl_error e;
 
@@ -75,10 +77,10 @@ static void test_refused(void **state) {
                 int error;
                 const char *what;
         } cases[] = {
-                { "a: 1\na: 1", -EINVAL, "(top): key a is there twice (line 2)" },
+                { "a: 1\na: 1", -EINVAL, "(top): duplicate key a (line 2)" },
                 { "a: }", -EINVAL, "first text: line 1: did not find expected node content" },
-                { "--- 1\n--- 2", -EINVAL, "first text: has more than one document" },
-                { "? [1]\n: 2", -EINVAL, "(top): a key is no scalar (line 1)" },
+                { "--- 1\n--- 2", -EINVAL, "first text: expected one document, but found more" },
+                { "? [1]\n: 2", -EINVAL, "(top): a key must be a scalar (line 1)" },
                 { "a: *x", -EINVAL, "first text: line 1: found undefined alias" },
         };
         struct tmpl_error e;
@@ -156,8 +158,9 @@ static void test_rendered(void **state) {
         assert_int_equal(tmpl_render("etcd", &v, &b, &nb, &e), 0);
         assert_int_equal(tmpl_equal(a, na, a, na, &e), 1);
         assert_int_equal(tmpl_equal(a, na, b, nb, &e), 0);
-        assert_string_equal(e.what, "spec.containers[0].command[17]: \"--snapshot-count=10000\" and "
-                                    "\"--trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt\"");
+        assert_string_equal(e.what,
+                            "spec.containers[0].command[17]: the values differ: \"--snapshot-count=10000\" "
+                            "and \"--trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt\"");
         free(a);
         free(b);
 }

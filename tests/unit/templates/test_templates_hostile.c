@@ -392,8 +392,8 @@ static void test_not_utf8_is_refused(void **state) {
                 assert_int_equal(tmpl_render("etcd", &v, &text, &size, &e), -EINVAL);
                 assert_null(text);
                 snprintf(what, sizeof what,
-                         "etcd.local.extraEnvs[0].value: byte %zu (0x%02x) is not UTF-8, which YAML cannot "
-                         "carry",
+                         "etcd.local.extraEnvs[0].value: byte %zu (0x%02x) is not valid UTF-8, which YAML "
+                         "requires",
                          cases[i].at, (unsigned char)cases[i].text[cases[i].at]);
                 assert_string_equal(e.what, what);
         }

@@ -31,7 +31,7 @@ moved "vip move on the owner" "owner_is $other" $owner vip move n$other
 moved "vip move on a third" "owner_is $owner" $third vip move n$owner
 moved "vip move to the best other" "owner_is_not $owner" $third vip move
 settle
-refused "to a stranger" 'no member "n9"; members, generation [0-9]*: n[123], n[123], n[123]$' $other vip move n9
+refused "to a stranger" 'member "n9" does not exist; member list generation [0-9]*: n[123], n[123], n[123]$' $other vip move n9
 refused "to who has it" "already" $other vip move n$owner
 chmod 666 "$dir/a$owner/agent.sock"
 install -m 755 "$triarch" "$dir/triarch" # where everybody may read it
@@ -44,7 +44,7 @@ ctl $old vip standby on >/dev/null && wait_for 2 owner_is_not $old && ok "standb
 stands_by() { field_is $1 "[m['standby'] for m in s['members'] if m['name'] == 'n$2']" "[$3]"; } # I OF True|False
 settle
 wait_for 3 stands_by $owner $old True && ok "the others know that it stands by" || bad standby "$(field $owner 's["members"]')"
-refused "to one that stands by" "stands by\|standing by" $owner vip move n$old
+refused "to one that stands by" "in standby" $owner vip move n$old
 for i in $hosts; do [ $i = $old ] || [ $i = $owner ] || stop_agent $i; done
 unheard() { field_is $1 '[m["session"] for m in s["members"] if not m["self"]].count(False)' 1; }
 wait_for 10 unheard $owner && pause 0.5
@@ -100,8 +100,8 @@ done
 wait_for 5 field_is 1 '[v["virtualRouterID"] for v in s["vips"] if v["standby"]]' '[105]' && wait_for 15 has_all 1 $mine fd77::101 &&
 	ok "upkeep ends its own standby, and not that of before" || bad "standby for upkeep" "$(where)"
 ctl 1 vip standby off --group 105 >/dev/null && wait_for 5 owner_is 1 10.77.0.105 && ok "standby off for one group: it takes that" || bad "standby --group" "$(where)"
-refused "which group?" "26 groups are meant.*: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move
-refused "a group that there is not" "no group 7; the groups are 100 (10.77.0.100), 101 (fd77::101)" 1 vip move --group 7
+refused "which group?" "26 groups match.*: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move
+refused "a group that there is not" "group 7 does not exist. Configured groups: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move --group 7
 refused "to a witness" "is a witness" 1 vip move n3 --group 101
 
 from=$(now)
@@ -129,10 +129,10 @@ observe 10.77.0.100 $hosts
 start_agent 1
 start_agent 2
 waits() { [[ $(field $1 's["vip"].get("problem", "")') == *$2* ]]; }
-wait_for 10 waits 1 "has mode 0644" && ok "a key that others can read is not used" "$(field 1 's["vip"]["problem"]')" || bad "key mode" "$(field 1 's["vip"]')"
+wait_for 10 waits 1 "insecure file mode 0644" && ok "a key that others can read is not used" "$(field 1 's["vip"]["problem"]')" || bad "key mode" "$(field 1 's["vip"]')"
 chmod 640 "$dir/vip.key"
 wait_for 15 one_owner && ok "put right: it runs, without a restart" || bad "key mode" "$(owners)"
-warns() { grep -q "two members: the death of either takes the address away" "$dir/a$1/log"; }
+warns() { grep -q "with two members, the VIP is unavailable if either fails" "$dir/a$1/log"; }
 warns 1 && warns 2 && ok "two members: the journal says what a death does" || bad "two members" "$(tail -n 5 "$dir/a1/log")"
 configure_default 1 </dev/null
 for i in 1 3; do echo 'membersGeneration: 2' >>"$dir/a$i/config.yaml"; done
@@ -148,7 +148,7 @@ wait_for 15 adopted && ok "restarted with the old file: the newer list counts" |
 stop_agent 1
 sed -i '/name: n2/d' "$dir/a1/config.yaml"
 start_agent 1
-wait_for 10 waits 1 "raise it by one" && ok "members changed, membersGeneration not: it does not take part" "$(field 1 's["vip"]["problem"]' | cut -c -120)" ||
+wait_for 10 waits 1 "Increase it by 1" && ok "members changed, membersGeneration not: it does not take part" "$(field 1 's["vip"]["problem"]' | cut -c -120)" ||
 	bad members "$(field 1 's["vip"]')"
 never_two
 exit $failed

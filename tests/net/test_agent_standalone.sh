@@ -79,7 +79,7 @@ if [ $1 = tells ]; then
 	elsewhere=$((owner % 3 + 1))
 	ctl $elsewhere vip status | grep -q "^owner    n$owner (10.77.0.$owner)" && ok "vip status on another node names the owner" || bad "vip status" "$(ctl $elsewhere vip status)"
 	"$triarch" status --socket "$dir/none.sock" 2>"$dir/text"
-	[ $? = 1 ] && grep -q "no agent answers on" "$dir/text" && ok "status without an agent: exit 1" "$(cut -c -80 "$dir/text")" || bad "status without an agent" "$(cat "$dir/text")"
+	[ $? = 1 ] && grep -q "cannot reach the agent at" "$dir/text" && ok "status without an agent: exit 1" "$(cut -c -80 "$dir/text")" || bad "status without an agent" "$(cat "$dir/text")"
 	expect_http() { # WHAT CODE CURL-ARGUMENTS
 		local got
 		got=$(in_ns $owner curl -s -o "$dir/body" -w '%{http_code}' "${@:3}")
@@ -106,7 +106,7 @@ for line in open(sys.argv[1]):
 END
 	[ "$(stat -c %a "$dir/a1/agent.sock")" = 660 ] && ok "mode of the control socket" 0660 || bad "socket mode" "$(stat -c %a "$dir/a1/agent.sock")"
 	in_ns $owner "$triarch" agent --config "$dir/a$owner/config.yaml" 2>"$dir/text"
-	[ $? = 1 ] && grep -q "another agent answers on" "$dir/text" && ! grep -q "stale address" "$dir/text" && owner_is $owner &&
+	[ $? = 1 ] && grep -q "another agent is already listening on" "$dir/text" && ! grep -q "stale VIP" "$dir/text" && owner_is $owner &&
 		ok "a second agent on the same socket: exit 1, and the first one's address stays" || bad "second agent" "$(cat "$dir/text"); owners: $(owners)"
 
 	# --- stuck clients: more connections than are allowed, none of them says anything
@@ -161,7 +161,7 @@ from=$(now)
 in_ns $owner "$triarch" vip flush --config "$dir/a$owner/config.yaml" >/dev/null || bad "vip flush" "exit $?"
 wait_for 3 happened "add $owner" $from && owner_is $owner && ok "flushed under a running agent: put back" "n$owner" || bad flush "owners: $(owners)"
 kill_agent
-in_ns $owner "$triarch" vip flush --config "$dir/a$owner/config.yaml" | grep -Eq "removed the virtual address [0-9.]* from 1 interface" && ! has_address $owner $vip &&
+in_ns $owner "$triarch" vip flush --config "$dir/a$owner/config.yaml" | grep -Eq "removed the VIP [0-9.]* from 1 interface" && ! has_address $owner $vip &&
 	ok "vip flush after kill -9 removes the address" || bad "vip flush" "address still there"
 in_ns $owner "$triarch" vip flush --config "$dir/a$owner/config.yaml" && ok "vip flush with nothing to remove: exit 0" || bad "vip flush" "exit $?"
 

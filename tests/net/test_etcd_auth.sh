@@ -76,8 +76,8 @@ ip address add 10.78.0.1/24 dev lo
 preflight() { out=$("$triarch" init phase preflight --config "$dir/config.yaml" 2>&1 | grep -E 'preflight|ExternalEtcd'); }
 preflight
 expect "preflight names the rights that the user lacks" \
-	'ERROR ExternalEtcdVersion\]: the user whom certFile names has no rights on /registry/ .* --prefix=true readwrite /registry/$'
-[[ $out != *"no rights on /triarch/"* ]] || bad "preflight" "$out"
+	'ERROR ExternalEtcdVersion\]: the etcd user named in certFile has no permission on /registry/ .* --prefix=true readwrite /registry/$'
+[[ $out != *"no permission on /triarch/"* ]] || bad "preflight" "$out"
 ctl role grant-permission masters --prefix=true readwrite /registry/
 preflight
 [[ $out = *preflight* && $out != *ExternalEtcd* ]] && ok "preflight finds nothing wrong with it" || bad "preflight" "$(grep ExternalEtcd <<<"$out")"

@@ -24,7 +24,7 @@ call() { # VERB [ARGUMENT]: sets out
 }
 "$client" certs "$dir" host1 127.0.0.1 || exit 1
 call list
-expect "nothing listens" '^EAGAIN: etcd kv/range at https://127.0.0.1:2379: '
+expect "nothing listens" '^EAGAIN: etcd kv/range at https://127.0.0.1:2379 failed: '
 start_etcd host1 2379 2380 host1=https://127.0.0.1:2380 new
 until_ok 60 call list || { echo "etcd did not start:"; tail -5 "$dir/host1.log"; exit 1; }
 expect "one voter" '^[0-9]+ host1 https://127.0.0.1:2380 voter$'

@@ -73,7 +73,7 @@ join() { # STEP: the last line
 }
 join add
 expect "join: an etcd older than all of the cluster's is not even added" \
-	"^EPROTONOSUPPORT: the cluster's etcd is 3\.[0-9.]+, and this machine's would be 3.3.10-0 \(registry.k8s.io/etcd\)"
+	"^EPROTONOSUPPORT: the cluster runs etcd 3\.[0-9.]+, but this machine would run 3.3.10-0 \(registry.k8s.io/etcd\)"
 ask 2 list
 [[ $out != *10.77.0.4* ]] && ok "and left nothing" || { expect "host4 is a member" '^$'; }
 sed -i '/^etcd:/d' "$dir/4/etc/triarch/config.yaml"
@@ -118,7 +118,7 @@ python3 - >"$dir/4/etc/triarch/members.json" <<-'END'
 	print(json.dumps({"gen": 4, "members": [{"id": f"{i:016x}", "name": f"host{i}", "address": f"10.77.0.{i}", "witness": False} for i in (1, 2, 3, 4)]}))
 END
 out=$(in_ns 4 "$client" reset "$dir/4" 2>&1)
-expect "reset: out, though the first that is asked never knew it" '^\[reset\] etcd member host4 removed, 3 are left$'
+expect "reset: out, though the first that is asked never knew it" '^\[reset\] removed etcd member host4 \(3 remaining\)$'
 ask 2 list
 [[ $out != *10.77.0.4* ]] && ok "as the others say, too" || { expect "host4 is still a member" '^$'; }
 

@@ -81,7 +81,7 @@ expect "the first master is enlisted" '^host1 https://10.78.0.1:2380$'
 forward
 kill -STOP $forwarder
 call 2 enter
-expect "the first is silent; who is no master has no vote yet" '^0 this machine is no voting member of etcd$'
+expect "the first is silent; who is no master has no vote yet" '^0 this machine is not a voting etcd member$'
 kill -CONT $forwarder
 call 2 once
 masters
@@ -132,16 +132,16 @@ wait ${checks[@]}
 said one_gone
 expect "preflight: one endpoint does not answer" '^.\[WARNING ExternalEtcdVersion\]: .*127.0.0.1:2377'
 said old
-expect "preflight: an etcd that is too old (Debian 12 has 3.4)" "$(etcd --version | grep -q '3\.[0-4]\.' && echo 'ERROR ExternalEtcdVersion\]: etcd at https://127.0.0.1:2379 is 3.4.*wants 3.5.24' || echo WARNING)"
+expect "preflight: an etcd that is too old (Debian 12 has 3.4)" "$(etcd --version | grep -q '3\.[0-4]\.' && echo 'ERROR ExternalEtcdVersion\]: etcd at https://127.0.0.1:2379 has version 3.4.*requires at least 3.5.24' || echo WARNING)"
 said other_key
-expect "preflight: another certificate's key" 'ERROR ExternalEtcdClientCertificates\]: .*/etc/etcd/other.key cannot be used: .*mismatch'
+expect "preflight: another certificate's key" 'ERROR ExternalEtcdClientCertificates\]: failed to load .*/etc/etcd/other.key for the external etcd: .*mismatch'
 said all_gone
 expect "preflight: no endpoint answers" 'ERROR ExternalEtcdVersion\]: .*127.0.0.1:2377'
 
 (while :; do "$client" reconcile "$dir/1" once; sleep 0.1; done) >/dev/null & # host1 looks from time to time, as its service does
 looking=$!
 out=$("$client" reset "$dir/2" 2>&1)
-expect "reset: out of both lists" '^\[reset\] the external etcd does not list this machine as a master any more, 1 are left$'
+expect "reset: out of both lists" '^\[reset\] removed this machine from the list of masters in the external etcd \(1 remaining\)$'
 expect "reset: somebody is left" '^others are left$'
 [[ $out != *warning* ]] || bad "reset of one of two" "$out"
 kill $looking; wait $looking 2>/dev/null
@@ -150,8 +150,8 @@ expect "reset: the other master is still there" '^host1 https://10.78.0.1:2380$'
 upkeep=$(echo /triarch/upkeep/{turn,node/host2,leaves/host1} /triarch/enroll/{positions,tokens/abcdef} /triarch/leaving/00000000000000a2)
 for key in $upkeep /triarch/upkeeper; do etcd_call put $key 0 x >/dev/null; done
 out=$("$client" reset "$dir/1" 2>&1)
-expect "reset of the last: what stays is said" 'kept in the external etcd.*etcdctl --endpoints https://127.0.0.1:2379 del /registry/ --prefix$'
-expect "reset of the last: the credentials are said, too" '^\[reset\] kept: /etc/etcd/ca.crt, /etc/etcd/client.crt, /etc/etcd/client.key'
+expect "reset of the last: what stays is said" 'kept the cluster.s objects in the external etcd.*etcdctl --endpoints https://127.0.0.1:2379 del /registry/ --prefix$'
+expect "reset of the last: the credentials are said, too" '^\[reset\] kept the client files for the external etcd: /etc/etcd/ca.crt, /etc/etcd/client.crt, /etc/etcd/client.key'
 out=$(etcd_call get /triarch/upkeeper)
 expect "a key beside ours stays" ' x$'
 for key in /triarch/masters /triarch/vip/members /triarch/vip/keys $upkeep; do

@@ -45,7 +45,7 @@ config() { # [FLAG=VALUE]...
 	done
 }
 # On a busy machine a master can miss the deadline for its answer.
-both_answer() { run on 1 config diff -f "$dir/next.yaml"; [ "$(grep -cE '^host[12]: (nothing )?restarts' <<<"$out")" = 2 ]; }
+both_answer() { run on 1 config diff -f "$dir/next.yaml"; [ "$(grep -cE '^host[12]: (no )?restarts' <<<"$out")" = 2 ]; }
 diff_with() { # [FLAG=VALUE]...
 	config "$@" >"$dir/next.yaml"
 	until_ok 300 both_answer || { echo "FAILED  $out"; exit 1; }
@@ -84,7 +84,7 @@ for i in 1 2; do on $i upkeep watch >"$dir/watch$i.log" 2>&1 & done
 
 # ---- config diff ----
 diff_with
-expect_line "the same files change nothing" 'nothing is to change'
+expect_line "the same files change nothing" 'there is nothing to change'
 expect_not "and are not reported" 'does not exist|in any volume|differs between|shared files'
 
 echo keys >"$dir/host1/etc/audit/keys.yaml"

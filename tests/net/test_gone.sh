@@ -80,7 +80,7 @@ for i in $hosts; do install_master $i; done
 for i in $hosts; do start_etcd $i new $hosts; start_agent $i; done
 must "three masters" says '^0$' call 1 once
 must "one owner" one_owner
-must "a master does not retire for the asking" says 'neither given up nor removed' reconcile 2 --retire
+must "a master does not retire for the asking" says 'has not been removed from the cluster, by a recovery or otherwise' reconcile 2 --retire
 
 stop_agent 2
 stop_agent 3
@@ -134,12 +134,12 @@ start_agent 1
 
 start_service 3
 must "n3 finds itself in the others' etcd" grep -qs 'retired: the cluster was recovered without it' "$dir/a3/service"
-must "it does not confirm while its etcd runs" says 'still listens on port 2380' reconcile 3 --retire
+must "it does not confirm while its etcd runs" says 'port 2380 is still in use' reconcile 3 --retire
 must "its manifests are set aside" says '^manifests/mine.yaml:mine.retired/etcd.yaml:etcd.retired/kube-apiserver.yaml:kube-apiserver$' \
 	env -C "$dir/a3/etc/kubernetes" sh -c 'grep . manifests/* retired/*'
 must "the key is still the old one" cmp -s "$dir/vip.key" "$(own 1 vip.key)"
 end ${etcd[3]}
-must "then it confirms" says 'nothing of the control plane runs' reconcile 3 --retire
+must "then it confirms" says 'all control plane components on this machine are stopped' reconcile 3 --retire
 must "nobody is lost any more" says '"oldKey": 0, "machines": \[\]' cat "$(own 2 gone.json)"
 must "both masters have the next key" says '^send 2.send 2$' cut -d' ' -f1,2 "$(own 1 vip.key)" "$(own 2 vip.key)"
 stop_agent 3

@@ -173,7 +173,7 @@ images one pull "$pause"
 check "credentials missing: says so, and what to do" eval 'done_with 1 && says "401|authorization" && says passwordFile'
 mirror "$dir/ca.crt" https://10.77.0.1:5001
 images one pull registry.k8s.io/pause:0.0
-check "no such image" eval 'done_with 1 && says "pause:0.0 cannot be had" && says "images load"'
+check "no such image" eval 'done_with 1 && says "failed to pull registry.k8s.io/pause:0.0: " && says "images load"'
 check "nothing is there after all that" has_images one 0
 
 # --- what works
@@ -211,22 +211,22 @@ for serial in true false; do
 done
 
 answered pull
-check "unreachable mirror: the image, the places, status 1" eval 'done_with 1 && counts $n " cannot be had: " &&
-	says "$some cannot be had: .*looked for at https://10.77.0.1:5009 \(registryMirrors\), then registry.k8s.io"'
+check "unreachable mirror: the image, the places, status 1" eval 'done_with 1 && counts $n "failed to pull [^ ]+: " &&
+	says "failed to pull $some: .*Tried https://10.77.0.1:5009 \(registryMirrors\), then registry.k8s.io"'
 for p in preflight images; do
 	answered $p
 	check "unreachable mirror: init phase $p" eval 'done_with 2 &&
-		counts $n "ERROR ImagePull\]: .* cannot be had: .*looked for at https://10.77.0.1:5009"'
+		counts $n "ERROR ImagePull\]: failed to pull [^ ]+: .*Tried https://10.77.0.1:5009"'
 done
 stop_containerd off
 
 # --- an archive
 images one save "$dir/all.tar"
-check "save" eval 'done_with 0 && counts $((n + 1)) "^\[images\]" && says "^\[images\] $n images, "'
+check "save" eval 'done_with 0 && counts $((n + 1)) "^\[images\]" && says "^\[images\] wrote $n images \("'
 images one save "$dir/all.tar"
-check "an archive that exists is left alone" eval 'done_with 3 && says "is there already"'
+check "an archive that exists is left alone" eval 'done_with 3 && says "the file already exists"'
 images one save "$dir/none.tar" registry.k8s.io/absent:1
-check "save: an image that is not here" eval 'done_with 1 && says "absent:1 is not here" && ! ls "$dir"/none.tar*'
+check "save: an image that is not here" eval 'done_with 1 && says "absent:1 is not present on this node" && ! ls "$dir"/none.tar*'
 images one save "$dir/again.tar"
 check "the same images make the same archive" cmp "$dir/all.tar" "$dir/again.tar"
 mkdir -p "$dir/small" && mount -t tmpfs -o size=1m small "$dir/small"
@@ -249,15 +249,15 @@ size=$(stat -c %s "$dir/all.tar")
 for at in 100 5000 $((size / 3)) $((size / 2)) $((size - 20000)); do
 	head -c "$at" "$dir/all.tar" >"$dir/cut.tar"
 	images two load "$dir/cut.tar"
-	check "cut short at $at of $size: refused" eval 'done_with 1 && says "cut.tar: .*(cut short|altered)"'
+	check "cut short at $at of $size: refused" eval 'done_with 1 && says "cut.tar: .*(truncated|does not match its digest)"'
 done
 cp "$dir/all.tar" "$dir/altered.tar"
 printf 'X' | dd of="$dir/altered.tar" bs=1 seek=$((size / 2)) conv=notrunc status=none
 images two load "$dir/altered.tar"
-check "a byte altered: refused" eval 'done_with 1 && says "altered"'
+check "a byte altered: refused" eval 'done_with 1 && says "does not match its digest"'
 check "nothing was loaded" eval 'has_images two 0 && [ -z "$(in_containerd two content ls -q)" ]'
 images two load "$dir/all.tar" registry.k8s.io/absent:1
-check "load: an image that is not in it" eval 'done_with 1 && says "there is no image registry.k8s.io/absent:1"'
+check "load: an image that is not in it" eval 'done_with 1 && says "does not contain the image registry.k8s.io/absent:1"'
 images two load "$dir/all.tar" "$pause"
 check "load: one by its name" eval 'done_with 0 && counts 1 "loaded " && has_images two 1'
 images two load "$dir/all.tar"
@@ -313,13 +313,13 @@ python3 - "$dir/false.tar" <<-'END'
 	archive.close()
 END
 images two load "$dir/false.tar"
-check "a layer under another's name is not unpacked" eval 'says "is not what its configuration names" && [ "$(snapshots two)" = "$(snapshots one)" ]'
+check "a layer under another's name is not unpacked" eval 'says "does not match its diff ID in the image configuration" && [ "$(snapshots two)" = "$(snapshots one)" ]'
 
 # --- a disk that is full: known before, or in the middle
 mkdir -p "$dir/four/root" && mount -t tmpfs -o size=3m four "$dir/four/root"
 start_containerd four
 images four load "$dir/all.tar"
-check "not enough room: known before" eval 'done_with 1 && says "make room" && has_images four 0'
+check "not enough room: known before" eval 'done_with 1 && says "Free up space" && has_images four 0'
 used=$(df --output=iused "$dir/four/root" | tail -1)
 mount -o remount,size=64m,nr_inodes=$((used + 24)) "$dir/four/root"
 images four load "$dir/all.tar"
@@ -343,8 +343,8 @@ daemon[other]=$!
 wait_for 5 test -S "$dir/other.sock"
 out=$("$triarch" config images pull --cri-socket "unix://$dir/other.sock" 2>&1)
 status=$?
-check "something that is no runtime" eval 'done_with 1 && says "no gRPC server"'
+check "something that is no runtime" eval 'done_with 1 && says "not a gRPC server"'
 stop_containerd two
 images two pull
-check "a runtime that is not running" eval 'done_with 1 && says "does not answer.*start it"'
+check "a runtime that is not running" eval 'done_with 1 && says "cannot reach the container runtime.*Start it"'
 exit $failed

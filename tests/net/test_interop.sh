@@ -169,7 +169,7 @@ ok "$case" "ours takes over"
 mark
 start_others
 step "they return" as_ranked
-each_says "heard a higher priority" "${below[@]}"
+each_says "another router has a higher priority" "${below[@]}"
 none_says "active -> backup" "${above[@]}"
 ok "$case" "ours yields in ${#below[@]} groups, stays in ${#above[@]}"
 

@@ -35,7 +35,7 @@ out=$(ip -o link show type macvlan)
 expect "VRID 255 on interface 100001: its macvlan has a name" 'vm4-ff-186a1.* 00:00:5e:00:01:ff'
 expect "one link-local address on two links" .
 out=$(cat "$dir/log")
-expect "another macvlan has the virtual MAC: named" "another macvlan has the virtual MAC"
+expect "another macvlan has the virtual MAC: named" "another macvlan interface already has the virtual MAC"
 ip link del vrrp.8
 freed() { has vmac4-8-100002 10.1.1.5 || has vm4-8-186a2 10.1.1.5 || has vm4-08-186a2 10.1.1.5; }
 until_ok 20 freed && ok "it is gone: the group begins" || bad "it is gone" "$(ip -o link show type macvlan); $(tail -n 3 "$dir/log")"
@@ -48,18 +48,18 @@ stays() { # WHAT [PATTERN]
 	expect "$1" "${2:-.}"
 }
 ip link set vm4-ff-186a1 down
-stays "the macvlan is set down: up again" "vm4-ff-186a1 was set down, set up again"
+stays "the macvlan is set down: up again" "vm4-ff-186a1 was set down outside of triarch; it is up again"
 # As a network manager does that configures the interface anew.
 ip addr flush dev eth0
 sleep 0.5 # half an interval
 ip addr add 10.1.0.2/24 dev eth0
 ip addr add fe80::2/64 dev eth0 nodad
-stays "all addresses of the interface go and come back: no change of owner" "10.1.0.4 was gone from eth0, put back"
+stays "all addresses of the interface go and come back: no change of owner" "restored the VIP 10.1.0.4, which was missing from eth0"
 
 ip link del vm4-ff-186a1
 until_ok 10 all_there || bad "the macvlan is deleted" "$(cat "$dir/log")"
 out=$(tail -n 4 "$dir/log")
-expect "the macvlan is deleted: made again" "the virtual MAC's interface is gone"
+expect "the macvlan is deleted: made again" "the virtual MAC interface was removed"
 
 ip addr del 10.1.0.2/24 dev eth0
 left() { ! has eth0 10.1.0.4; }

@@ -40,7 +40,7 @@ stays() {
 		"  address: \"$vip\"" '  interface: eth0' '  transport: ip' '  election: priority' '  advertisementInterval: 100ms' ${more:+"  $more"} >"$dir/config.yaml"
 	before=$(addresses)
 	agent "$says"
-	expect "$what: told of" "is on eth0 already|no address of its own"
+	expect "$what: told of" "is already on eth0|has no node IP in the VIP's network"
 	has_stayed "$what: the agent"
 	"$triarch" vip flush --config "$dir/config.yaml" >"$dir/log" 2>&1 || bad "$what: vip flush" "$(cat "$dir/log")"
 	has_stayed "$what: vip flush"
@@ -52,17 +52,17 @@ comes_back() { # WHAT SAYS
 	has_stayed "$1: gone for a moment while the agent runs"
 }
 
-stays "the interface's only address" 10.1.0.2/24 "no address of its own" 10.1.0.2/24
+stays "the interface's only address" 10.1.0.2/24 "has no node IP in the VIP's network" 10.1.0.2/24
 stays "one of two" 10.1.0.3/24 "backup -> active" 10.1.0.2/24 10.1.0.3/24
 comes_back "one of two" "backup -> active"
 stays "the one that the host's own goes with" 10.1.0.3/24 "backup -> active" 10.1.0.3/24 10.1.0.2/24
-stays "without a network" 10.1.0.3/24 "refused the address: Address already in use" 10.1.0.2/24 10.1.0.3/32
-stays "IPv6" fd00:1::3/64 "refused the address: Address already in use" fd00:1::2/64 fd00:1::3/64 fe80::2/64
-comes_back IPv6 "is on eth0 already"
-stays "as a DHCP client has it" 10.1.0.3/24 "refused the address: Address already in use" 10.1.0.2/24 \
+stays "without a network" 10.1.0.3/24 "failed to add the VIP: Address already in use" 10.1.0.2/24 10.1.0.3/32
+stays "IPv6" fd00:1::3/64 "failed to add the VIP: Address already in use" fd00:1::2/64 fd00:1::3/64 fe80::2/64
+comes_back IPv6 "is already on eth0"
+stays "as a DHCP client has it" 10.1.0.3/24 "failed to add the VIP: Address already in use" 10.1.0.2/24 \
 	"10.1.0.3/32 noprefixroute valid_lft 3600 preferred_lft 3600"
-more="virtualMAC: true" stays "beside a virtual MAC" 10.1.0.3/24 "refused the address: Address already in use" 10.1.0.2/24 10.1.0.3/24
-stays "IPv6 without a network" fd00:1::3/64 "refused the address: Address already in use" fd00:1::2/64 fd00:1::3/128 fe80::2/64
+more="virtualMAC: true" stays "beside a virtual MAC" 10.1.0.3/24 "failed to add the VIP: Address already in use" 10.1.0.2/24 10.1.0.3/24
+stays "IPv6 without a network" fd00:1::3/64 "failed to add the VIP: Address already in use" fd00:1::2/64 fd00:1::3/128 fe80::2/64
 
 ip addr del fd00:1::3/128 dev eth0
 before=$(addresses)
@@ -70,6 +70,6 @@ kill_it() { kill -KILL $agent; }
 agent "backup -> active" kill_it
 [ "$(addresses)" != "$before" ] || bad "the killed agent" "had no address"
 agent "initialize -> backup"
-expect "left by a killed agent: removed" "removed a stale address fd00:1::3"
+expect "left by a killed agent: removed" "removed stale VIP fd00:1::3"
 has_stayed "the agent after it"
 exit $failed

@@ -128,5 +128,5 @@ all_evicted() {
 	[ "$(kubectl get pods --no-headers | grep -c Terminating)" = 6 ]
 }
 until_ok 120 all_evicted || bad "the drain" "$out: $(kubectl get pods 2>&1)"
-expect "all pods are listed and evicted" '^pod default/web-[0-9]+ has not ended yet$'
+expect "all pods are listed and evicted" '^pod default/web-[0-9]+ has not terminated yet$'
 exit "$failed"

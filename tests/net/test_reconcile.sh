@@ -59,7 +59,7 @@ expect "a joiner finds no list yet" '^ENOENT: '
 echo '{"gen": 1, "members": [{"id": "00000000000000a1", "name": "host1", "address": "10.78.0.1", "witness": false}]}' \
 	>"$dir/1/etc/triarch/members.json"
 call 1 once
-expect "the first master's list goes to etcd" '^etcd has the list of generation 1 from here now'
+expect "the first master's list goes to etcd" '^copied member list generation 1 from this machine to etcd'
 call 1 once
 expect "a second look changes nothing" '^0$'
 
@@ -68,7 +68,7 @@ join() { # N MEMBER...
 	local id=$(sed -n 's/^added //p' <<<"$out")
 	start_etcd "$1" existing "${@:2}"
 	call "$1" enter
-	expect "host$1, a learner, is not listed" '^0 this machine is no voting member'
+	expect "host$1, a learner, is not listed" '^0 this machine is not a voting etcd member'
 	until_etcd promote "$id"
 }
 join 2 1 2
@@ -87,21 +87,21 @@ expect "host1 does not know yet" '^1 host1$'
 join 3 1 2 3
 call 3 fetch
 call 3 enter
-expect "host3 waits: host1, the majority of generation 1, has it not" '^0 only 0 of the 1 members before'
+expect "host3 waits: host1, the majority of generation 1, has it not" '^0 only 0 of the 1 members from before'
 call 1 once
-expect "host1 follows" 'has 2 members now \(generation 2\)'
+expect "host1 follows" 'now has 2 members \(generation 2\)'
 call 3 enter
 expect "host3 enters" '^1$'
 call 2 leave
-expect "host2 must wait: of generation 2 nobody has generation 3" '^0 only 0 of the 2 members before'
+expect "host2 must wait: of generation 2 nobody has generation 3" '^0 only 0 of the 2 members from before'
 call 1 once
 call 2 leave
 expect "one of two is enough: host2 is out, the others do not know" 'generation 4'
 call 2 leave
-expect "it waits until a majority of those that stay has the list" '^0 0 of the 2 members that stay'
+expect "it waits until a majority of those that stay has the list" '^0 only 0 of the 2 remaining members'
 call 1 once
 call 2 leave
-expect "one of two is not enough" '^0 1 of the 2 members that stay'
+expect "one of two is not enough" '^0 only 1 of the 2 remaining members'
 call 3 once
 call 2 leave
 expect "now it may go" '^1$'
@@ -134,9 +134,9 @@ out=$(sealed_to)
 (while :; do "$client" reconcile "$dir/3" once >/dev/null; cut -d' ' -f1,2 "$dir/3/etc/triarch/vip.key" | tr '\n' ';'; echo; sleep 0.1; done >"$dir/steps" 2>&1) &
 looking=$!
 call 1 rotate
-expect "rotated" 'a new key is accepted.*|the old key is dropped'
+expect "rotated" 'added a new VIP key to the accepted keys.*|dropped the old VIP key'
 out=${out//$'\n'/ }
-expect "in this order" '^a new key is accepted .*the new key is sent with .*the old key is dropped .* 0$'
+expect "in this order" '^added a new VIP key to the accepted keys .*switched to sending with the new VIP key .*dropped the old VIP key .* 0$'
 kill $looking; wait $looking 2>/dev/null
 out=$(keys 3)
 expect "both have the new one alone" '^2 send 2;$'
@@ -181,7 +181,7 @@ call 2 return
 expect "init, join or reset is at work on host2: it is left alone" '^0 another triarch init, join or reset'
 exec {busy}<&-
 call 2 return
-expect "host2 comes back" 'had lost its place in the list: it has one again'
+expect "host2 comes back" "restored this machine's entry in the member list"
 call 2 return
 expect "once" '^0$'
 call 1 once
@@ -199,11 +199,11 @@ id=$(etcd_call list | awk '$2 == "host3" { print $1 }')
 id2=$(etcd_call list | awk '$2 == "host2" { print $1 }')
 until_etcd remove "$id2"
 until_ok 30 with_a_leader # who is taken out may have been it
-expect "host2 is lost: taken out" 'host2 is no voting member of etcd any more: taken out of the list'
+expect "host2 is lost: taken out" 'removed host2 from the member list because it is no longer a voting etcd member'
 call 3 once
 until_etcd remove "$id"
 until_ok 30 with_a_leader
-expect "host3 is lost: taken out" 'host3 is no voting member of etcd any more: taken out of the list'
+expect "host3 is lost: taken out" 'removed host3 from the member list because it is no longer a voting etcd member'
 out=$(gen 1)
 expect "host1 is alone" '^7 host1$'
 call 1 leave
@@ -217,8 +217,8 @@ call 1 once
 # etcd went back to a snapshot: the newer list is the one on disk.
 etcd_call delete /triarch/vip/members
 call 1 once
-expect "a lost list comes back from disk" '^etcd has the list of generation 8 from here now'
+expect "a lost list comes back from disk" '^copied member list generation 8 from this machine to etcd'
 etcd_call put /triarch/vip/members "$(etcd_call get /triarch/vip/members | cut -d' ' -f1 | head -1)" '{"list": 7}' >/dev/null
 call 1 once
-expect "a list that is none is refused by name" "EBADMSG: etcd's /triarch/vip/members is no list"
+expect "a list that is none is refused by name" "EBADMSG: etcd key /triarch/vip/members does not contain a member list"
 exit $failed

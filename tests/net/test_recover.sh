@@ -75,35 +75,35 @@ cp -a "$data" "$dir/ahead"
 
 before=$(tree)
 recovers --check --from "$dir/sealed" --key "$dir/key"
-expect "--check tells the age" 'whole, [0-9]+ (second|minute)s? old'
+expect "--check tells the age" ': complete, [0-9]+ (second|minute)s? old'
 expect "... and what is in it" 'pods 2445, .*secrets 1,'
 recovers --check -o json
 is "... of the member, for programs" "$(python3 -c 'import json,sys; d=json.load(sys.stdin); print(d["keys"], *d["members"])' <<<"$out")" '2449 host1'
 [ "$before" = "$(tree)" ] || bad "--check has changed files"
 
 head -c 500000 "$dir/plain" >"$dir/cut"
-refused 1 'cut short.*use another copy' --from "$dir/cut"
-refused 3 'sealed to .*--key' --from "$dir/sealed"
-refused 3 'host9 is no master' --lost host9
+refused 1 'truncated.*Use another copy' --from "$dir/cut"
+refused 3 'encrypted with the public key .*--key' --from "$dir/sealed"
+refused 3 'host9 is not a master' --lost host9
 refused 3 'host1 is this machine' --lost host1
 refused 3 ': Host1 is this machine' --lost ' Host1, host9'
-refused 3 'has no member/snap/db' --disk "$dir"
-refused 3 'not both' --disk "$dir/ahead" --from "$dir/plain"
-TMPDIR=$dir/none refused 1 'Name another directory in TMPDIR' --from "$dir/plain"
+refused 3 'member/snap/db not found' --disk "$dir"
+refused 3 'cannot be used together' --disk "$dir/ahead" --from "$dir/plain"
+TMPDIR=$dir/none refused 1 'Set TMPDIR to another directory' --from "$dir/plain"
 keys two b25l
-refused 2 'encrypted with the key aescbc:v1:one.*Add it to /etc/kubernetes/pki/keys.yaml'
+refused 2 'encrypted with the key aescbc:v1:one.*Add the key to /etc/kubernetes/pki/keys.yaml'
 keys one dHdv
-refused 2 'encrypted with .*has its keys in files/etc/' --from "$dir/plain"
+refused 2 'encrypted with .*contains the keys in files/etc/' --from "$dir/plain"
 keys one b25l
 cp "$manifests/kube-apiserver.yaml" "$dir"
 sed -i 's/kube-apiserver:v.*/kube-apiserver:v1.30.9/' "$manifests/kube-apiserver.yaml"
-refused 3 'this machine has v1.30.9' --from "$dir/plain"
+refused 3 'this machine runs v1.30.9' --from "$dir/plain"
 rm "$manifests/kube-apiserver.yaml"
-refused 1 'kube-apiserver.yaml: is not there. Put it back'
+refused 1 'kube-apiserver.yaml: the manifest is missing. Put it back'
 cp "$dir/kube-apiserver.yaml" "$manifests"
 init "$dir/other"
 root=$dir/other refused 3 'Use a snapshot of this cluster' --from "$dir/plain"
-root=$dir/other refused 2 'of no use.*--from FILE'
+root=$dir/other refused 2 'is unusable.*--from FILE'
 mount -t tmpfs -o size=200k full "$data"
 refused 1 'No space left' --from "$dir/plain"
 umount "$data"
@@ -111,7 +111,7 @@ umount "$data"
 # A failure of the machine says nothing about the data.
 mkdir "$dir/small"
 mount -t tmpfs -o size=200k small "$dir/small"
-TMPDIR=$dir/small refused 1 "small: cannot hold a temporary copy of $data: No space left.*TMPDIR$"
+TMPDIR=$dir/small refused 1 "small: failed to store a temporary copy of $data: No space left.*TMPDIR to another directory$"
 TMPDIR=$dir/small refused 1 "copy of $data: No space left" --disk "$dir/behind"
 TMPDIR=$dir/none refused 1 "copy of $data: No such file" --disk "$dir/behind"
 unprivileged() { # FILE PATTERN OPTION...: FILE is unreadable
@@ -120,7 +120,7 @@ unprivileged() { # FILE PATTERN OPTION...: FILE is unreadable
 	chmod 0 "$1"
 	out=$(setpriv --bounding-set -dac_override,-dac_read_search "$triarch" recover --root "$root" "${@:3}" 2>&1)
 	chmod "$mode" "$1"
-	expect "a permission error is reported as one" "^triarch: $1.*cannot be read: Permission denied$2"
+	expect "a permission error is reported as one" "^triarch: $1.*failed to read: Permission denied$2"
 }
 unprivileged "$data/member" '$' --disk "$dir/behind"
 unprivileged "$root/etc/triarch/config.yaml" '$' --from "$dir/plain"
@@ -128,7 +128,7 @@ unprivileged "$manifests/etcd.yaml" '$'
 unprivileged "$root/etc/kubernetes/pki/keys.yaml" '$'
 truncate -s 8192 "$data/member/snap/db"
 recovers --check --disk "$dir/behind/member"
-expect "damaged data gives way to a disk, with a warning" "warning: this machine's etcd data is ignored.*damaged"
+expect "damaged data gives way to a disk, with a warning" "warning: ignoring this machine's etcd data.*damaged"
 cp "$dir/ahead/member/snap/db" "$data/member/snap/db"
 
 # Backups made without triarch.
@@ -145,7 +145,7 @@ head -c 499712 "$dir/etcdctl.db" >"$dir/cut"
 refused 1 'truncated or damaged' --from "$dir/cut"
 sed 's/again/AGAIN/' "$dir/etcdctl.db" >"$dir/altered"
 refused 1 'SHA-256 does not match' --from "$dir/altered"
-refused 1 'is not a triarch snapshot' --from "$dir/key"
+refused 1 'not a triarch snapshot' --from "$dir/key"
 
 # The newest of several disks.
 recovers --check --disk "$dir/behind"
@@ -153,13 +153,13 @@ expect "an older disk is passed over" "^$data: "
 rm -r "$data"
 cp -a "$dir/behind" "$data"
 recovers --disk "$dir/ahead"
-expect "it tells what may be lost" 'last writes may be missing'
+expect "it tells what may be lost" 'most recent writes may be missing'
 is "the old data is set aside" "$(diff -r "$dir/behind/member" "$data"/member.before-* && echo same)" same
 start host1 "$data" 2379
 is "a newer disk is taken" "$(all)" "$latest"
 first=$(revision)
 stop
-refused 3 'from before a recovery' --disk "$dir/ahead"
+refused 3 'predates a recovery' --disk "$dir/ahead"
 
 # From etcdctl's snapshot. The number of the old maintenance lock would cause a wait of ten minutes.
 journal=$root/var/lib/triarch/upkeep/turn.json
@@ -179,7 +179,7 @@ root_ca() { ctl put /registry/configmaps/kube-system/kube-root-ca.crt <"$1/etc/k
 first=$(revision)
 stop
 refused 3 'belongs to another cluster.*kube-root-ca.crt' --from "$dir/foreign.db"
-refused 3 'is of Kubernetes v1.99.0' --from "$dir/newer.db"
+refused 3 'is from Kubernetes v1.99.0' --from "$dir/newer.db"
 
 # From the snapshot.
 echo '# renewed' >>"$root/etc/kubernetes/pki/apiserver.crt"
@@ -214,7 +214,7 @@ stop
 # A machine that has nothing.
 mv "$root" "$dir/old"
 mkdir "$root"
-refused 2 'no keys of a master.*--from FILE'
+refused 2 'lacks the configuration or keys of a master.*--from FILE'
 refused 2 'does not contain the configuration and keys' --from "$dir/gzipped"
 recovers --from "$dir/plain"
 is "a bare machine gets the keys" "$(cmp {"$root","$dir/old"}/etc/kubernetes/pki/ca.key && stat -c %a "$root/etc/kubernetes/pki/ca.key")" 600

@@ -81,6 +81,6 @@ expect "... and of a snapshot" "$own"
 run recover --check --from "$data/member/snap/db"
 expect "... and of a database whose member is unknown" 'CORRUPT alarm for host1\. If this data'
 run recover --lost host2 --disk "$dir/host2"
-expect "recover takes the other member's disk" "^$dir/host2: the data of a member"
+expect "recover takes the other member's disk" "^$dir/host2: etcd member data"
 expect "... and says why" "warning: $data is not used: etcd raised a CORRUPT alarm"
 exit "$failed"

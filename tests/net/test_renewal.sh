@@ -78,11 +78,11 @@ done
 check "a copy in a file has it" cmp $pki/ca.crt $kube/copy.crt
 check "an unrelated CA stays" cmp <(cat $pki/ca.crt proxy.crt) <(field certificate-authority-data $kube/admin.conf)
 check "the previous kubeconfig is saved" cmp master/etc/kubernetes/scheduler.conf root/var/lib/triarch/certs/scheduler.conf
-renew 0 '^nothing is due' --due
+renew 0 '^no certificates are due' --due
 
 begin "a kubeconfig is ahead of ca.crt"
 set_field certificate-authority-data $kube/scheduler.conf longer.crt
-renew 0 '^nothing is due' --due
+renew 0 '^no certificates are due' --due
 
 begin "extended external CA"
 extend_ca && rm $pki/ca.key
@@ -107,17 +107,17 @@ done
 
 begin "kubelet's pair deleted, external CA"
 rm $kubelet/kubelet-client-* $pki/ca.key
-renew 1 'kubelet-client-current.pem: needs a certificate' --due
+renew 1 'kubelet-client-current.pem: failed to issue a certificate' --due
 
 for file in pki/apiserver.crt pki/etcd/ca.crt scheduler.conf; do
 	begin "$file deleted"
 	rm $kube/$file
-	renew 1 "$file: is missing" --due
+	renew 1 "$file: the (file|CA certificate|kubeconfig) is missing" --due
 done
 
 begin "super-admin.conf deleted"
 rm $kube/super-admin.conf
-renew 0 '^nothing is due' --due
+renew 0 '^no certificates are due' --due
 
 begin "files by path"
 issue_expired /O=system:nodes/CN=system:node:node1 && cp issued.crt issued.key $kubelet
@@ -132,7 +132,7 @@ check "one file with a relative path" is_valid $pki/scheduler.pem $pki/scheduler
 field client-certificate-data $kube/controller-manager.conf >client.crt
 check "only the key in a file" is_valid client.crt $kube/manager.key
 rm $pki/scheduler.pem
-renew 1 'scheduler.conf: names the file .*scheduler.pem, which is missing' --due
+renew 1 'scheduler.conf: the kubeconfig refers to .*scheduler.pem, which is missing' --due
 
 new_ca other kubernetes
 for user in token other-cluster other-user none; do

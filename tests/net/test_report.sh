@@ -74,9 +74,9 @@ END
 "$triarch" report --config "$dir/elsewhere.yaml" --journal-lines 1 --socket "$dir/none" --output "$dir/e.tar.gz" >"$dir/log" 2>&1 ||
 	bad "report --config" "$(cat "$dir/log")"
 out=$(tar -xOzf "$dir/e.tar.gz" --wildcards '*/errors.txt' | grep ^etcd-members)
-[[ $out == *"at http://127.0.0.1:9: "* ]] && ok "report --config: which etcd was asked" "$out" || bad "report --config" "$out"
+[[ $out == *"at http://127.0.0.1:9 failed: "* ]] && ok "report --config: which etcd was asked" "$out" || bad "report --config" "$out"
 "$triarch" status --config "$dir/elsewhere.yaml" --socket "$dir/none" >"$dir/log" 2>&1
-[ $? = 1 ] && grep -q "no agent answers on $dir/none" "$dir/log" && ok "status --config: no agent is asked there" "$(sed "s|$dir/||g" "$dir/log")" || bad "status --config" "$(cat "$dir/log")"
+[ $? = 1 ] && grep -q "cannot reach the agent at $dir/none" "$dir/log" && ok "status --config: no agent is asked there" "$(sed "s|$dir/||g" "$dir/log")" || bad "status --config" "$(cat "$dir/log")"
 
 # --- nothing is overwritten, nothing half-written stays
 before=$(sha256sum <"$dir/r.tar.gz")

@@ -40,7 +40,7 @@ accepts() { field_is 1 "[m.get('acceptsKeys') for m in s['members'] if m['name']
 # A lease that survives a moment in which this machine is busy elsewhere: what is to be seen is what the keys do.
 for i in $hosts; do echo '  advertisementInterval: 300ms' | configure_default $i "$dir/a$i/vip.key"; done
 rotate 1 --new
-[[ $said == "made $dir/a1/vip.key; copy it"* ]] && [ "$(keys 1)" = "send 1;" ] && [ "$(stat -c %a "$dir/a1/vip.key")" = 640 ] &&
+[[ $said == "created $dir/a1/vip.key. Copy it"* ]] && [ "$(keys 1)" = "send 1;" ] && [ "$(stat -c %a "$dir/a1/vip.key")" = 640 ] &&
 	ok "the first key is made" "$(keys 1)" || bad "the first key is made" "$said"
 first=$(cut -d' ' -f3 "$dir/a1/vip.key")
 for i in 2 3; do copy_key $i; done
@@ -58,19 +58,19 @@ observe 10.77.0.100 $hosts
 wait_for 5 grep -q " add $active\$" "$dir/observer" || bad "the observer" "does not see who has the address"
 since=$(field $active "s['vip']['since']")
 
-refused "no new key yet: nothing to send with" 1 --send "key 1, the newest, is sent with already; --new makes another"
-refused "one key: nothing to drop" 1 --drop-old "key 1 is the only one"
+refused "no new key yet: nothing to send with" 1 --send "already sends with key 1, the newest key. Use --new to create another key"
+refused "one key: nothing to drop" 1 --drop-old "key 1 is the only key"
 done_so "a new key is accepted on n1" 1 --new
 [ "$(keys 1)" = "send 1;accept 2;" ] || bad "key file" "$(keys 1)"
-refused "another one meanwhile" 1 --new "a rotation is under way"
-refused "sending with it before the others have it" 1 --send "does not say that it accepts key 2"
+refused "another one meanwhile" 1 --new "a key rotation is already in progress"
+refused "sending with it before the others have it" 1 --send "does not report that it accepts key 2"
 take_key 2
 wait_for 15 accepts 2 '[1, 2]'
-refused "before n3 has it" 1 --send "n3 does not say that it accepts key 2"
+refused "before n3 has it" 1 --send "n3 does not report that it accepts key 2"
 take_key 3
 wait_for 15 all_say 1 '[1, 2]' || bad "all accept it" "$(members_keys 1)"
 done_so "n2 sends with it" 2 --send
-refused "dropping the old one before all send with the new" 2 --drop-old "does not say that it sends with key 2"
+refused "dropping the old one before all send with the new" 2 --drop-old "does not report that it sends with key 2"
 done_so "n1 sends with it" 1 --send
 done_so "n3 sends with it" 3 --send
 wait_for 15 all_say 2 '[1, 2]' || bad "all send with it" "$(members_keys 1)"
@@ -91,13 +91,13 @@ take_key 2
 wait_for 15 accepts 2 '[2, 3]' || bad "n2 accepts it" "$(members_keys 1)"
 # What it said last counts for 3 s.
 wait_for 15 field_is 1 "any(m['name'] == 'n3' and m.get('sendsWithKey') for m in s['members'])" False || bad "n3 is down" "$(members_keys 1)"
-refused "sending with it while n3 is down" 1 --send "n3 does not say that it accepts key 3"
-refused "asking no agent" 3 --send "no agent answers"
+refused "sending with it while n3 is down" 1 --send "n3 does not report that it accepts key 3"
+refused "asking no agent" 3 --send "cannot reach the agent"
 
 # A file that is not whole changes nothing.
 echo "send 9" >>"$dir/a2/vip.key"
 kill -HUP ${agent[2]}
-wait_for 10 grep -q 'vip.key:3: the key is 64 hexadecimal digits' "$dir/a2/log" &&
+wait_for 10 grep -q 'vip.key:3: invalid key: expected 64 hexadecimal digits' "$dir/a2/log" &&
 	ok "a broken key file is told, the keys from before stay" "$(grep -o 'vip.key:3: .*' "$dir/a2/log" | tail -n1)" ||
 	bad "a broken key file" "$(tail -n3 "$dir/a2/log")"
 wait_for 10 accepts 2 '[2, 3]' && owner_is $active && ok "and it is heard as before" "$(members_keys 1)" || bad "after a broken key file" "$(members_keys 1)"

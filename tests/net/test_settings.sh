@@ -65,7 +65,7 @@ init vendor --kubernetes-version v1.33.4+acme.1
 out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' | xargs)
 expect "a build suffix becomes part of the tags" "^(v1.33.4_acme.1 ?){3}$"
 init vendor --kubernetes-version v1.33.4+acme.1
-expect "and is not mistaken for an upgrade" "^This machine was initialised before"
+expect "and is not mistaken for an upgrade" "^This machine is already initialized"
 init newer --kubernetes-version v1.39.1
 expect "a minor version newer than the table is a warning" "warning: Kubernetes v1.39.1 is newer"
 expect "and init succeeds" "^status 0"

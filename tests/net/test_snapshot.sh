@@ -39,12 +39,12 @@ for i in {1..24}; do ctl 2379 put /registry/large$i <"$dir/large" >/dev/null; do
 
 snapshot save "$dir/a" --root "$root"
 exits "saved" 0
-expect "what it says" "^$dir/a: [0-9]+\.[0-9] MiB of etcd's data with 25 keys, and [0-9]+ files$"
+expect "what it says" "^$dir/a: saved [0-9]+\.[0-9] MiB of etcd data \(25 keys\) and [0-9]+ files$"
 out=$(stat -c %a "$dir/a")
 expect "its mode" '^600$'
 snapshot save "$dir/a" --root "$root"
 exits "saved again" 1
-expect "... is refused" 'is there already.*--force'
+expect "... is refused" 'already exists.*--force'
 snapshot save "$dir/a" --root "$root" --force
 exits "... but for --force" 0
 mknod "$dir/null" c 1 3 && mkfifo "$dir/fifo" && ln -s a "$dir/link" && ln -s nowhere "$dir/dangling" && mkdir "$dir/folder"
@@ -52,11 +52,11 @@ for target in null fifo link dangling folder; do
 	kind=$(stat -c %F "$dir/$target")
 	snapshot save "$dir/$target" --root "$root" --force
 	out="$status $(stat -c %F "$dir/$target"): $out"
-	expect "--force replaces no $kind" "^1 $kind: .*never replaces"
+	expect "--force replaces no $kind" "^1 $kind: .*refusing to replace"
 done
 snapshot check "$dir/a"
 exits "checked" 0
-expect "it is whole" 'whole, [0-9]+ seconds? old'
+expect "it is whole" ': complete, [0-9]+ seconds? old'
 snapshot check "$dir/a" -o json
 out=$(python3 -c 'import json,sys; d=json.load(sys.stdin); print(d["whole"], d["keys"], d["node"], d["etcd"])' <<<"$out")
 expect "... for programs, too" '^True 25 host1 3\.[0-9.]+$'
@@ -87,7 +87,7 @@ snapshot save "$dir/s" --root "$root" --seal-to "$key"
 exits "sealed" 0
 snapshot check "$dir/s"
 exits "a sealed one without its key" 3
-expect "... names whose it is" "sealed to $key"
+expect "... names whose it is" "encrypted with the public key $key"
 snapshot check "$dir/s" --key "$dir/other"
 exits "... with another's" 3
 snapshot check "$dir/s" --key "$dir/key"
@@ -112,7 +112,7 @@ mkdir -p "$root/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00"
 snapshot save --daily --root "$root"
 exits "the daily one" 0
 snapshot list --root "$root"
-expect "listed" "$state/host1-[0-9a-f]{8}-[0-9TZ]+\.tar\.zst  .* whole"
+expect "listed" "$state/host1-[0-9a-f]{8}-[0-9TZ]+\.tar\.zst  .* complete"
 expect "... with what kubeadm has left" '/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00 '
 out=$(stat -c %a "$state")
 expect "the mode of its directory" '^700$'
@@ -120,7 +120,7 @@ sed -i "/^kind: AgentConfiguration/a snapshotCopies:\n  directory: /share\n  sea
 sleep 1 # the name has the second
 snapshot save --daily --root "$root"
 exits "the share is not mounted" 1
-expect "... and that is said" '/share: is not there'
+expect "... and that is said" '/share: failed to copy the snapshot: the directory does not exist'
 mkdir "$root/share"
 sleep 1
 snapshot save --daily --root "$root"
@@ -130,7 +130,7 @@ exits "... the copy is sealed, and whole" 0
 mv "$root/etc/kubernetes/manifests/etcd.yaml" "$dir/"
 snapshot save --daily --root "$root"
 exits "no etcd here" 0
-expect "... nothing is made" 'No snapshot is made: no etcd runs'
+expect "... nothing is made" 'Skipped the snapshot: etcd does not run'
 mv "$dir/etcd.yaml" "$root/etc/kubernetes/manifests/"
 
 # An etcd that is somebody else's: by command alone.
@@ -156,14 +156,14 @@ exits "... it is whole" 0
 out=$(tar --zstd -tf "$dir/e")
 expect "... with what the API server opens etcd by" '^files/ext/healthcheck-client.key$'
 snapshot save --daily --root "$ext"
-expect "... not every day" 'No snapshot is made: etcd is external'
+expect "... not every day" 'Skipped the snapshot: etcd is external'
 
 # A disk that is full; a run that is killed.
 mkdir "$dir/small"
 mount -t tmpfs -o size=3m small "$dir/small"
 snapshot save "$dir/small/a" --root "$root"
 exits "the disk is full" 1
-expect "... and that is said" "small/a: cannot be written: No space left on device; nothing of it was left behind"
+expect "... and that is said" "small/a: failed to write: No space left on device; no partial file was left behind"
 out=$(ls -A "$dir/small" | wc -l)
 expect "... nothing is left" '^0$'
 for signal in KILL TERM; do

@@ -187,7 +187,7 @@ part_requests() {
 	"$here/timeliness.d/hang.py" reload "$dir/a$owner/agent.sock" 2 "$dir/vip.key" >/dev/null
 	ask_first reload "$dir/a$owner/agent.sock" 1000000 "$dir/vip.key"
 	measure "nobody reads stderr, and there is much to say"
-	timeout 60 grep -aq 'log entries were dropped' <&9 && ok "stderr is read again" "the agent reports the dropped entries" ||
+	timeout 60 grep -aq 'dropped [0-9]* log entries' <&9 && ok "stderr is read again" "the agent reports the dropped entries" ||
 		bad "stderr is read again" "the agent does not report dropped entries"
 	release
 	exec 9>&-

@@ -24,19 +24,19 @@ race() {
 	local id winners
 	id=$(at 0 create 1 600 3)
 	winners=$(for i in {1..12}; do at $((i % 2)) use "$id" "n$i" & done)
-	out="$(grep -c '^in ' <<<"$winners") $(grep -c 'used up' <<<"$winners")"
+	out="$(grep -c '^in ' <<<"$winners") $(grep -c 'has no uses left' <<<"$winners")"
 	expect "twelve joiners at two masters, three uses" '^3 9$'
 	ask 1 use "$id" "$(awk '$1 == "in" { print $2; exit }' <<<"$winners")"
 	expect "who has one may come again" '^in '
 	at 1 delete "$id"
 	ask 0 use "$id" n13
-	expect "deleted on the other master" 'there is no token'
+	expect "deleted on the other master" 'token "[a-z0-9]+" not found'
 	ask 1 use "$(at 0 create 1 10 2)" n1
 	expect "one that is used, and must end all the same" '^in n1$'
 }
 
 ask 0 create 1 600 1
-expect "without etcd a token is a file, with a warning" 'only this master knows the token'
+expect "without etcd a token is a file, with a warning" 'the token is stored only on this master'
 old=${out:0:6}
 serve
 ask 1 any
@@ -56,7 +56,7 @@ expect "3000 expired files went with the next token" "^$old.json\$"
 out=$(for i in {1..6}; do at $((i % 2)) place "n$i" "10.78.0.$i" & done | sort | xargs)
 expect "six joiners at two masters: a position each" '^0 1 2 3 4 5$'
 ask 0 place n1 10.78.0.9
-expect "a name that joins through the other master" 'a machine at 10.78.0.1 joins as n1'
+expect "a name that joins through the other master" 'a machine at 10.78.0.1 is currently joining as n1'
 
 kill "$etcd"; wait "$etcd" 2>/dev/null
 serve --enable-grpc-gateway=false

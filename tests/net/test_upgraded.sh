@@ -41,7 +41,7 @@ state() { (cd "$a" && find etc var -type f -exec sha256sum {} + | sort); }
 init "$a" old # the runtime's pause image follows
 before=$(state)
 init "$a" old
-expect "a second init says what runs" '^\[init\] this machine runs Kubernetes v1.34.3 by now, not v1.33.4: what is there stays'
+expect "a second init says what runs" '^\[init\] this machine now runs Kubernetes v1.34.3, not v1.33.4\. Existing files are kept'
 [ "$(state)" = "$before" ] && ok "and changes nothing" || bad "a second init" "$(diff <(echo "$before") <(state))"
 rm "$a/etc/kubernetes/manifests/kube-apiserver.yaml"
 out=$("$triarch" init phase control-plane apiserver --root "$a" --config "$dir/old.yaml" 2>&1)

@@ -89,7 +89,7 @@ await 10 now_has 3 46 || fail "the highest of three does not preempt"
 wait_for 10 backups 2 3 || fail "n2 and n3 are no backups"
 unmoved ones
 reasons 3 "the active router has a lower priority" 46
-said 1 "active -> backup: 10.77.0.46: heard a higher priority" || said 2 "active -> backup: 10.77.0.46: heard a higher priority" || fail "nobody yielded to n3"
+said 1 "active -> backup: 10.77.0.46: another router has a higher priority" || said 2 "active -> backup: 10.77.0.46: another router has a higher priority" || fail "nobody yielded to n3"
 ok "three agents: the highest preempts where it may" "nobody else does"
 ! grep " to 42 .* 224" "$dir/witness" || fail "unicast was sent to the group"
 rejected=$(in_ns 2 curl -s http://127.0.0.1:7645/metrics | grep '^triarch_vrrp_rejected_total.* [1-9]')
@@ -113,8 +113,8 @@ ok "a client is answered" "by the virtual MAC, where there is one"
 case="addresses changed by hand"
 ip -n h1 addr del 10.88.0.40/32 dev eth0
 ip -n h2 addr add 10.77.0.40/24 dev eth0
-wait_for 5 said 1 "virtual address 10.88.0.40 was gone from eth0, put back" || fail "not put back"
-wait_for 5 said 2 "put on eth0 by somebody else with /24" || fail "a copy on a backup is not removed"
+wait_for 5 said 1 "restored the VIP 10.88.0.40, which was missing from eth0" || fail "not put back"
+wait_for 5 said 2 "added to eth0 outside of triarch with prefix length /24" || fail "a copy on a backup is not removed"
 await 5 ones && ! ip -n h2 -o addr show dev eth0 | grep -q 10.77.0.40/ || fail "not as before"
 ok "$case" "put back, and the copy removed"
 
@@ -128,7 +128,7 @@ in_ns 4 python3 - 10.77.0.40 <<-'END'
 	mac, ip = b"\2\0\0\0\0\x66", socket.inet_aton(sys.argv[1])
 	s.send(b"\xff" * 6 + mac + bytes.fromhex("08060001080006040001") + mac + ip + b"\xff" * 6 + ip)
 END
-wait_for 5 said 1 "02:00:00:00:00:66 claims the virtual address 10.77.0.40" || fail "not noticed"
+wait_for 5 said 1 "02:00:00:00:00:66 claims the VIP 10.77.0.40" || fail "not noticed"
 announced() { awk -v from=$t '$1 > from && $2 == "claims" && $3 == "10.77.0.40" && $4 == 1 { n = 1 } END { exit !n }' "$dir/witness"; }
 wait_for 5 announced || fail "not announced again"
 ok "$case" "announced again"
@@ -140,8 +140,8 @@ lines[42]="  preempt: always"$'\n'"  unicast: true"$'\n'"  $(members 4 4 1 2 3)"
 lines[44]="  preempt: always"
 configure 4
 start_agent 4 "${nobody[@]}" $(only net_raw)
-wait_for 10 said 4 "active -> backup: 10.77.0.44: the kernel refused the address: Operation not permitted" || fail "it did not give up"
-wait_for 5 said 1 "dropped: the sender is no listed member" || fail "an unlisted sender was heard"
+wait_for 10 said 4 "active -> backup: 10.77.0.44: failed to add the VIP: Operation not permitted" || fail "it did not give up"
+wait_for 5 said 1 "dropped: the sender is not a listed member" || fail "an unlisted sender was heard"
 await 5 moved 4 44 || fail "nobody has the address"
 rest 1
 moved 4 44 && now_has 1 42 || fail "not as before"
@@ -159,7 +159,7 @@ in_ns 1 sh -c 'echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries'
 ip -n h1 addr add 10.77.0.11/24 dev eth0
 ip -n h1 addr del 10.77.0.1/24 dev eth0
 spoken() { grep -q " from 40 1 $1\$" "$dir/witness"; }
-wait_for 5 said 1 "the primary address of eth0 is 10.77.0.11 now" && wait_for 5 spoken 10.77.0.11 || fail "not spoken from"
+wait_for 5 said 1 "the primary address of eth0 changed to 10.77.0.11" && wait_for 5 spoken 10.77.0.11 || fail "not spoken from"
 now_has 1 40 41 43 44 45 || fail "the address moved"
 await 5 moved 1 42 || fail "sent from an address that is not listed"
 ip -n h1 addr del 10.77.0.11/24 dev eth0

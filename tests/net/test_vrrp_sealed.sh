@@ -171,7 +171,7 @@ robbed() { # sets lasted, for which it was gone
 	from=$(now)
 	printf 'addr del %s dev eth0\n' ${vips[0]}/32 ${vips[1]}/128 | ip -n h$owner -batch - || return
 	lasted=$(between "$(passed "del $owner" $from)" "$(passed "add $owner" $from)")
-	wait_for 3 owner_is $owner ${vips[1]} && logs $owner 'gone from eth0, put back' && below "$lasted" 50
+	wait_for 3 owner_is $owner ${vips[1]} && logs $owner 'restored the VIP .*, which was missing from eth0' && below "$lasted" 50
 }
 copied() { # sets lasted, for which a backup had it, too
 	local from
@@ -180,7 +180,7 @@ copied() { # sets lasted, for which a backup had it, too
 	from=$(now)
 	printf 'addr add %s dev eth0\n' ${vips[0]}/24 ${vips[1]}/64 | sed '/:/s/$/ nodad/' | ip -n h$other -batch - || return
 	lasted=$(between "$(passed "add $other" $from)" "$(passed "del $other" $from)")
-	wait_for 3 owner_is $owner && wait_for 3 owner_is $owner ${vips[1]} && logs $other "${vips[0]}, put on eth0 by somebody else with /24" && below "$lasted" 50
+	wait_for 3 owner_is $owner && wait_for 3 owner_is $owner ${vips[1]} && logs $other "${vips[0]}, which was added to eth0 outside of triarch with prefix length /24" && below "$lasted" 50
 }
 case_repair() {
 	judged robbed && ok "deleted by hand: put back" "after $lasted ms" || bad "deleted by hand" "after ${lasted:-?} ms; $(tail -n 3 "$dir/a$owner/log")"

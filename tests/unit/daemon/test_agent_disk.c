@@ -12,14 +12,13 @@ static void test_room(void **state) {
         agent_disk_judge("/var/lib/etcd", UINT64_C(128) << 20, UINT64_MAX, text);
         assert_string_equal(text, "");
         agent_disk_judge("/var/lib/etcd", (UINT64_C(128) << 20) - 1, UINT64_MAX, text);
-        assert_string_equal(text, "/var/lib/etcd has 127 MiB left, and etcd needs 128 to go on");
+        assert_string_equal(text, "/var/lib/etcd has only 127 MiB free, but etcd needs 128 MiB");
         agent_disk_judge("/var/lib/etcd", 0, UINT64_MAX, text);
-        assert_string_equal(text, "/var/lib/etcd has 0 MiB left, and etcd needs 128 to go on");
+        assert_string_equal(text, "/var/lib/etcd has only 0 MiB free, but etcd needs 128 MiB");
         agent_disk_judge("/var/lib/etcd", UINT64_MAX, 16, text);
         assert_string_equal(text, "");
         agent_disk_judge("/var/lib/etcd", UINT64_MAX, 15, text);
-        assert_string_equal(text,
-                            "/var/lib/etcd has room for 15 files more (inodes), and etcd needs 16 to go on");
+        assert_string_equal(text, "/var/lib/etcd has only 15 free inodes, but etcd needs 16");
 }
 
 int main(void) {

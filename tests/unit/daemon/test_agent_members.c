@@ -40,7 +40,7 @@ static void test_list_of_the_configuration(void **state) {
         assert_string_equal(l.v[0].name, "n1");
         assert_true(l.v[2].witness);
         agent_members_text(&l, said, sizeof said);
-        assert_string_equal(said, "members, generation 4: n1, n2, n3 (witness)");
+        assert_string_equal(said, "member list generation 4: n1, n2, n3 (witness)");
 }
 
 static void expect(const struct vrrp_list *stored, const struct vrrp_list *given, const char *in) {
@@ -61,7 +61,7 @@ static void test_what_may_follow_which(void **state) {
         new.v[1].name[0] = 'x'; /* for people only */
         expect(&old, &new, NULL);
         new.v[1].address.b[3] = 9;
-        expect(&old, &new, "raise it by one");
+        expect(&old, &new, "Increase it by 1");
         new.gen = old.gen + 1;
         expect(&old, &new, NULL);
         new.v[0].witness = true; /* who they are is as it was */
@@ -123,20 +123,20 @@ static void test_key_files(void **state) {
 
         expect_key(dir, "send 1 " KEY1 "\n", 0640, 0, NULL);
         expect_key(dir, "send 1 " KEY1 "\n", 0600, 0, NULL);
-        expect_key(dir, "send 1 " KEY1 "\n", 0644, 0, "has mode 0644");
-        expect_key(dir, "send 1 " KEY1 "\n", 0660, 0, "has mode 0660");
+        expect_key(dir, "send 1 " KEY1 "\n", 0644, 0, "insecure file mode 0644");
+        expect_key(dir, "send 1 " KEY1 "\n", 0660, 0, "insecure file mode 0660");
         expect_key(dir, "# old\nsend 1 " KEY1 "\nsend 2 " KEY2 "\n", 0640, 3, "send");
         snprintf(path, sizeof path, "%s/key", dir);
         if (geteuid() == 0) {
                 assert_int_equal(put(dir, "send 1 " KEY1 "\n", 0640, path), 0);
                 assert_int_equal(chown(path, 65534, 0), 0);
                 assert_true(keyfile_load(path, &keys, &e) < 0);
-                assert_non_null(strstr(e.message, "belongs to user 65534"));
+                assert_non_null(strstr(e.message, "is owned by user 65534"));
         }
         unlink(path);
         assert_int_equal(mkfifo(path, 0640), 0);
         assert_true(keyfile_load(path, &keys, &e) < 0); /* at once */
-        assert_non_null(strstr(e.message, "no regular file"));
+        assert_non_null(strstr(e.message, "not a regular file"));
         unlink(path);
         assert_true(keyfile_load(path, &keys, &e) < 0);
         assert_non_null(strstr(e.message, "No such file"));
@@ -209,9 +209,9 @@ static void test_refusals_tell_the_groups(void **state) {
         assert_int_equal(config_parse(two, sizeof two - 1, "t", NULL, &c, &e), 0);
         a.config = c;
         assert_int_equal(agent_groups_init(&a), 0);
-        expect_no_group(&a, 7, "there is no group 7; the groups are 51 (10.0.0.9), 52 (fd00::9)");
+        expect_no_group(&a, 7, "group 7 does not exist. Configured groups: 51 (10.0.0.9), 52 (fd00::9)");
         expect_no_group(&a, 0,
-                        "2 groups are meant; name one by its virtualRouterID (--group): 51 (10.0.0.9)");
+                        "2 groups match. Select one by its virtualRouterID with --group: 51 (10.0.0.9)");
         assert_ptr_equal(agent_request_group(&a, &w, &page), &a.groups[1]);
         free(a.groups);
 }

@@ -142,7 +142,7 @@ static void test_routes(void **state) {
         setup(&w, *state);
         expect(&w, 0, REQUEST("GET /page", END), "HTTP/1.1 200 ", "\r\n\r\npage\n");
         expect(&w, 0, REQUEST("HEAD /page", END), "HTTP/1.1 200 ", "Content-Length: 5");
-        expect(&w, 0, REQUEST("GET /other", END), "HTTP/1.1 404 ", "no such page");
+        expect(&w, 0, REQUEST("GET /other", END), "HTTP/1.1 404 ", "path not found");
         expect(&w, 0, REQUEST("POST /page", BODY("0", "")), "HTTP/1.1 405 ", "Allow: GET, HEAD");
         expect(&w, 0, REQUEST("GET /change", END), "HTTP/1.1 405 ", "Allow: POST");
         assert_int_equal(w.calls, 0);
@@ -182,7 +182,7 @@ static void test_bodies(void **state) {
         memset(filler, 'x', sizeof filler);
         snprintf(request, sizeof request, REQUEST("POST /change", BODY("%d", "%.*s")), CONTROL_BODY_MAX + 1,
                  CONTROL_BODY_MAX + 1, filler);
-        expect(&w, 0, request, "HTTP/1.1 413 ", "too long");
+        expect(&w, 0, request, "HTTP/1.1 413 ", "too large");
         assert_int_equal(w.calls, 1);
         teardown(&w);
 }

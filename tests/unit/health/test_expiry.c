@@ -90,13 +90,13 @@ static void test_what_is_told(void **state) {
         (void)state;
         assert_false(expiry_soon(&(struct expiry){ .n = 0 }, 0, 30 * DAY, &days, text));
         assert_false(expiry_soon(&x, 12 * DAY, 30 * DAY, &days, text));
-        expect_told(&x, 12 * DAY + 1, 29, "the certificate apiserver ends in 29 days");
-        expect_told(&x, 41 * DAY, 1, "the certificate apiserver ends in 1 day; 1 other ends soon, too");
+        expect_told(&x, 12 * DAY + 1, 29, "certificate apiserver expires in 29 days");
+        expect_told(&x, 41 * DAY, 1, "certificate apiserver expires in 1 day; 1 other also expires soon");
         expect_told(&x, 42 * DAY - 1, 0,
-                    "the certificate apiserver ends within a day; 1 other ends soon, too");
-        expect_told(&x, 42 * DAY + 1, -1, "the certificate apiserver has ended; 1 other ends soon, too");
+                    "certificate apiserver expires within a day; 1 other also expires soon");
+        expect_told(&x, 42 * DAY + 1, -1, "certificate apiserver has expired; 1 other also expires soon");
         x.v[0].ends = 0;
-        expect_told(&x, 41 * DAY, -42, "the certificate ca cannot be read; 2 others end soon, too");
+        expect_told(&x, 41 * DAY, -42, "certificate ca cannot be read; 2 others also expire soon");
 }
 
 /* A cluster whose certificates live for two days is not told of it all the time. */

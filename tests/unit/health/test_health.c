@@ -72,7 +72,7 @@ static void test_unknown_at_start_is_degraded(void **state) {
 
         (void)state;
         start(&s, HEALTH_API_SERVER);
-        assert_string_equal(s.h.reason, "apiServer: not known yet");
+        assert_string_equal(s.h.reason, "apiServer: not checked yet");
         at(&s, MS(10), HEALTH_API_SERVER, HEALTH_UNKNOWN);
         assert_string_equal(s.h.reason, "apiServer: unknown");
         run(&s, SEC(100));

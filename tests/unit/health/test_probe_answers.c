@@ -39,11 +39,11 @@ static void test_etcd_health(void **state) {
                 { 200, "{\"health\":\"true\",\"reason\":\"\"}", HEALTH_OK, "healthy" },
                 { 503, "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}", HEALTH_ERROR,
                   "not healthy: RAFT NO LEADER" },
-                { 503, "{\"health\":\"false\"}", HEALTH_ERROR, "not healthy (status 503)" },
-                { 503, "{\"health\":\"true\"}", HEALTH_ERROR, "not healthy (status 503)" },
-                { 200, "", HEALTH_ERROR, "not healthy (status 200)" },
-                { 200, "{\"health\":true}", HEALTH_ERROR, "not healthy (status 200)" },
-                { 404, "404 page not found", HEALTH_ERROR, "not healthy (status 404)" },
+                { 503, "{\"health\":\"false\"}", HEALTH_ERROR, "not healthy (HTTP 503)" },
+                { 503, "{\"health\":\"true\"}", HEALTH_ERROR, "not healthy (HTTP 503)" },
+                { 200, "", HEALTH_ERROR, "not healthy (HTTP 200)" },
+                { 200, "{\"health\":true}", HEALTH_ERROR, "not healthy (HTTP 200)" },
+                { 404, "404 page not found", HEALTH_ERROR, "not healthy (HTTP 404)" },
         };
         char detail[HEALTH_REASON];
 
@@ -108,7 +108,7 @@ static void test_an_answer_without_end_is_cut(void **state) {
         open_probe(&f, &plain, 60000000, false);
         spin_until_reports(&f.seen, 1);
         assert_int_equal(f.seen.v[0].outcome, HEALTH_ERROR);
-        assert_non_null(strstr(f.seen.v[0].detail, "the answer has no end"));
+        assert_non_null(strstr(f.seen.v[0].detail, "response is too large"));
         close_probe(&f);
         end(pid);
         free(reply);
@@ -122,7 +122,8 @@ static void test_errors_are_told(void **state) {
         (void)state;
         open_probe(&f, &plain, 50000, false);
         spin_until(&f.seen, HEALTH_ERROR);
-        assert_string_equal(f.seen.v[0].detail, "http://127.0.0.1:11080/livez answers 500: [-]etcd failed");
+        assert_string_equal(f.seen.v[0].detail,
+                            "http://127.0.0.1:11080/livez returned HTTP 500: [-]etcd failed");
         spin_until_reports(&f.seen, 4); /* by the interval */
         end(pid);
         close_probe(&f);
@@ -136,7 +137,7 @@ static void expect_told(const char *body, const char *told) {
 
         snprintf(answer, sizeof answer, "HTTP/1.1 500 No\r\nContent-Length: %zu\r\n\r\n%s", strlen(body),
                  body);
-        snprintf(wanted, sizeof wanted, "http://127.0.0.1:11080/livez answers 500%s", told);
+        snprintf(wanted, sizeof wanted, "http://127.0.0.1:11080/livez returned HTTP 500%s", told);
         pid = serve(answer);
         q.max_body = 4096;
         open_probe(&f, &q, 50000, false);
@@ -186,7 +187,7 @@ static void test_an_ended_certificate_is_named(void **state) {
         q.cert_file = path;
         open_probe(&f, &q, 50000, false);
         spin_until(&f.seen, HEALTH_ERROR);
-        snprintf(wanted, sizeof wanted, "the client certificate %s ended at 1970-01-01; ", path);
+        snprintf(wanted, sizeof wanted, "client certificate %s expired on 1970-01-01. ", path);
         assert_memory_equal(f.seen.v[0].detail, wanted, strlen(wanted));
         end(pid);
         close_probe(&f);
@@ -231,7 +232,7 @@ static void test_etcd_probe(void **state) {
         pid = serve("HTTP/1.1 200 OK\r\nContent-Length: 25\r\n\r\netcd_server_has_leader 0\n");
         spin_until(&seen, HEALTH_ERROR);
         spin(&seen, 200);
-        assert_string_equal(seen.v[seen.n - 1].detail, "has no leader");
+        assert_string_equal(seen.v[seen.n - 1].detail, "member has no leader");
         end(pid);
         etcd_probe_free(p);
         http_free(http);
@@ -248,7 +249,7 @@ static void test_clock_probe_without_chronyd(void **state) {
         env.loop = seen.loop;
         assert_int_equal(clock_probe_new(&env, PORT, 50000, 0.1, &p), 0);
         spin_until_reports(&seen, 3);
-        assert_non_null(strstr(seen.v[0].detail, "chronyd does not answer"));
+        assert_non_null(strstr(seen.v[0].detail, "chronyd is unreachable"));
         clock_probe_free(p);
         sd_event_unref(seen.loop);
 }

@@ -96,7 +96,7 @@ static void test_a_later_release_may_add(void **state) {
         tmp_path(*state, "later.json", path);
         assert_int_equal(file_write(path, 0644, (gid_t)-1, other, strlen(other), 0), 0);
         assert_int_equal(members_load(path, &list, &e), -EPROTO);
-        assert_non_null(strstr(e.message, "newer triarch"));
+        assert_non_null(strstr(e.message, "newer version of triarch"));
 }
 
 /* Somebody has edited the file: what is wrong with it is said. */
@@ -105,9 +105,9 @@ static void test_mistakes_are_said(void **state) {
                 const char *text, *why;
                 unsigned line;
         } t[] = {
-                { "{\"gen\": 1,\n \"members\": [}", "this is no JSON", 2 },
-                { "{\"gen\": \"1\", \"members\": []}", "\"gen\" is missing or not as it must be", 0 },
-                { "{\"gen\": 1, \"members\": []}", "it is empty", 0 },
+                { "{\"gen\": 1,\n \"members\": [}", "invalid JSON", 2 },
+                { "{\"gen\": \"1\", \"members\": []}", "\"gen\" is missing or invalid", 0 },
+                { "{\"gen\": 1, \"members\": []}", "the list is empty", 0 },
                 { "{\"gen\": 1, \"members\": [{\"id\": \"00000000000000a1\", \"name\": \"a\", \"address\": "
                   "\"10.0.0\", \"witness\": false}]}",
                   "members[0]: \"address\"", 0 },

@@ -62,7 +62,7 @@ static void test_it_belongs_to_the_agents_group(void **state) {
         assert_int_equal(st.st_gid, 77);
         assert_int_equal(vip_key_ensure(path, 78, &made, &e), -EINVAL);
         assert_string_equal(e.file, path);
-        assert_non_null(strstr(e.message, "group 77, mode 0640; chown it to root:78"));
+        assert_non_null(strstr(e.message, "(group 77, mode 0640). Run `chown root:78`"));
         assert_int_equal(chmod(path, 0600), 0);
         assert_int_equal(vip_key_check(path, 77, &e), -EINVAL);
         assert_non_null(strstr(e.message, "mode 0600"));
@@ -106,7 +106,7 @@ static void test_no_more_keys_than_fit(void **state) {
         for (unsigned i = 0; i < VRRP_KEYS; i++)
                 assert_int_equal(vip_key_add(&k, &id, &e), 0);
         assert_int_equal(vip_key_add(&k, &id, &e), -ENOSPC);
-        assert_non_null(strstr(e.message, "there are 4 keys already"));
+        assert_non_null(strstr(e.message, "the maximum of 4 VIP keys is reached"));
 }
 
 int main(void) {

@@ -44,7 +44,7 @@ static void test_a_new_key_is_accepted_first(void **state) {
         assert_memory_not_equal(k.v[0].key, k.v[1].key, VRRP_KEY_SIZE);
         assert_true(vip_rotate_keys(VIP_ROTATE_NEW, NULL, &k, &id, &e) < 0);
         assert_int_equal(e.status, EXIT_FAILED);
-        assert_non_null(strstr(e.message, "under way"));
+        assert_non_null(strstr(e.message, "already in progress"));
         assert_int_equal(k.n, 2);
 }
 
@@ -62,10 +62,11 @@ static void test_it_is_sent_with_when_all_accept_it(void **state) {
         assert_int_equal(k.v[k.send].id, 8);
         assert_int_equal(k.n, 2);
         assert_true(vip_rotate_keys(VIP_ROTATE_SEND, &all, &k, &id, &e) < 0);
-        assert_non_null(strstr(e.message, "key 8, the newest, is sent with already; go on with --drop-old"));
+        assert_non_null(
+                strstr(e.message, "already sends with key 8, the newest key. Continue with --drop-old"));
         k = one_key();
         assert_true(vip_rotate_keys(VIP_ROTATE_SEND, &all, &k, &id, &e) < 0);
-        assert_non_null(strstr(e.message, "--new makes another"));
+        assert_non_null(strstr(e.message, "--new to create another key"));
 }
 
 static void test_who_does_not_say_that_it_accepts_stops_it(void **state) {
@@ -87,7 +88,7 @@ static void test_who_does_not_say_that_it_accepts_stops_it(void **state) {
                 view = read_view(text);
                 assert_true(vip_rotate_keys(VIP_ROTATE_SEND, &view, &k, &id, &e) < 0);
                 assert_int_equal(e.status, EXIT_FAILED);
-                assert_non_null(strstr(e.message, "n2 does not say that it accepts key 8"));
+                assert_non_null(strstr(e.message, "n2 does not report that it accepts key 8"));
                 assert_int_equal(k.send, 0);
         }
 }
@@ -106,10 +107,10 @@ static void test_the_old_one_is_dropped_when_nobody_sends_with_it(void **state) 
 
         (void)state;
         assert_true(vip_rotate_keys(VIP_ROTATE_DROP, &all, &k, &id, &e) < 0);
-        assert_non_null(strstr(e.message, "key 7 is still sent with here"));
+        assert_non_null(strstr(e.message, "still sends with the old key 7"));
         k = two_keys(1);
         assert_true(vip_rotate_keys(VIP_ROTATE_DROP, &old, &k, &id, &e) < 0);
-        assert_non_null(strstr(e.message, "n2 does not say that it sends with key 8"));
+        assert_non_null(strstr(e.message, "n2 does not report that it sends with key 8"));
         assert_true(vip_rotate_keys(VIP_ROTATE_DROP, &silent, &k, &id, &e) < 0);
         assert_non_null(strstr(e.message, "n3"));
         assert_int_equal(k.n, 2);
@@ -119,7 +120,7 @@ static void test_the_old_one_is_dropped_when_nobody_sends_with_it(void **state) 
         assert_int_equal(k.v[0].id, 8);
         assert_int_equal(k.v[0].key[0], 8);
         assert_true(vip_rotate_keys(VIP_ROTATE_DROP, &all, &k, &id, &e) < 0);
-        assert_non_null(strstr(e.message, "key 8 is the only one"));
+        assert_non_null(strstr(e.message, "key 8 is the only key"));
 }
 
 /* The order in the file is that of age, not of the ids. */

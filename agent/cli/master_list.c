@@ -17,6 +17,12 @@ static const char *etcd_word(const struct roster *r, const struct roster_master 
         return m->leads ? "leader" : "voter";
 }
 
+static const char *etcd_cell(const struct roster *r, const struct roster_master *m) {
+        const char *word = etcd_word(r, m);
+
+        return strcmp(word, "unwell") ? word : "unhealthy";
+}
+
 static void print_table(const struct roster *r) {
         const struct roster_master *m;
         int name = 4, address = 7;
@@ -25,15 +31,15 @@ static void print_table(const struct roster *r) {
                 name = MAX(name, (int)strlen(m->who.name));
                 address = MAX(address, (int)strlen(m->who.address));
         }
-        printf("%-*s  %-*s  ROLE     ETCD      API      VIP      ID\n", name, "NAME", address, "ADDRESS");
+        printf("%-*s  %-*s  ROLE     ETCD       API    VIP          ID\n", name, "NAME", address, "NODE IP");
         for (m = r->v; m < r->v + r->n; m++)
-                clean_line(stdout, "%-*s  %-*s  %-7s  %-8s  %-7s  %-7s  %" PRIx64, name, m->who.name, address,
-                           m->who.address, role_word(m), etcd_word(r, m),
+                clean_line(stdout, "%-*s  %-*s  %-7s  %-9s  %-5s  %-11s  %" PRIx64, name, m->who.name,
+                           address, m->who.address, role_word(m), etcd_cell(r, m),
                            m->who.witness ? "-"
-                           : m->serves    ? "serves"
+                           : m->serves    ? "ready"
                                           : "down",
                            m->owner     ? "owner"
-                           : m->unheard ? "unheard"
+                           : m->unheard ? "unreachable"
                                         : "-",
                            m->who.id);
         putchar('\n');

@@ -1,5 +1,6 @@
 #include "agent/base/opt.h"
 #include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
@@ -10,6 +11,7 @@
 #include "agent/cli/status_voters.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/members/retired.h"
 #include <errno.h>
 
 enum { ETCD_TIMEOUT_MS = 3000 };
@@ -81,7 +83,23 @@ static void refresh_version(json_t *report, const char *config_file) {
                                     json_string(c->kubernetes_version));
 }
 
-static int print(json_t *report, const char *config_file, bool json) {
+/* Prints the text output. `report` is NULL if the agent is not running. */
+static void print_text(const json_t *report, const char *config_file, bool verbose) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct status_options options = { .verbose = verbose };
+        struct retired retired;
+        struct error e;
+
+        if (report && config_load(config_file, NULL, &c, &e) == 0)
+                options.external_etcd = c->etcd_external.endpoints.n > 0;
+        if (root_has("", TRIARCH_RETIRED_FILE))
+                options.retired =
+                        retired_load("", &retired, &e) == 0 ? retired.reason : TRIARCH_RETIRED_FILE " exists";
+        status_text(stdout, report, &options);
+        fflush(stdout);
+}
+
+static int print(json_t *report, const char *config_file, const struct common *common) {
         bool cluster = json_is_object(json_object_get(report, "cluster"));
         json_t *members =
                 cluster ? etcd_members(config_file, json_object_get(report, "members")) : json_null();
@@ -97,8 +115,8 @@ static int print(json_t *report, const char *config_file, bool json) {
                             json_object_get(members, "members") ? change_status_of(config_file)
                                                                 : json_null());
         refresh_version(report, config_file);
-        if (!json) {
-                status_text(stdout, report, members);
+        if (!common->json) {
+                print_text(report, config_file, common->verbose > 0);
                 return EXIT_DONE;
         }
         return print_json(json_incref(report), &e) < 0 ? error_print(&e) : EXIT_DONE;
@@ -121,9 +139,12 @@ int cmd_status(int argc, char **argv) {
         r = opt_parse_only(argc, argv, usage, table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
-        if (agent_status(socket_path, &report, &e) < 0)
+        r = agent_status(socket_path, &report, &e);
+        if (r == -ENOENT && !common.json)
+                print_text(NULL, config_file, false);
+        if (r < 0)
                 return error_print(&e);
-        r = print(report, config_file, common.json);
+        r = print(report, config_file, &common);
         json_decref(report);
         return r;
 }

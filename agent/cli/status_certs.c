@@ -53,7 +53,7 @@ static void print(FILE *f, const json_t *cert, size_t others) {
         if (several)
                 fprintf(f, " and %zu other%s", others, others == 1 ? "" : "s");
         if (days == -1)
-                fprintf(f, " ha%s expired today\n", several ? "ve" : "s");
+                fprintf(f, " expired less than a day ago\n");
         else if (days < 0)
                 fprintf(f, " expired %lld day%s ago\n", -(long long)days - 1, days == -2 ? "" : "s");
         else
@@ -69,6 +69,10 @@ static size_t count_same_day(const json_t *certs, size_t i) {
                 if (days_left(next) != days_left(cert) || is_authority(next) != is_authority(cert))
                         break;
         return n;
+}
+
+bool status_certs_expire_soon(const json_t *certs) {
+        return json_array_size(certs) > 0 && days_left(json_array_get(certs, 0)) < SOON_DAYS;
 }
 
 void status_certs_text(FILE *f, const json_t *certs) {

@@ -11,6 +11,8 @@
  * readable. The names are kubeadm's, and "authority" is true for a CA. Uses only the directories,
  * external_etcd and now from *p. */
 json_t *status_certs_json(const struct pki_params *p);
+/* Returns whether a certificate in that list expires within 30 days. */
+bool status_certs_expire_soon(const json_t *certs);
 /* Prints the certificate that expires first, and all others that expire within 30 days. Certificates that
  * expire on the same day share a line. Tolerates missing fields. */
 void status_certs_text(FILE *f, const json_t *certs);

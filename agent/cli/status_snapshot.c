@@ -22,6 +22,10 @@ json_t *status_snapshot_json(const struct config *c) {
         return json_pack("{s:s, s:I}", "file", path, "ageSeconds", (json_int_t)(time(NULL) - l.v[0].time_s));
 }
 
+bool status_snapshot_is_overdue(const json_t *snapshot) {
+        return json_integer_value(json_object_get(snapshot, "ageSeconds")) > LATE_S;
+}
+
 void status_snapshot_text(FILE *f, const json_t *snapshot) {
         const json_t *age = json_object_get(snapshot, "ageSeconds");
         char text[SNAPSHOT_TEXT];
@@ -33,7 +37,7 @@ void status_snapshot_text(FILE *f, const json_t *snapshot) {
         else
                 fprintf(f, "snapshot %s old%s\n",
                         snapshot_age_text(time(NULL) - json_integer_value(age), text),
-                        json_integer_value(age) > LATE_S
+                        status_snapshot_is_overdue(snapshot)
                                 ? "; the daily snapshot is overdue. See: journalctl -u triarch-snapshot"
                                 : "");
 }

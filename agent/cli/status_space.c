@@ -62,10 +62,18 @@ static void print_member(FILE *f, const json_t *m) {
                 fputs("no quota\n", f);
 }
 
-void status_space_text(FILE *f, const json_t *report) {
+bool status_space_is_low(const json_t *report) {
+        const json_t *list = json_object_get(report, "etcdSpace");
+
+        return any(list, "warning", "data") || any(list, "warning", "file");
+}
+
+void status_space_text(FILE *f, const json_t *report, bool always) {
         const json_t *list = json_object_get(report, "etcdSpace"),
                      *full = json_object_get(report, "etcdFull");
 
+        if (!always && !json_is_object(full) && !status_space_is_low(report))
+                return;
         if (json_array_size(list))
                 fputs("space    used by the etcd database\n", f);
         for (size_t i = 0; i < json_array_size(list); i++)

@@ -3,11 +3,20 @@
 #define AGENT_CLI_STATUS_TEXT_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 
-/* Prints the whole report. `members` is the "etcdMembers" value of `triarch status -o json`, or NULL. */
-void status_text(FILE *f, const json_t *report, const json_t *members);
-/* Prints only the part about the VIP and its members or peers. */
+struct status_options {
+        bool verbose; /* also print protocol details, passing checks and the history */
+        bool external_etcd;
+        const char *retired; /* why this master is retired, or NULL */
+};
+
+/* Prints the verdict, the table of masters, and whatever else needs attention. `report` is the object that
+ * `triarch status -o json` prints. If it is NULL, the agent is not running, and only the verdict is
+ * printed. */
+void status_text(FILE *f, const json_t *report, const struct status_options *options);
+/* Prints only the part about the VIP and its members or peers, in full detail. */
 void status_text_vip(FILE *f, const json_t *report);
 
 #endif

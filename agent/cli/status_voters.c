@@ -50,7 +50,7 @@ static void print_names(FILE *f, const json_t *names, const char *what) {
 
         if (json_array_size(names) == 0)
                 return;
-        fputs("  differ   ", f);
+        fputs("warning  ", f);
         json_array_foreach(names, i, name)
                 fprintf(f, "%s%s", i ? ", " : "", json_string_value(name) ? json_string_value(name) : "?");
         fprintf(f, ": %s\n", what);
@@ -90,38 +90,4 @@ bool status_quorum_lost(const json_t *report) {
         const json_t *leader = json_object_get(json_object_get(report, "etcd"), "hasLeader");
 
         return json_is_false(leader) || (!json_is_true(leader) && lacks_majority(report));
-}
-
-static void print_others(FILE *f, const json_t *members, bool only_unreachable) {
-        const char *comma = "";
-        const json_t *m;
-        size_t i;
-
-        json_array_foreach(members, i, m) if (only_unreachable ? !is_reachable(m)
-                                                               : !json_is_true(json_object_get(m, "self"))) {
-                fprintf(f, "%s%s", comma, json_text(m, "name"));
-                comma = ",";
-        }
-}
-
-void status_quorum_text(FILE *f, const json_t *report) {
-        const json_t *members = json_object_get(report, "members");
-
-        if (!status_quorum_lost(report))
-                return;
-        if (!lacks_majority(report)) {
-                fputs("quorum   lost: this etcd member has no leader. Check etcd on the other masters.\n"
-                      "         If most of them are permanently lost, see: triarch recover --help\n",
-                      f);
-                return;
-        }
-        fprintf(f, "quorum   lost: %zu of %zu members reachable, %zu needed. Start or reconnect: ",
-                status_voters_reachable(report), json_array_size(members), json_array_size(members) / 2 + 1);
-        print_others(f, members, true);
-        /* A standalone agent, or a cluster with an external etcd, has no data that recover could use. */
-        if (json_is_object(json_object_get(report, "etcd"))) {
-                fputs("\n         If they are permanently lost, run: triarch recover --lost ", f);
-                print_others(f, members, false);
-        }
-        fputc('\n', f);
 }

@@ -18,7 +18,5 @@ void status_voters_text(FILE *f, const json_t *voters);
 size_t status_voters_reachable(const json_t *report);
 /* Returns whether the agent's report shows that the masters have lost quorum. */
 bool status_quorum_lost(const json_t *report);
-/* Prints the loss of quorum and how to recover from it. Prints nothing if there is a quorum. */
-void status_quorum_text(FILE *f, const json_t *report);
 
 #endif

@@ -132,6 +132,31 @@ int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
 
 /* ---- text ---- */
 
+/* Translates a stored phase or outcome for display. The stored words are part of the format and of the
+ * JSON output. A word from a newer release is shown as it is. */
+static const char *display_word(const char *stored) {
+        static const char *const words[][2] = {
+                { "asking", "waiting for the lock" },
+                { "ready", "preparing" },
+                { "begun", "in progress" },
+                { "proving", "verifying" },
+                { "taking-back", "rolling back" },
+                { "held", "halted" },
+                { "ending", "finishing" },
+                { "later", "waiting to retry" },
+                { "strange", "unrecognized journal" },
+                { "well", "succeeded" },
+                { "not proven", "not verified" },
+                { "refuted", "failed" },
+                { "given back", "canceled" },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+                if (!strcmp(stored, words[i][0]))
+                        return words[i][1];
+        return stored;
+}
+
 static void print_gap(FILE *f, const json_t *o) {
         const json_t *ms = json_object_get(o, "gapMs");
 
@@ -151,7 +176,9 @@ static void print_certificates(FILE *f, const json_t *certs) {
                            json_text(o, "name"), json_text(o, "why"), json_text(o, "name"));
         }
         json_array_foreach(json_object_get(certs, "held"), i, o) {
-                clean_line(f, "  held  %.10s  renewal of %s: the new certificate is not being served on %s",
+                clean_line(f,
+                           "  paused until %.10s: renewal of %s, because the new certificate is not being "
+                           "served on %s",
                            json_text(o, "until"), json_text(o, "name"), json_text(o, "by"));
         }
         if (*json_text(certs, "due"))
@@ -163,7 +190,7 @@ static void print_master(FILE *f, const json_t *m) {
         long long renewed = json_integer_value(json_object_get(certs, "count"));
         size_t i;
 
-        clean_line(f, "%s: %s%s%s%s%s", json_text(m, "name"), json_text(m, "phase"),
+        clean_line(f, "%s: %s%s%s%s%s", json_text(m, "name"), display_word(json_text(m, "phase")),
                    *json_text(m, "change") ? ", " : "", json_text(m, "change"),
                    *json_text(m, "why") ? ": " : "", json_text(m, "why"));
         print_certificates(f, certs);
@@ -173,7 +200,7 @@ static void print_master(FILE *f, const json_t *m) {
         json_array_foreach(json_object_get(m, "done"), i, o) {
                 fprintf(f, "  done  %s  ", json_text(o, "ended"));
                 clean_print(f, json_text(o, "change"), false);
-                fprintf(f, ": %s", json_text(o, "outcome"));
+                fprintf(f, ": %s", display_word(json_text(o, "outcome")));
                 print_gap(f, o);
         }
         if (renewed > 0)
@@ -185,22 +212,22 @@ void upkeep_status_text(FILE *f, const json_t *status) {
         const json_t *lock = json_object_get(status, "turn"), *o;
         size_t i;
 
-        status_space_text(f, status);
+        status_space_text(f, status, false);
         if (json_is_true(json_object_get(status, "paused")))
                 fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
                       "upkeep resume` to resume it\n",
                       f);
         if (json_is_object(lock))
                 clean_line(
-                        f, "turn: %s has held the maintenance lock since %s, for %s%s",
+                        f, "lock: %s has held the maintenance lock since %s, for %s%s",
                         json_text(lock, "node"), json_text(lock, "since"), json_text(lock, "step"),
                         json_is_true(json_object_get(lock, "held"))
                                 ? "; the step failed, and the master is halted until the operator intervenes"
                                 : "");
         else
-                fputs("turn: no node holds the maintenance lock\n", f);
+                fputs("lock: no node holds the maintenance lock\n", f);
         json_array_foreach(json_object_get(status, "refuted"), i, o) {
-                clean_line(f, "refuted: %s failed on %s", json_text(o, "change"), json_text(o, "node"));
+                clean_line(f, "blocked: %s failed on %s", json_text(o, "change"), json_text(o, "node"));
         }
         json_array_foreach(json_object_get(status, "masters"), i, o) {
                 print_master(f, o);

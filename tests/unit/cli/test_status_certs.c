@@ -55,12 +55,15 @@ static void test_text(void **state) {
         (void)state;
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -2}, {\"file\": \"/b.crt\", \"daysLeft\": 29},"
                     " {\"file\": \"/c.crt\", \"daysLeft\": 30}]",
-                    "certs    /a.crt ended 1 day ago\n         /b.crt ends in 29 days\n");
-        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 1}, {\"file\": \"/b.conf\", \"daysLeft\": 1},"
-                    " {\"file\": \"/ca.crt\", \"daysLeft\": 1, \"authority\": true}]",
-                    "certs    /a.crt and 1 other end in 1 day\n         the CA /ca.crt ends in 1 day\n");
+                    "certs    /a.crt expired 1 day ago\n         /b.crt expires in 29 days\n");
+        expect_text(
+                "[{\"file\": \"/a.crt\", \"daysLeft\": 1}, {\"file\": \"/b.conf\", \"daysLeft\": 1},"
+                " {\"file\": \"/ca.crt\", \"daysLeft\": 1, \"authority\": true}]",
+                "certs    /a.crt and 1 other expire in 1 day\n         the CA /ca.crt expires in 1 day\n");
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 300}, {\"file\": \"/b.crt\", \"daysLeft\": 301}]",
-                    "certs    /a.crt ends in 300 days\n");
+                    "certs    /a.crt expires in 300 days\n");
+        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -1}]",
+                    "certs    /a.crt expired less than a day ago\n");
         expect_text("null", "");
 }
 

@@ -6,7 +6,9 @@
 #define NODE  "node     n2 (10.0.0.2), agent " TRIARCH_VERSION " up 10.0 s"
 #define CLOCK "clock    " BOTH_TIMES
 
-/* In the text that `triarch status` prints. */
+static const struct status_options verbose = { .verbose = true };
+
+/* In the text that `triarch status -v` prints. */
 static void has_lines(const struct report *r, const char *const *want, size_t n_want) {
         CLEANUP(freep) char *text = NULL;
         json_t *o = json_of(r);
@@ -14,7 +16,7 @@ static void has_lines(const struct report *r, const char *const *want, size_t n_
         FILE *f = open_memstream(&text, &n);
 
         assert_non_null(f);
-        status_text(f, o, NULL);
+        status_text(f, o, &verbose);
         fclose(f);
         json_decref(o);
         for (size_t i = 0; i < n_want; i++)
@@ -43,16 +45,17 @@ static void test_text(void **state) {
 static void test_members_text(void **state) {
         static const char *const want[] = {
                 "owner    n2 (10.0.0.2)",
-                "lease    2 of 3 members are a majority, list generation 5, 239 ms left",
+                "lease    a majority is 2 of 3 members, list generation 5, 239 ms left",
                 "members",
-                "  n1         10.0.0.1        backup  priority 250  degraded  30 ms ago, standing by, clock "
+                "  n1         10.0.0.1        backup  priority 250  degraded  30 ms ago, in standby, clock "
                 "-0.250 s, key 2, "
                 "list 5: etcd: no leader",
-                "warning  etcd's file is near its quota, where writes end: `triarch upkeep defragment` on "
-                "each master shrinks it now",
-                "  n3         10.0.0.3        witness priority   0  unknown   never heard",
-                "keys     /k: is gone (the keys from before stay in use)",
-                "refused  3 datagrams on eth0 that none of our keys opens: forged, or a member has other "
+                "warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
+                "shrink it now, run `triarch upkeep defragment` on each master",
+                "  n3         10.0.0.3        witness priority   0  unknown   never seen",
+                "keys     /k: is gone (the previous keys remain in use)",
+                "refused  3 datagrams on eth0 that failed authentication: they are forged, or a member has "
+                "different "
                 "keys in "
                 "/k",
         };
@@ -73,14 +76,15 @@ static char *text_of_lone_master(const char *etcd) {
 
         assert_true(
                 asprintf(&input,
-                         "{\"etcd\": %s, \"vip\": {\"state\": \"backup\", \"election\": \"majority\", "
+                         "{\"cluster\": {}, \"etcd\": %s, \"vip\": {\"state\": \"backup\", \"election\": "
+                         "\"majority\", "
                          "\"majority\": 2, "
                          "\"members\": 3, \"generation\": 5}, \"members\": [{\"name\": \"n1\", \"self\": "
                          "true}, "
                          "{\"name\": \"n2\", \"session\": false}, {\"name\": \"n3\", \"session\": false}]}",
                          etcd) > 0);
         o = json_loads(input, 0, NULL);
-        status_text(f, o, NULL);
+        status_text(f, o, &verbose);
         fclose(f);
         json_decref(o);
         return text;
@@ -92,12 +96,93 @@ static void test_lost_quorum(void **state) {
         CLEANUP(freep) char *external = text_of_lone_master("null");
 
         (void)state;
-        has_line(lost, "quorum   lost: 1 of 3 members reachable, 2 needed. Start or reconnect: n2,n3");
-        has_line(lost, "         If they are permanently lost, run: triarch recover --lost n2,n3");
+        has_line(lost, "Control plane is unavailable from this master: quorum is lost (1 of 3 masters "
+                       "reachable, 2 needed). Start or reconnect n2, n3.");
+        has_line(lost, "If they are permanently lost, run: triarch recover --lost n2,n3");
         has_line(lost, "lease    no majority: 1 of 3 members reachable, 2 needed, list generation 5");
         assert_null(strstr(agents_only, "quorum"));
-        assert_non_null(strstr(external, "quorum   lost"));
+        assert_non_null(strstr(external, "quorum is lost"));
         assert_null(strstr(external, "recover"));
+}
+
+/* Returns the default output for three healthy masters, after merging the JSON object `changes` into the
+ * report. In `changes`, single quotes stand for double quotes. */
+static char *summary_with(const char *changes) {
+        static const char *const names[] = { "n1", "n2", "n3" };
+        CLEANUP(freep) char *quoted = strdup(changes);
+        json_t *members = json_array(), *etcd = json_array(), *o;
+        char *text = NULL;
+        size_t n;
+        FILE *f = open_memstream(&text, &n);
+
+        for (int i = 0; i < 3; i++) {
+                json_array_append_new(members, json_pack("{s:s, s:o, s:b, s:b, s:s}", "name", names[i],
+                                                         "address", json_sprintf("10.0.0.%d", i + 1), "self",
+                                                         i == 0, "session", true, "class", "healthy"));
+                json_array_append_new(etcd,
+                                      json_pack("{s:s, s:s, s:o}", "name", names[i], "role", "voter",
+                                                "peerURL", json_sprintf("https://10.0.0.%d:2380", i + 1)));
+        }
+        o = json_pack(
+                "{s:s, s:s, s:{}, s:o, s:{s:o}, s:{s:s, s:s, s:s}, s:[{s:s, s:s}], s:[{s:s, s:i}], s:{s:i}}",
+                "node", "n1", "class", "healthy", "cluster", "members", members, "etcdMembers", "members",
+                etcd, "vip", "address", "10.0.0.9", "election", "majority", "owner", "10.0.0.2", "checks",
+                "name", "etcd", "class", "healthy", "certificates", "file", "/a.crt", "daysLeft", 300,
+                "configuration", "proven", 1);
+        for (char *p = quoted; (p = strchr(p, '\''));)
+                *p = '"';
+        assert_int_equal(json_object_update_new(o, json_loads(quoted, 0, NULL)), 0);
+        status_text(f, o, &(struct status_options){ 0 });
+        fclose(f);
+        json_decref(o);
+        return text;
+}
+
+static void test_healthy_summary(void **state) {
+        CLEANUP(freep) char *text = summary_with("{'etcd': {'hasLeader': true, 'isLeader': true}}");
+
+        (void)state;
+        assert_string_equal(
+                text,
+                "Control plane is healthy and can tolerate the failure of 1 master. No action is needed.\n"
+                "\n"
+                "NAME  NODE IP   HEALTH   VIP       ETCD    NOTES\n"
+                "n1    10.0.0.1  healthy  -         leader  this node\n"
+                "n2    10.0.0.2  healthy  10.0.0.9  voter\n"
+                "n3    10.0.0.3  healthy  -         voter\n"
+                "\n"
+                "certs    /a.crt expires in 300 days\n");
+}
+
+static void test_problems_reach_the_summary(void **state) {
+        static const char *const examples[][3] = {
+                { "{'etcdFull': {'why': 'x'}}", "is read-only", "alarm    NOSPACE" },
+                { "{'etcdSpace': [{'name': 'n2', 'warning': 'data'}]}", "close to its quota", "\nspace " },
+                { "{'certificates': [{'file': '/a.crt', 'daysLeft': -3}]}", "has expired",
+                  "expired 2 days ago" },
+                { "{'snapshot': {'ageSeconds': 999999}}", "is overdue. See below", "\nsnapshot " },
+                { "{'configuration': {'wanted': 2, 'stage': 'halted'}}", "a rollout is halted",
+                  "config undo" },
+                { "{'checks': [{'name': 'etcd', 'class': 'degraded'}]}", "check is failing",
+                  "  etcd       degraded" },
+                { "{'etcdMembers': {'error': 'timeout'}}", "cannot be listed", "list the members: timeout" },
+                { "{'etcdMembers': null}", "Run as root", "10.0.0.9  unknown" },
+                { "{'vip': {'address': '10.0.0.9', 'owner': ''}}", "is unavailable",
+                  "hold the VIP 10.0.0.9" },
+                { "{'members': []}", "the health of n2, n3 is unknown", "10.0.0.2  unknown  10.0.0.9" },
+                { "{'members': [], 'reason': 'etcd: slow (withheld)'}", "n1 is degraded",
+                  "this node, etcd: slow" },
+                { "{'etcdMembers': {'members': [{'role': 'learner', 'peerURL': 'https://10.0.0.4:2380'}]}}",
+                  "10.0.0.4 is not voting", "learner\n" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(examples); i++) {
+                CLEANUP(freep) char *text = summary_with(examples[i][0]);
+
+                if (!strstr(text, examples[i][1]) || !strstr(text, examples[i][2]))
+                        fail_msg("with %s:\n%s", examples[i][0], text);
+        }
 }
 
 /* What other machines call themselves makes no line and moves no cursor. */
@@ -112,7 +197,7 @@ static void test_text_of_hostile_names(void **state) {
         (void)state;
         assert_non_null(o);
         assert_non_null(f);
-        status_text(f, o, NULL);
+        status_text(f, o, &verbose);
         fclose(f);
         json_decref(o);
         assert_non_null(strstr(text, "  x\\x0aclass    healthy\\x1b[A\\xe2\\x80\\xae "));
@@ -134,7 +219,8 @@ static void test_text_of_anything(void **state) {
 
                 assert_non_null(o);
                 assert_non_null(f);
-                status_text(f, o, o);
+                json_object_set_new(o, "etcdMembers", json_deep_copy(o));
+                status_text(f, o, &verbose);
                 fclose(f);
                 json_decref(o);
         }
@@ -145,6 +231,8 @@ int main(void) {
                 cmocka_unit_test(test_text),
                 cmocka_unit_test(test_members_text),
                 cmocka_unit_test(test_lost_quorum),
+                cmocka_unit_test(test_healthy_summary),
+                cmocka_unit_test(test_problems_reach_the_summary),
                 cmocka_unit_test(test_text_of_hostile_names),
                 cmocka_unit_test(test_text_of_anything),
         };

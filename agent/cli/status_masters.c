@@ -1,0 +1,288 @@
+#include "agent/cli/status_masters.h"
+#include "agent/base/jread.h"
+#include "agent/cli/status_certs.h"
+#include "agent/cli/status_snapshot.h"
+#include "agent/cli/status_space.h"
+#include "agent/cli/status_voters.h"
+#include "agent/members/vip_record.h"
+#include <sys/param.h>
+
+static bool is(const json_t *o, const char *key) {
+        return json_is_true(json_object_get(o, key));
+}
+
+static bool has(const json_t *o, const char *key, const char *value) {
+        return !strcmp(json_text(o, key), value);
+}
+
+/* ---- masters ---- */
+
+static bool matches(const struct status_master *m, const char *name, const char *address) {
+        return (*name && !strcmp(m->name, name)) || (*address && !strcmp(m->address, address));
+}
+
+/* Finds a master by name or node IP, or adds it. Returns NULL if the list is full. */
+static struct status_master *find_or_add(struct status_cluster *c, const char *name, const char *address) {
+        struct status_master *m = c->masters;
+
+        while (m < c->masters + c->n && !matches(m, name, address))
+                m++;
+        if (m == c->masters + STATUS_MASTERS_MAX)
+                return NULL;
+        if (m == c->masters + c->n)
+                c->masters[c->n++] = (struct status_master){ .name = "", .reason = "" };
+        if (!*m->name)
+                m->name = name;
+        if (!*m->address)
+                snprintf(m->address, sizeof m->address, "%s", address);
+        return m;
+}
+
+static bool names_check(const char *reason, const char *check) {
+        return !strncmp(reason, check, strlen(check)) && reason[strlen(check)] == ':';
+}
+
+/* Reads "class" and "reason". The reason names the first of the worst checks, and the checks of the API
+ * server and etcd come before the others. A VIP owner that withholds a fault still reports "healthy", but
+ * its reason names the failing check. */
+static void read_health(const json_t *o, struct status_master *m) {
+        const char *reason = json_text(o, "reason");
+        bool minor = names_check(reason, "clock") || names_check(reason, "kubelet");
+        bool major = names_check(reason, "apiServer") || names_check(reason, "etcd");
+
+        if (has(o, "class", "failed"))
+                m->health = STATUS_FAILED;
+        else if (has(o, "class", "degraded") || (has(o, "class", "healthy") && (minor || major)))
+                m->health = STATUS_DEGRADED;
+        else if (has(o, "class", "healthy"))
+                m->health = STATUS_HEALTHY;
+        m->minor_fault = m->health == STATUS_DEGRADED && minor;
+        m->reason = m->health == STATUS_HEALTHY ? "" : reason;
+}
+
+static void read_vip_member(const json_t *o, struct status_cluster *c) {
+        struct status_master *m = find_or_add(c, json_text(o, "name"), json_text(o, "address"));
+
+        if (!m || m->vip_member) /* a member is listed once for each interface */
+                return;
+        m->vip_member = true;
+        m->self = is(o, "self");
+        m->witness = is(o, "witness");
+        if (!m->self && !is(o, "session")) {
+                m->health = STATUS_UNREACHABLE;
+                return;
+        }
+        m->standby = is(o, "standby");
+        m->maintenance = is(o, "upkeep");
+        read_health(o, m);
+}
+
+/* Adds this node if there is no member list, as with plain VRRP. Backups send no advertisements there, so
+ * the health of the other nodes stays unknown. */
+static void read_without_members(const json_t *report, struct status_cluster *c) {
+        const json_t *vip = json_object_get(report, "vip"), *peer;
+        const char *address = json_text(json_object_get(report, "cluster"), "advertiseAddress");
+        struct status_master *m =
+                find_or_add(c, json_text(report, "node"), *address ? address : json_text(vip, "self"));
+        size_t i;
+
+        m->self = true;
+        m->standby = is(vip, "standby");
+        read_health(report, m);
+        json_array_foreach(json_object_get(report, "peers"), i, peer)
+                find_or_add(c, json_text(peer, "name"), json_text(peer, "address"));
+}
+
+static void read_etcd_member(const json_t *o, struct status_cluster *c) {
+        struct etcd_member member = { 0 };
+        struct vrrp_ip ip = { 0 };
+        struct status_master *m;
+        bool has_ip;
+
+        snprintf(member.peer_url, sizeof member.peer_url, "%s", json_text(o, "peerURL"));
+        has_ip = vip_record_address(&member, &ip) == 0;
+        if ((m = find_or_add(c, json_text(o, "name"), has_ip ? vrrp_ip_text(&ip).v : "")))
+                m->etcd = has(o, "role", "learner") ? STATUS_ETCD_LEARNER : STATUS_ETCD_VOTER;
+}
+
+static void read_etcd(const json_t *report, struct status_cluster *c) {
+        const json_t *members = json_object_get(json_object_get(report, "etcdMembers"), "members"), *o;
+        const json_t *local = json_object_get(report, "etcd");
+        size_t i;
+
+        if (!c->kubernetes || c->external_etcd)
+                return;
+        for (i = 0; members && i < c->n; i++)
+                c->masters[i].etcd = STATUS_ETCD_NONE;
+        json_array_foreach(members, i, o) read_etcd_member(o, c);
+        c->complete |= json_array_size(members) > 0;
+        for (struct status_master *m = c->masters; m < c->masters + c->n; m++)
+                if (m->self && is(local, "isLeader"))
+                        m->etcd = STATUS_ETCD_LEADER;
+                else if (m->self && is(local, "isLearner"))
+                        m->etcd = STATUS_ETCD_LEARNER;
+}
+
+/* ---- the cluster ---- */
+
+/* Returns the i-th VIP group, or NULL. Older agents report only "vip". */
+static const json_t *group_at(const json_t *report, size_t i) {
+        const json_t *vips = json_object_get(report, "vips"), *vip = json_object_get(report, "vip");
+
+        if (json_array_size(vips))
+                return json_array_get(vips, i);
+        return i == 0 && json_is_object(vip) ? vip : NULL;
+}
+
+static void read_vips(const json_t *report, struct status_cluster *c) {
+        const json_t *vip;
+
+        for (size_t i = 0; (vip = group_at(report, i)); i++) {
+                c->has_vip = true;
+                c->majority_election |= has(vip, "election", "majority");
+                if (*json_text(vip, "problem"))
+                        c->vip_problem = json_text(vip, "problem");
+                else if (!*json_text(vip, "owner") && !*json_text(vip, "ownerName"))
+                        c->unowned_vip = json_text(vip, "address");
+        }
+}
+
+static void read_certificates(const json_t *report, struct status_cluster *c) {
+        const json_t *cert;
+        size_t i;
+
+        json_array_foreach(json_object_get(report, "certificates"), i, cert) {
+                bool expired = json_integer_value(json_object_get(cert, "daysLeft")) < 0;
+
+                c->ca_expired |= expired && is(cert, "authority");
+                c->cert_expired |= expired;
+        }
+}
+
+static bool any(const json_t *list, const char *key, const char *except) {
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (*json_text(json_array_get(list, i), key) && !has(json_array_get(list, i), key, except))
+                        return true;
+        return false;
+}
+
+static const char *find_warning(const json_t *report) {
+        const json_t *etcd = json_object_get(report, "etcdMembers"),
+                     *differ = json_object_get(etcd, "differ");
+
+        if (*json_text(etcd, "error"))
+                return "etcd's members cannot be listed";
+        if (any(json_object_get(report, "checks"), "class", "healthy"))
+                return "a health check is failing on this node";
+        if (json_array_size(json_object_get(differ, "etcdOnly")) ||
+            json_array_size(json_object_get(differ, "addressOnly")))
+                return "etcd and the VIP have different members";
+        if (status_space_is_low(report))
+                return "etcd is close to its quota";
+        if (status_certs_expire_soon(json_object_get(report, "certificates")))
+                return "a certificate expires soon";
+        if (any(json_object_get(report, "transports"), "keysProblem", ""))
+                return "the VIP keys cannot be loaded";
+        if (*json_text(json_object_get(report, "loadBalancing"), "problem"))
+                return "connections are not load-balanced";
+        if (status_snapshot_is_overdue(json_object_get(report, "snapshot")))
+                return "the daily snapshot is overdue";
+        return NULL;
+}
+
+static int by_name(const void *a, const void *b) {
+        return strcmp(status_master_name(a), status_master_name(b));
+}
+
+void status_masters_read(const json_t *report, bool external_etcd, struct status_cluster *ret) {
+        const json_t *members = json_object_get(report, "members"), *o;
+        const json_t *rollout = json_object_get(report, "configuration");
+        size_t i;
+
+        *ret = (struct status_cluster){
+                .complete = json_array_size(members) > 0,
+                .kubernetes = json_is_object(json_object_get(report, "cluster")),
+                .external_etcd = external_etcd,
+                .recoverable = !external_etcd && json_is_object(json_object_get(report, "etcd")),
+                .unprivileged = !external_etcd && !json_is_object(json_object_get(report, "etcdMembers")),
+                .nospace = json_is_object(json_object_get(report, "etcdFull")),
+                .rollout_halted = has(rollout, "stage", "halted"),
+                .rollout_running = json_is_integer(json_object_get(rollout, "wanted")),
+                .warning = find_warning(report),
+        };
+        json_array_foreach(members, i, o) read_vip_member(o, ret);
+        if (ret->n == 0)
+                read_without_members(report, ret);
+        read_etcd(report, ret);
+        read_vips(report, ret);
+        read_certificates(report, ret);
+        /* Without a local etcd member, only a majority election needs a quorum of masters. */
+        ret->quorum_lost =
+                status_quorum_lost(report) &&
+                (ret->recoverable ||
+                 (ret->majority_election && status_voters_reachable(report) <= json_array_size(members) / 2));
+        qsort(ret->masters, ret->n, sizeof *ret->masters, by_name);
+}
+
+/* ---- the table ---- */
+
+enum { NAME, ADDRESS, HEALTH, VIP, ETCD, NOTES, COLUMNS, CELL_SIZE = 1200 };
+
+struct row {
+        char cell[COLUMNS][CELL_SIZE];
+};
+
+static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
+        size_t used = strlen(cell);
+
+        if (*text)
+                snprintf(cell + used, CELL_SIZE - used, "%s%s", used ? separator : "", text);
+}
+
+static void fill_row(const struct status_cluster *c, const struct status_master *m, const json_t *report,
+                     struct row *ret) {
+        static const char *const health[] = { "unknown", "healthy", "degraded", "failed", "unreachable" };
+        static const char *const roles[] = { "unknown", "", "learner", "voter", "leader" };
+        const json_t *vip;
+
+        *ret = (struct row){ 0 };
+        add(ret->cell[NAME], "", m->name);
+        add(ret->cell[ADDRESS], "", m->address);
+        add(ret->cell[HEALTH], "", health[m->health]);
+        for (size_t i = 0; (vip = group_at(report, i)); i++)
+                if (m->self ? has(vip, "state", "active")
+                            : matches(m, json_text(vip, "ownerName"), json_text(vip, "owner")))
+                        add(ret->cell[VIP], ",", json_text(vip, "address"));
+        add(ret->cell[ETCD], "", !c->kubernetes ? "" : c->external_etcd ? "external" : roles[m->etcd]);
+        add(ret->cell[NOTES], ", ", m->self ? "this node" : "");
+        add(ret->cell[NOTES], ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
+        add(ret->cell[NOTES], ", ", m->maintenance ? "in maintenance" : "");
+        add(ret->cell[NOTES], ", ", m->reason);
+}
+
+static void print_row(FILE *f, const struct row *row, const int width[COLUMNS]) {
+        int last = *row->cell[NOTES] ? NOTES : ETCD;
+
+        for (int i = 0; i < last; i++)
+                fprintf(f, "%-*s  ", width[i], *row->cell[i] ? row->cell[i] : "-");
+        fprintf(f, "%s\n", *row->cell[last] ? row->cell[last] : "-");
+}
+
+void status_masters_text(FILE *f, const struct status_cluster *c, const json_t *report) {
+        static const struct row header = { { "NAME", "NODE IP", "HEALTH", "VIP", "ETCD", "NOTES" } };
+        int width[COLUMNS];
+        struct row row;
+
+        for (int i = 0; i < COLUMNS; i++)
+                width[i] = (int)strlen(header.cell[i]);
+        for (size_t k = 0; k < c->n; k++) {
+                fill_row(c, &c->masters[k], report, &row);
+                for (int i = 0; i < COLUMNS; i++)
+                        width[i] = MAX(width[i], (int)strlen(row.cell[i]));
+        }
+        print_row(f, &header, width);
+        for (size_t k = 0; k < c->n; k++) {
+                fill_row(c, &c->masters[k], report, &row);
+                print_row(f, &row, width);
+        }
+}

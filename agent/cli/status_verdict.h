@@ -1,0 +1,62 @@
+/* The verdict in the first line of `triarch status`: whether the control plane is healthy, how many more
+ * masters can fail, and what the operator should do. Pure. It never counts on a master whose state is
+ * unknown. */
+#ifndef AGENT_CLI_STATUS_VERDICT_H
+#define AGENT_CLI_STATUS_VERDICT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum { STATUS_MASTERS_MAX = 64, STATUS_ADDRESS_SIZE = 48, STATUS_LINE_SIZE = 2048 };
+
+enum status_health { STATUS_UNKNOWN, STATUS_HEALTHY, STATUS_DEGRADED, STATUS_FAILED, STATUS_UNREACHABLE };
+enum status_etcd_role {
+        STATUS_ETCD_UNKNOWN, /* etcd's members could not be listed; counted as a voter */
+        STATUS_ETCD_NONE,
+        STATUS_ETCD_LEARNER,
+        STATUS_ETCD_VOTER,
+        STATUS_ETCD_LEADER, /* only known for this master */
+};
+
+/* All strings in these structs are borrowed. */
+struct status_master {
+        const char *name, *reason; /* never NULL; the name is "" if only the node IP is known */
+        char address[STATUS_ADDRESS_SIZE];
+        enum status_health health;
+        enum status_etcd_role etcd;
+        bool minor_fault; /* degraded only by its clock or kubelet: etcd and the API server work */
+        bool vip_member;  /* in the VIP's member list */
+        bool self, witness, standby, maintenance;
+};
+struct status_cluster {
+        struct status_master masters[STATUS_MASTERS_MAX];
+        size_t n;
+        bool complete;      /* there are no other masters */
+        bool kubernetes;    /* false: the agent only manages VIPs */
+        bool external_etcd; /* etcd does not depend on the masters */
+        bool recoverable;   /* this master has etcd data for `triarch recover` */
+        bool unprivileged;  /* etcd, certificates and rollouts could not be checked */
+        bool has_vip, majority_election;
+        bool quorum_lost, nospace, rollout_halted, rollout_running, cert_expired, ca_expired;
+        bool no_agent;           /* the agent is not running; only `retired` is known */
+        const char *retired;     /* why this master is retired, or NULL */
+        const char *unowned_vip; /* a VIP without a known owner, or NULL */
+        const char *vip_problem; /* why a virtual router is not running here, or NULL */
+        const char *warning;     /* a lesser problem that is printed below the table, or NULL */
+};
+
+struct status_verdict {
+        bool healthy;                /* nothing needs the operator's attention */
+        char line[STATUS_LINE_SIZE]; /* state, failure tolerance and next step */
+        char note[STATUS_LINE_SIZE]; /* a second line, or "" */
+};
+
+/* Computes the verdict. If there are several problems, it names the most urgent one. Cannot fail. */
+void status_verdict(const struct status_cluster *c, struct status_verdict *ret);
+
+/* Returns the master's name, or its node IP if the name is unknown. */
+static inline const char *status_master_name(const struct status_master *m) {
+        return *m->name ? m->name : m->address;
+}
+
+#endif

@@ -1,0 +1,203 @@
+#include "agent/cli/status_vip.h"
+#include "agent/base/jread.h"
+#include "agent/cli/status_voters.h"
+#include <string.h>
+
+static json_int_t number(const json_t *o, const char *key) {
+        return json_integer_value(json_object_get(o, key));
+}
+
+/* Formats a duration: "83 ms", "4.2 s", "12m05s", "3h07m" or "2d04h". */
+static const char *span(json_int_t ms, char out[32]) {
+        unsigned long long s = ms > 0 ? (unsigned long long)ms / 1000 : 0;
+
+        if (ms < 1000)
+                snprintf(out, 32, "%lld ms", (long long)ms);
+        else if (s < 60)
+                snprintf(out, 32, "%.1f s", (double)ms / 1000);
+        else if (s < 3600)
+                snprintf(out, 32, "%llum%02llus", s / 60, s % 60);
+        else if (s < 86400)
+                snprintf(out, 32, "%lluh%02llum", s / 3600, s / 60 % 60);
+        else
+                snprintf(out, 32, "%llud%02lluh", s / 86400, s / 3600 % 24);
+        return out;
+}
+
+/* Prints "n1 (172.18.0.154)", or whichever part is known. */
+static void print_node(FILE *f, const char *name, const char *address) {
+        if (*name && *address)
+                fprintf(f, "%s (%s)", name, address);
+        else
+                fputs(*name ? name : *address ? address : "unknown", f);
+}
+
+static bool is(const json_t *o, const char *key) {
+        return json_is_true(json_object_get(o, key));
+}
+
+/* Prints the group's VIPs, such as "10.0.0.9, fd00::9". */
+static void print_addresses(FILE *f, const json_t *vip) {
+        const json_t *all = json_object_get(vip, "addresses"), *a;
+        size_t i;
+
+        if (json_array_size(all) < 2) {
+                fputs(json_text(vip, "address"), f);
+                return;
+        }
+        json_array_foreach(all, i, a) {
+                const char *s = json_string_value(a);
+
+                fprintf(f, "%s%s", i ? ", " : "", s ? s : "");
+        }
+}
+
+static void print_lease(FILE *f, const json_t *vip, size_t reachable) {
+        bool active = !strcmp(json_text(vip, "state"), "active");
+
+        if (strcmp(json_text(vip, "election"), "majority") != 0)
+                return;
+        if (!active && (json_int_t)reachable < number(vip, "majority"))
+                fprintf(f, "lease    no majority: %zu of %lld members reachable, %lld needed", reachable,
+                        (long long)number(vip, "members"), (long long)number(vip, "majority"));
+        else
+                fprintf(f, "lease    a majority is %lld of %lld members", (long long)number(vip, "majority"),
+                        (long long)number(vip, "members"));
+        fprintf(f, ", list generation %lld", (long long)number(vip, "generation"));
+        if (active)
+                fprintf(f, ", %lld ms left", (long long)number(vip, "leaseMs"));
+        else if (*json_text(vip, "promisedTo"))
+                fprintf(f, ", promised to %s", json_text(vip, "promisedTo"));
+        fputc('\n', f);
+}
+
+static void print_router(FILE *f, const json_t *vip, size_t reachable) {
+        const char *state = *json_text(vip, "phase") ? json_text(vip, "phase") : json_text(vip, "state");
+        char age[32];
+
+        fputs("vip      ", f);
+        print_addresses(f, vip);
+        fprintf(f, " on %s, router %lld: ", json_text(vip, "interface"),
+                (long long)number(vip, "virtualRouterID"));
+        if (*json_text(vip, "problem")) {
+                fprintf(f, "waiting: %s\n", json_text(vip, "problem"));
+                return;
+        }
+        fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", state, span(number(vip, "stateMs"), age),
+                (long long)number(vip, "priority"), (long long)number(vip, "priorityConfigured"),
+                is(vip, "standby") ? ", in standby" : "",
+                json_is_false(json_object_get(vip, "linkUp")) ? ", link down" : "");
+        fputs("owner    ", f);
+        print_node(f, json_text(vip, "ownerName"), json_text(vip, "owner"));
+        fputc('\n', f);
+        print_lease(f, vip, reachable);
+}
+
+static void print_peers(FILE *f, const json_t *peers) {
+        const json_t *p;
+        size_t i;
+
+        if (json_array_size(peers) == 0)
+                return;
+        fputs("peers    seen advertising (backups send no advertisements)\n", f);
+        json_array_foreach(peers, i, p) {
+                char age[32];
+
+                fprintf(f, "  %-10s %-15s priority %3lld  %-8s  %s ago\n", json_text(p, "name"),
+                        json_text(p, "address"), (long long)number(p, "priority"), json_text(p, "class"),
+                        span(number(p, "ageMs"), age));
+        }
+}
+
+/* Describes the last contact with a member: "this node", "20 ms ago" or "never seen". */
+static const char *last_seen_text(const json_t *m, char out[48]) {
+        const json_t *age = json_object_get(m, "ageMs");
+        char t[32];
+
+        if (is(m, "self"))
+                snprintf(out, 48, "this node");
+        else if (!json_is_integer(age))
+                snprintf(out, 48, "never seen");
+        else
+                snprintf(out, 48, "%s ago%s", span(json_integer_value(age), t),
+                         is(m, "session") ? "" : ", no session");
+        return out;
+}
+
+static void print_member(FILE *f, const json_t *m) {
+        const json_t *offset = json_object_get(m, "clockOffsetSeconds");
+        const char *class = *json_text(m, "class") ? json_text(m, "class") : "unknown";
+        char last_seen[48];
+
+        fprintf(f, "  %-10s %-15s %-7s priority %3lld  %-8s  %s", json_text(m, "name"),
+                json_text(m, "address"), json_text(m, "role"), (long long)number(m, "priority"), class,
+                last_seen_text(m, last_seen));
+        if (is(m, "standby"))
+                fputs(", in standby", f);
+        if (json_is_real(offset))
+                fprintf(f, ", clock %+.3f s", json_real_value(offset));
+        if (number(m, "keyID"))
+                fprintf(f, ", key %lld", (long long)number(m, "keyID"));
+        if (number(m, "generation"))
+                fprintf(f, ", list %lld", (long long)number(m, "generation"));
+        if (*json_text(m, "reason") && strcmp(class, "healthy") != 0)
+                fprintf(f, ": %s", json_text(m, "reason"));
+        fputc('\n', f);
+}
+
+static void print_members(FILE *f, const json_t *members) {
+        const json_t *m;
+        size_t i;
+
+        fputs("members\n", f);
+        json_array_foreach(members, i, m) print_member(f, m);
+}
+
+void status_vip_keys_text(FILE *f, const json_t *report, bool rejected) {
+        const json_t *t;
+        size_t i;
+
+        json_array_foreach(json_object_get(report, "transports"), i, t) {
+                const json_t *refused = json_object_get(t, "refused");
+                json_int_t n = number(refused, "key") + number(refused, "tag");
+
+                if (*json_text(t, "keysProblem"))
+                        fprintf(f, "keys     %s (the previous keys remain in use)\n",
+                                json_text(t, "keysProblem"));
+                if (rejected && number(refused, "stranger"))
+                        fprintf(f,
+                                "refused  %lld datagrams on %s from an unknown sender or for another "
+                                "destination\n",
+                                (long long)number(refused, "stranger"), json_text(t, "interface"));
+                if (rejected && n)
+                        fprintf(f,
+                                "refused  %lld datagrams on %s that failed authentication: they are forged, "
+                                "or a member has different keys in %s\n",
+                                (long long)n, json_text(t, "interface"), json_text(t, "keyFile"));
+        }
+}
+
+void status_vip_text(FILE *f, const json_t *report) {
+        const json_t *vips = json_object_get(report, "vips"), *members = json_object_get(report, "members"),
+                     *vip;
+        size_t i;
+
+        if (json_is_array(vips) && json_array_size(vips) > 0)
+                json_array_foreach(vips, i, vip) print_router(f, vip, status_voters_reachable(report));
+        else if (json_is_object(json_object_get(report, "vip")))
+                print_router(f, json_object_get(report, "vip"), status_voters_reachable(report));
+        else
+                fputs("vip      not configured\n", f);
+        if (json_array_size(members) > 0)
+                print_members(f, members);
+        else
+                print_peers(f, json_object_get(report, "peers"));
+}
+
+void status_vip_node_text(FILE *f, const json_t *report) {
+        char age[32];
+
+        fputs("node     ", f);
+        print_node(f, json_text(report, "node"), json_text(json_object_get(report, "vip"), "self"));
+        fprintf(f, ", agent %s up %s\n", json_text(report, "version"), span(number(report, "uptimeMs"), age));
+}

@@ -110,7 +110,7 @@ static void test_mistakes_are_said(void **state) {
                 { "{\"gen\": 1, \"members\": []}", "the list is empty", 0 },
                 { "{\"gen\": 1, \"members\": [{\"id\": \"00000000000000a1\", \"name\": \"a\", \"address\": "
                   "\"10.0.0\", \"witness\": false}]}",
-                  "members[0]: \"address\"", 0 },
+                  "members[0]: field \"address\"", 0 },
         };
         char path[PATH_MAX];
 

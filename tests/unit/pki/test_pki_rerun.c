@@ -382,7 +382,7 @@ static void test_agent_key_belongs_to_the_agents_group(void **state) {
         assert_int_equal(pki_triarch_ensure(&p, (gid_t)-1, NULL, NULL, &e), 0); /* not known: not checked */
         assert_int_equal(pki_triarch_ensure(&p, gid + 1, NULL, NULL, &e), -EINVAL);
         assert_string_equal(e.file, path);
-        assert_non_null(strstr(e.reason, "the agent cannot read this file"));
+        assert_non_null(strstr(e.reason, "the agent cannot read the key"));
         assert_int_equal(chmod(path, 0600), 0);
         assert_int_equal(pki_triarch_ensure(&p, gid, NULL, NULL, &e), -EINVAL);
         assert_int_equal(chmod(path, 0644), 0);

@@ -26,7 +26,7 @@ static void on_pki(void *userdata, enum pki_action action, const char *file) {
 
         if (action == PKI_TEXT)
                 return;
-        printf("[certs] %s %s\n", action == PKI_MADE ? "made" : "kept", file);
+        printf("[certs] %s %s\n", action == PKI_MADE ? "created" : "kept", file);
         *(action == PKI_MADE ? &c->made : &c->kept) += 1;
 }
 

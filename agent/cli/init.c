@@ -199,6 +199,13 @@ static int load(const struct init *in, bool placeless, struct config **ret, stru
         return 0;
 }
 
+static void print_next_steps(void) {
+        puts("\nTo use the cluster, run as root:\n\n"
+             "  export KUBECONFIG=" KUBE_ADMIN_CONF "\n"
+             "  kubectl get nodes\n\n"
+             "To check the control plane, run: triarch status");
+}
+
 static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *sub, struct error *e) {
         int r;
 
@@ -213,6 +220,8 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                        ctx->kept);
         else if (*ctx->root)
                 printf("Files under %s: %u created, %u already existed.\n", ctx->root, ctx->made, ctx->kept);
+        else
+                print_next_steps();
         return 0;
 }
 

@@ -22,7 +22,7 @@ void phase_report(struct phase_ctx *ctx, const char *phase, bool made, const cha
                 ctx->kept++;
         if (made || ctx->verbose)
                 printf("[%s] %s%s %s\n", phase, made && ctx->config->dry_run ? "would have " : "",
-                       made ? "made" : "kept", file);
+                       made ? "created" : "kept", file);
         fflush(stdout);
 }
 

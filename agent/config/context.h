@@ -34,7 +34,7 @@ static inline bool phase_is_dry(const struct phase_ctx *ctx) {
 
 /* Joins the root and the path into out. Returns false if the result is too long. */
 bool phase_path(const struct phase_ctx *ctx, const char *path, char out[PATH_MAX]);
-/* Counts a file and prints one line: "[certs] made /etc/kubernetes/pki/ca.crt". Kept files are printed
+/* Counts a file and prints one line: "[certs] created /etc/kubernetes/pki/ca.crt". Kept files are printed
  * only in verbose mode. */
 void phase_report(struct phase_ctx *ctx, const char *phase, bool made, const char *file);
 /* Prints an action of a dry run: "[kubelet-start] would have started kubelet.service". */

@@ -41,7 +41,7 @@ static int read_state(const struct phase_ctx *ctx, const char *path, struct file
                 if (errno != ENOENT && errno != ENOTDIR)
                         return error_errno(e, -errno, path, "failed to read");
                 ret->text = calloc(1, 1);
-                return ret->text ? 0 : -ENOMEM;
+                return ret->text ? 0 : error_memory(e);
         }
         if (!S_ISREG(ret->st.st_mode)) {
                 return error_file(e, -EINVAL, path,
@@ -178,8 +178,9 @@ static int write_file(const struct change *c, const struct file_state *s, mode_t
 }
 
 static void report_change(const struct change *c, const struct file_state *s, bool dry) {
-        printf("[%s] %s%s %s\n", c->phase, dry ? "would have " : "", s->there ? "changed" : "made", c->path);
-        if (s->there || dry)
+        printf("[%s] %s%s %s\n", c->phase, dry ? "would have " : "", s->there ? "changed" : "created",
+               c->path);
+        if (dry || (s->there && c->ctx->verbose))
                 diff_print(stdout, "    ", s->text, c->data);
         fflush(stdout);
 }
@@ -282,7 +283,7 @@ int managed_link(struct phase_ctx *ctx, const char *phase, const char *path, con
                                   "the file exists and is not the link that triarch creates. Move it away");
         if (ctx->config->dry_run) {
                 ctx->made++;
-                printf("[%s] would have made %s, a link to %s\n", phase, path, target);
+                printf("[%s] would have created %s, a link to %s\n", phase, path, target);
                 return MANAGED_MADE;
         }
         if ((r = make_link(ctx, path, real, target, e)) < 0)

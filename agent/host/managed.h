@@ -23,9 +23,9 @@ struct managed_file {
         const char *text;
         size_t size;
 };
-/* Writes the file and reports "[host] made F", or "[host] changed F" with a diff. An existing file keeps
- * its owner and mode, except that a requested mode of 0600 removes access for group and others. A dry run
- * only prints the diff. Returns an enum managed, or a negative errno with *e. */
+/* Writes the file and reports "[host] created F" or "[host] changed F"; -v adds a diff. An existing file
+ * keeps its owner and mode, except that a requested mode of 0600 removes access for group and others. A dry
+ * run only prints the diff. Returns an enum managed, or a negative errno with *e. */
 int managed_put(struct phase_ctx *ctx, const char *phase, const struct managed_file *f, struct error *e);
 /* Works like managed_put(), for a world-readable file that only triarch owns. Returns -EEXIST, with the
  * path in *e, if the file was created or modified outside triarch. */

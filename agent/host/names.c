@@ -119,7 +119,7 @@ int host_names(struct phase_ctx *ctx, struct error *e) {
                 return r;
         collect(ctx->config, hosts, &x);
         if (!(text = host_names_text(hosts, x.v, x.n)))
-                return -ENOMEM;
+                return error_memory(e);
         if (!strcmp(text, hosts))
                 return 0;
         r = managed_put(

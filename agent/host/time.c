@@ -151,7 +151,7 @@ static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *
                         return 0;
                 if (asprintf(&more, "%s%sconfdir /etc/chrony/conf.d\n", text,
                              size > 0 && text[size - 1] != '\n' ? "\n" : "") < 0)
-                        return -ENOMEM;
+                        return error_memory(e);
                 r = managed_put(ctx, "host",
                                 &(struct managed_file){
                                         .path = mains[i], .mode = 0644, .text = more, .size = strlen(more) },
@@ -212,7 +212,7 @@ static int put_file(struct phase_ctx *ctx, struct error *e) {
         find_peers(ctx->root, c, &peers);
         network_text(c, network);
         text = host_time_text(&c->time_servers, peers.v, peers.n, network, ctx->worker);
-        return text ? managed_own(ctx, "host", HOST_CHRONY_FILE, text, e) : -ENOMEM;
+        return text ? managed_own(ctx, "host", HOST_CHRONY_FILE, text, e) : error_memory(e);
 }
 
 static int restart_chrony(struct phase_ctx *ctx, bool changed, struct error *e) {

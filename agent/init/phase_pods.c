@@ -62,7 +62,7 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if (r < 0)
                 return error_errno(e, r, dir, "failed to create the directory");
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
-                phase_would(ctx, "etcd", "made %s/", dir);
+                phase_would(ctx, "etcd", "created %s/", dir);
         return phase_put_template(ctx, "etcd", v, "etcd", e);
 }
 

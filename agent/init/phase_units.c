@@ -26,7 +26,8 @@ static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, 
                 (void)host_unit_state(b, unit, state, e); /* clearer error if it is not installed */
                 return r;
         }
-        printf("[%s] enabled %s\n", phase, unit);
+        if (ctx->verbose)
+                printf("[%s] enabled %s\n", phase, unit);
         ctx->unit_changes++;
         return 0;
 }
@@ -42,6 +43,14 @@ static int needs_start(struct unit_bus *b, const struct wanted *w, struct unit_o
                 return r;
         *ret = (struct unit_order){ w->unit, !strcmp(state, "active") };
         return !ret->restart || host_files_newer(w->files, since_us);
+}
+
+/* Names the first unit, which is the phase's main one, or all units in verbose mode. */
+static void report_starts(const struct phase_ctx *ctx, const char *phase, const struct unit_order *v,
+                          size_t n) {
+        for (size_t i = 0; i < n && (i == 0 || ctx->verbose); i++)
+                printf("[%s] %s %s\n", phase, v[i].restart ? "restarting" : "starting", v[i].unit);
+        fflush(stdout);
 }
 
 /* Ensures that the units are enabled and running with their current files. A daemon-reload takes a second
@@ -60,11 +69,9 @@ static int converge(struct phase_ctx *ctx, const char *phase, const struct wante
         for (size_t i = 0; i < n; i++) {
                 if ((r = needs_start(b, &v[i], &orders[due], e)) < 0)
                         return r;
-                if (r > 0)
-                        printf("[%s] %s %s\n", phase, orders[due++].restart ? "restarting" : "starting",
-                               v[i].unit);
+                due += r > 0;
         }
-        fflush(stdout);
+        report_starts(ctx, phase, orders, due);
         ctx->unit_changes += due;
         return unit_start_all(b, orders, due, START_S, e);
 }

@@ -110,7 +110,7 @@ static int fetch(struct phase_ctx *ctx, struct error *e) {
         struct reconcile x;
         int r = reconcile_init(&x, ctx->root, ctx->config, NULL, e);
 
-        x.say = print_progress;
+        x.say = ctx->verbose ? print_progress : NULL;
         for (unsigned i = 0; r == 0 && i < FETCH_TRIES; i++) {
                 if ((r = reconcile_fetch(&x, e)) != -EAGAIN)
                         return r;

@@ -1,7 +1,7 @@
 /* The phase wait-control-plane, which waits until the static pods are healthy. All components are probed
  * concurrently, each at the address in its manifest, so that extraArgs and patches are respected. */
-#include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/curl.h"
@@ -156,18 +156,12 @@ static void probe_unhealthy(struct wait *w) {
         }
 }
 
-/* Prints progress: on a terminal by updating one line, otherwise with a new line every ten seconds. */
-static void progress(const struct probe *p, double elapsed, unsigned limit_s, double *next) {
-        bool terminal = isatty(STDOUT_FILENO);
+static void show_progress(struct progress *progress, const struct waiting *w, const struct probe *p) {
+        char what[64], reason[sizeof p->url + sizeof p->last + 2];
 
-        if (elapsed < *next)
-                return;
-        *next = elapsed + (terminal ? 0.5 : REPORT_S);
-        printf("%s[wait-control-plane] %s%s%s: %.0f s of %u s: ", terminal ? "\r\033[K" : "",
-               p->name ? p->name : "", p->name ? " at " : "", p->url, elapsed, limit_s);
-        clean_print(stdout, p->last, false);
-        fputs(terminal ? "" : "\n", stdout);
-        fflush(stdout);
+        snprintf(what, sizeof what, "for %s", p->name ? p->name : "the API server");
+        snprintf(reason, sizeof reason, "%s: %s", p->url, p->last);
+        progress_update(progress, w, what, reason);
 }
 
 /* Sets `out` only if the kubelet reports a problem with the pod. */
@@ -189,17 +183,14 @@ static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
 }
 
 /* Prints each new cause once. The API server exits without etcd, so etcd's cause comes first. */
-static void report_cause(struct wait *w, const struct probe *p, const char *clear) {
+static void report_cause(struct wait *w, const struct probe *p) {
         char cause[CAUSE_SIZE];
 
         if (!(!p->name && find_cause("etcd", cause)) &&
             !find_cause(p->name ? p->name : "kube-apiserver", cause))
                 *cause = '\0';
-        if (*cause && strcmp(cause, w->cause) != 0) {
-                fputs(clear, stdout);
-                clean_line(stdout, "[wait-control-plane] %s", cause);
-                fflush(stdout);
-        }
+        if (*cause && strcmp(cause, w->cause) != 0)
+                progress_print("[wait-control-plane] %s", cause);
         memcpy(w->cause, cause, sizeof cause);
 }
 
@@ -236,28 +227,28 @@ static int fail_timeout(const struct wait *w, const struct probe *p, double elap
 static int wait_loop(struct wait *w, struct error *e) {
         const struct timeouts *limits = &w->ctx->config->timeouts;
         struct waiting waiting = wait_begin(limits->control_plane_us, PAUSE_MS);
-        double next = 1, next_cause = REPORT_S, elapsed;
-        const char *clear = isatty(STDOUT_FILENO) ? "\r\033[K" : "";
+        struct progress progress = { .phase = "wait-control-plane", .verbose = w->ctx->verbose };
+        double next_cause = REPORT_S, elapsed;
         const struct probe *p;
 
         for (probe_unhealthy(w); (p = first_unhealthy(w)); probe_unhealthy(w)) {
                 if (timed_out(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
-                        report_cause(w, p, clear);
-                        fputs(clear, stdout);
+                        report_cause(w, p);
+                        progress_clear();
                         return fail_timeout(w, p, elapsed, e);
                 }
                 if (elapsed >= next_cause) {
                         next_cause = elapsed + REPORT_S;
-                        report_cause(w, p, clear);
+                        report_cause(w, p);
                 }
-                progress(p, elapsed, limits->control_plane_us / 1000000, &next);
+                show_progress(&progress, &waiting, p);
                 wait_pause(PAUSE_MS);
         }
-        printf("%s[wait-control-plane] %s is healthy%s after %.1f s\n", clear, w->v[0].url,
-               w->n > 1 ? ", as are the other components," : "", wait_seconds(&waiting));
+        progress_print("[wait-control-plane] the %s is healthy after %.1f s",
+                       w->n > 1 ? "control plane" : "API server", wait_seconds(&waiting));
         if (!probe_run(&w->kubelet))
-                clean_line(stdout, "[wait-control-plane] the kubelet (%s) is not healthy: %s", w->kubelet.url,
-                           w->kubelet.last);
+                progress_print("[wait-control-plane] the kubelet (%s) is not healthy: %s", w->kubelet.url,
+                               w->kubelet.last);
         return 0;
 }
 

@@ -1,5 +1,4 @@
 #include "agent/join/etcd.h"
-#include "agent/base/clean.h"
 #include "agent/base/monotonic.h"
 #include "agent/base/ports.h"
 #include <errno.h>
@@ -16,6 +15,7 @@ int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64
                     struct error *e) {
         *x = (struct join_etcd){ .join = j,
                                  .what = what,
+                                 .progress = { .phase = "etcd", .verbose = j->verbose },
                                  .limit_us = limit_us,
                                  .waiting = wait_begin((uint64_t)limit_us, PAUSE_MS) };
         own_url(j, PORT_ETCD_MEMBERS, x->peer_url);
@@ -63,14 +63,7 @@ int join_etcd_pause(struct join_etcd *x, struct error *e) {
                                   "timed out after %.0f s waiting %s: %.800s. Run `triarch join` again to "
                                   "resume, or `triarch join --undo` to undo the join",
                                   wait_seconds(&x->waiting), x->what, x->why.message);
-        if (strncmp(x->why.message, x->told, sizeof x->told) != 0)
-                x->waiting.told_us = 0;
-        if (wait_should_report(&x->waiting)) {
-                clean_line(stdout, "[etcd] waiting %s (up to %u s more): %s", x->what,
-                           wait_left_s(&x->waiting), x->why.message);
-                fflush(stdout);
-                memcpy(x->told, x->why.message, sizeof x->told);
-        }
+        progress_update(&x->progress, &x->waiting, x->what, x->why.message);
         wait_pause(wait_seconds(&x->waiting) < BRISK_S ? PAUSE_MS : LATE_PAUSE_MS);
         return 0;
 }

@@ -2,7 +2,7 @@
 #ifndef AGENT_JOIN_ETCD_H
 #define AGENT_JOIN_ETCD_H
 
-#include "agent/base/wait.h"
+#include "agent/base/progress.h"
 #include "agent/join/run.h"
 
 enum { JOIN_ETCD_CALL_MS = 9000 };
@@ -19,7 +19,7 @@ struct join_etcd {
         int64_t limit_us;
         struct waiting waiting;
         struct error why; /* why the condition does not hold yet */
-        char told[32];    /* start of the reason that was printed last */
+        struct progress progress;
 };
 
 /* Returns true if etcd is external. A join does not change the membership of an external etcd. */
@@ -30,7 +30,8 @@ static inline bool join_etcd_is_external(const struct join *j) {
 int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64_t limit_us, struct error *e);
 /* Refreshes the member list from any voter. Returns false with x->why if no voter responds. */
 bool join_etcd_list(struct join_etcd *x);
-/* Prints x->why when it changes and every ten seconds, then pauses. Returns -ETIMEDOUT at the time limit. */
+/* Shows progress with x->why as the reason, then pauses. Returns -ETIMEDOUT at the time limit. The caller
+ * prints with progress_print() until progress_clear() has been called. */
 int join_etcd_pause(struct join_etcd *x, struct error *e);
 /* Restarts the time limit, because there was progress. */
 void join_etcd_moved(struct join_etcd *x);

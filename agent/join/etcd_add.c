@@ -1,6 +1,6 @@
 /* The step that adds this machine to etcd as a learner, or adds it again after a removal. */
-#include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/join/etcd.h"
 #include "agent/join/learner_cause.h"
@@ -104,7 +104,7 @@ static int drop_learner(struct join *j, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
-        puts("[etcd] this machine's learner was removed from the cluster; adding it again");
+        progress_print("[etcd] this machine's learner was removed from the cluster; adding it again");
         if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
             (k = reset_manifests(&r, true, e)) < 0 || (!*j->root && (k = unit_bus_open(&b, e)) < 0))
                 return k;
@@ -205,9 +205,8 @@ static int try_add(struct join_etcd *x, struct learner_watch *watch, struct erro
         if ((r = join_mark(j->root, JOIN_MEMBER, e)) < 0)
                 return r;
         if (x->own && *x->own->name && !has_data(j)) {
-                clean_line(stdout,
-                           "[etcd] member %s at %s has lost its data; removing it and adding it again",
-                           x->own->name, x->peer_url);
+                progress_print("[etcd] member %s at %s has lost its data; removing it and adding it again",
+                               x->own->name, x->peer_url);
                 if ((r = etcd_member_remove(&x->client, x->own->id, &x->why)) < 0 && r != -ENOENT)
                         return 0;
                 x->own = NULL;
@@ -217,8 +216,7 @@ static int try_add(struct join_etcd *x, struct learner_watch *watch, struct erro
         if ((r = check_version(j, &x->client, e)) < 0)
                 return r;
         if ((r = etcd_member_add_learner(&x->client, x->peer_url, &id, &with, &x->why)) == 0) {
-                printf("[etcd] added %s as a learner with ID %" PRIx64 "\n", x->peer_url, id);
-                fflush(stdout);
+                progress_print("[etcd] added %s as a learner with ID %" PRIx64 "", x->peer_url, id);
                 x->members = with;
                 return 1;
         }

@@ -1,5 +1,6 @@
 /* The steps that take this machine's etcd from a learner to a voter that serves clients. */
 #include "agent/base/monotonic.h"
+#include "agent/base/progress.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/join/etcd.h"
 #include "agent/join/learner_cause.h"
@@ -88,8 +89,8 @@ static int register_external(struct join *j, struct error *e) {
                         return r;
                 r = masters_enlist(j->config, &x.client, &x.why);
                 if (r > 0)
-                        printf("[etcd] registered this master in the external etcd at %s\n",
-                               x.client.endpoint);
+                        progress_print("[etcd] registered this master in the external etcd at %s",
+                                       x.client.endpoint);
                 if (r >= 0)
                         return 0;
                 if (r != -EAGAIN) {
@@ -114,8 +115,7 @@ static int promote(struct join_etcd *x) {
                                          "the other members have not connected to the learner yet");
                 if ((r = learner_promote(&x->client, x->own, &x->why)) < 0)
                         return r;
-                puts("[etcd] this machine is now a voting member");
-                fflush(stdout);
+                progress_print("[etcd] this machine is now a voting member");
         }
         (void)learner_note_delete(&x->client, x->peer_url, &x->why); /* a voter's note is never read */
         return 0;

@@ -1,5 +1,5 @@
 #include "agent/join/first_start.h"
-#include "agent/base/clean.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_call.h"
 #include "agent/clients/etcd_space.h"
@@ -103,18 +103,17 @@ static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
         if (!facts.called || facts.data_bytes == *bytes)
                 return false;
         *bytes = facts.data_bytes;
-        printf("[etcd] received %llu MiB so far\n", (unsigned long long)(*bytes >> 20));
-        fflush(stdout);
+        progress_print("[etcd] received %llu MiB so far", (unsigned long long)(*bytes >> 20));
         return learner_describe(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
                -ECANCELED;
 }
 
 static int fetch(struct first *f, struct error *why) {
         struct waiting whole = wait_begin(f->etcd.join->config->timeouts.control_plane_us, PAUSE_MS);
+        struct progress progress = { .phase = "etcd" };
         uint64_t bytes = 0;
 
-        puts("[etcd] fetching the cluster's data");
-        fflush(stdout);
+        progress_print("[etcd] fetching the cluster's data");
         do {
                 struct waiting w = wait_begin(STALL_US, PAUSE_MS);
 
@@ -123,6 +122,7 @@ static int fetch(struct first *f, struct error *why) {
                                 return 0;
                         if (run_is_running(f->cri, why) == 0)
                                 return error_set(why, EXIT_FAILED, "etcd has exited");
+                        progress_update(&progress, &whole, "for the cluster's data", NULL);
                 }
         } while (!wait_is_over(&whole) && data_grows(&f->etcd, &bytes));
         return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
@@ -148,9 +148,10 @@ static bool get_data(struct join *j) {
 
         if (read_pod(&f, j, &why) < 0 || find_image(&f, j, &why) < 0 || find_goal(&f, j, &why) < 0 ||
             start(&f, j, &why) < 0 || fetch(&f, &why) < 0) {
-                clean_line(stdout, "[etcd] leaving the first start to the kubelet: %s", why.message);
+                progress_print("[etcd] leaving the first start to the kubelet: %s", why.message);
                 return false;
         }
+        progress_clear();
         return true;
 }
 

@@ -1,5 +1,6 @@
 /* Access to the current generation for a joining master. The generation is read from etcd, because the
  * bundle has a fixed list of entries that masters of older releases share. */
+#include "agent/base/progress.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/generation/record.h"
 #include "agent/join/etcd.h"
@@ -22,6 +23,7 @@ static int load_declared(struct join *j, struct declared *ret, struct error *e) 
                         break;
                 r = join_etcd_pause(&x, e);
         }
+        progress_clear();
         return r;
 }
 

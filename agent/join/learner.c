@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/base/monotonic.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_call.h"
@@ -200,10 +201,8 @@ static int evict(const char *by, const struct etcd_client *c, const struct etcd_
         if (r <= 0 || (r = note_put(c, m, n, e)) < 0)
                 return r;
         if (n->promoting) {
-                clean_line(stdout,
-                           "[etcd] learner %s has requested promotion; waiting up to %d s for the result",
-                           m->peer_url, PROMOTION_OVER_MS / 1000);
-                fflush(stdout);
+                progress_print("[etcd] learner %s has requested promotion; waiting up to %d s for the result",
+                               m->peer_url, PROMOTION_OVER_MS / 1000);
                 for (struct waiting w = wait_begin(PROMOTION_OVER_MS * UINT64_C(1000), 500);
                      is_learner(c, m->id, e) != 0 && wait_more(&w);)
                         ;
@@ -243,10 +242,9 @@ bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const s
         }
         if (!over || evict(w->name, c, m, &n, why) <= 0)
                 return false;
-        clean_line(stdout,
-                   "[etcd] removed learner %s, which made no progress for %d s; run `triarch join` there to "
-                   "add it again. On that machine: %s",
-                   m->peer_url, patience_s, describe_learner(m, &n, behind));
-        fflush(stdout);
+        progress_print(
+                "[etcd] removed learner %s, which made no progress for %d s; run `triarch join` there to "
+                "add it again. On that machine: %s",
+                m->peer_url, patience_s, describe_learner(m, &n, behind));
         return true;
 }

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/wait.h"
 #include "agent/clients/unit.h"
 #include "agent/config/fields.h"
 #include "agent/enroll/client.h"
@@ -68,6 +69,7 @@ static void probe_peer(const struct etcd_files *files, const char *url, bool own
         struct etcd_client peer = etcd_client_with(files, url, PROBE_MS);
         struct etcd_version version;
         struct error why = { 0 };
+        struct waiting almost_timeout;
         int r = try_connect(url);
 
         if (r < 0) {
@@ -75,12 +77,15 @@ static void probe_peer(const struct etcd_files *files, const char *url, bool own
                         snprintf(f->unreached, sizeof f->unreached, "%.255s (%.60s)", url, strerror(-r));
                 return;
         }
+        /* The client returns -EAGAIN both for a timeout and for a closed connection, so the elapsed time
+         * decides. */
+        almost_timeout = wait_begin(PROBE_MS * UINT64_C(900), 0);
         r = etcd_version(&peer, &version, &why);
         if (own) {
                 f->listens = true;
                 f->answers = r == 0;
         }
-        if (r < 0 && !own && strstr(why.message, "time"))
+        if (r == -EAGAIN && !own && wait_is_over(&almost_timeout))
                 snprintf(f->unreached, sizeof f->unreached, "%.255s (connected, but no response)", url);
         else if (r < 0 && (!own || strstr(why.message, "certificate")))
                 snprintf(f->refused, sizeof f->refused, "%.399s", why.message);

@@ -1,5 +1,5 @@
-#include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/join/run.h"
@@ -9,10 +9,9 @@
 
 enum { LIMIT_S = 120, PAUSE_MS = 300 };
 
-static void print_progress(void *userdata, const char *text) {
+static void print_detail(void *userdata, const char *text) {
         (void)userdata;
-        clean_line(stdout, "[vip] %s", text);
-        fflush(stdout);
+        progress_print("[vip] %s", text);
 }
 
 /* Selects the etcd endpoint: NULL for the local etcd or, while that does not serve yet, the other members
@@ -30,15 +29,16 @@ static int try_once(struct join *j, const char *endpoint, int (*try)(struct reco
 
         if (r < 0)
                 return r;
-        x.say = print_progress;
+        x.say = j->verbose ? print_detail : NULL;
         x.agent = true;
         return try(&x, e);
 }
 
-/* Polls until `try` returns 1, and prints the reason while waiting. */
+/* Polls until `try` returns 1, and shows progress while waiting. */
 static int until(struct join *j, const char *what, bool others,
                  int (*try)(struct reconcile *x, struct error *e), struct error *e) {
         struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        struct progress progress = { .phase = "vip", .verbose = j->verbose };
         unsigned attempt = 0;
         int r;
 
@@ -57,11 +57,7 @@ static int until(struct join *j, const char *what, bool others,
                                 LIMIT_S, what, why);
                         return -ETIMEDOUT;
                 }
-                if (wait_should_report(&w)) {
-                        clean_line(stdout, "[vip] waiting %s (up to %u s more): %s", what, wait_left_s(&w),
-                                   e->message);
-                        fflush(stdout);
-                }
+                progress_update(&progress, &w, what, e->message);
                 wait_pause(PAUSE_MS);
         }
         return r < 0 ? r : 0;
@@ -79,8 +75,7 @@ int join_members_fetch(struct join *j, struct error *e) {
         return until(j, "for the VIP member list", true, fetch, e);
 }
 
-/* Warns about the size of the member list that was just stored, which includes this machine. */
-static void warn_size(const struct join *j) {
+void join_members_print_warning(const struct join *j) {
         const struct vip_config *v = config_vip(j->config);
         struct vrrp_list list;
         char path[PATH_MAX], text[256];
@@ -92,14 +87,14 @@ static void warn_size(const struct join *j) {
                 return;
         for (size_t i = 0; i < list.n; i++)
                 witnesses += list.v[i].witness;
-        if (config_size_warning(v->election, list.n, witnesses, text, sizeof text))
-                clean_line(stderr, "triarch: warning: %s", text);
+        if (list.n == 2 && config_by_majority(j->config))
+                puts("The cluster has two members and cannot tolerate a failure yet, because one of two is "
+                     "not a majority.\n"
+                     "Join a third master or a witness next.");
+        else if (config_size_warning(v->election, list.n, witnesses, text, sizeof text))
+                printf("Warning: %s.\n", text);
 }
 
 int join_members_enter(struct join *j, struct error *e) {
-        int r = until(j, "to become a voting member for the VIP", false, reconcile_enter, e);
-
-        if (r == 0)
-                warn_size(j);
-        return r;
+        return until(j, "to become a voting member for the VIP", false, reconcile_enter, e);
 }

@@ -1,5 +1,6 @@
 #include "agent/join/run.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/members/retired.h"
 #include "agent/render/live_config.h"
@@ -114,14 +115,19 @@ static int run_steps(struct join *j, struct error *e) {
 
         if (j->state.n_done > 0) {
                 printf("[join] resuming an earlier join as %s at %s\n", j->state.node_name, j->state.address);
-                if ((r = join_load_config(j, e)) < 0 || (r = join_etcd_resume(j, e)) < 0)
+                if ((r = join_load_config(j, e)) >= 0)
+                        r = join_etcd_resume(j, e);
+                progress_clear();
+                if (r < 0)
                         return r;
         }
         while ((step = join_next_step(&j->state))) {
                 if (j->state.n_done == 1 && (r = before_first_change(j, e)) < 0)
                         return r;
                 j->ctx.initial_cluster = *j->state.initial_cluster ? j->state.initial_cluster : NULL;
-                if ((r = step->run(j, e)) < 0)
+                r = step->run(j, e);
+                progress_clear();
+                if (r < 0)
                         return r;
                 join_state_add(&j->state, step->word);
                 j->state.finished = !join_next_step(&j->state);
@@ -164,6 +170,23 @@ static int complete(struct join *j, struct error *e) {
         return (r = phase_certs(&j->ctx, "all", e)) < 0 ? r : phase_kubeconfig(&j->ctx, "all", e);
 }
 
+static void print_closing_text(const struct join *j) {
+        const struct join_state *s = &j->state;
+
+        if (j->worker) {
+                printf("\nThis machine is now a worker: %s at %s.\n", s->node_name, s->address);
+                return;
+        }
+        if (j->config->witness)
+                printf("\nThis machine is now a witness: %s at %s. It votes, but runs no API server.\n",
+                       s->node_name, s->address);
+        else
+                printf("\nThis machine is now a master: %s at %s, number %u in the cluster.\n", s->node_name,
+                       s->address, s->position + 1);
+        join_members_print_warning(j);
+        puts("To check the control plane, run: triarch status");
+}
+
 int join_run(struct join *j, struct error *e) {
         CLEANUP(closep) int lock = -1;
         int r;
@@ -189,14 +212,7 @@ int join_run(struct join *j, struct error *e) {
         }
         if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 || (r = run_steps(j, e)) < 0)
                 return r;
-        if (j->worker)
-                printf("\nThis machine is now a worker: %s at %s.\n", j->state.node_name, j->state.address);
-        else if (j->config->witness)
-                printf("\nThis machine is now a witness: %s at %s. It votes, but runs no API server.\n",
-                       j->state.node_name, j->state.address);
-        else
-                printf("\nThis machine is now a master: %s at %s, number %u in the cluster.\n",
-                       j->state.node_name, j->state.address, j->state.position + 1);
+        print_closing_text(j);
         return 0;
 }
 

@@ -89,6 +89,8 @@ int join_etcd_serves(struct join *j, struct error *e);
  * elected by majority. */
 int join_members_fetch(struct join *j, struct error *e);
 int join_members_enter(struct join *j, struct error *e);
+/* Prints a warning for the closing text if the stored member list tolerates too few failures. */
+void join_members_print_warning(const struct join *j);
 /* Save JOIN_FOUND before the first change, and load it. If the journal has no such file, *ret lists what
  * must always be kept. */
 int join_found_save(const struct join *j, struct error *e);

@@ -1,7 +1,7 @@
 /* `triarch join --undo`, which runs the steps of reset with two differences. It keeps what the machine had
  * before the join. If the cluster is unreachable, it stops and keeps the keys that the next attempt needs. */
-#include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
@@ -57,8 +57,8 @@ static bool try_leave(struct join_etcd *x) {
         if (x->own) {
                 if (etcd_member_remove(&x->client, x->own->id, &x->why) < 0)
                         return false;
-                clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", x->peer_url,
-                           x->members.n - 1);
+                progress_print("[reset] removed etcd member %s (%zu remaining)", x->peer_url,
+                               x->members.n - 1);
         }
         return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0 && forget_node(x);
 }
@@ -70,6 +70,7 @@ int join_leave_etcd(struct join *j, struct error *e) {
         while (r == 0 && !try_leave(&x))
                 if ((r = join_etcd_pause(&x, e)) < 0)
                         *e = x.why;
+        progress_clear();
         return r;
 }
 

@@ -1,5 +1,5 @@
-#include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/base/progress.h"
 #include "agent/base/wait.h"
 #include "agent/clients/kube.h"
 #include "agent/init/phase_kube.h"
@@ -98,12 +98,12 @@ static int mark(struct join *j, struct error *e) {
 int join_worker_wait(struct join *j, struct error *e) {
         uint32_t limit_us = j->config->timeouts.tls_bootstrap_us;
         struct waiting w = wait_begin(limit_us, PAUSE_MS);
+        struct progress progress = { .phase = "kubelet-wait", .verbose = j->verbose };
         int limit_s = (int)(limit_us / 1000000), r;
         struct error why = { 0 };
 
         if (*j->root)
                 return 0;
-        w.told_us = w.begun_us;
         while ((r = registered(j, &why)) == 0) {
                 if (wait_is_over(&w)) {
                         error_set(e, EXIT_FAILED,
@@ -112,17 +112,14 @@ int join_worker_wait(struct join *j, struct error *e) {
                                   limit_s, why.message);
                         return -ETIMEDOUT;
                 }
-                if (wait_should_report(&w)) {
-                        clean_line(stdout, "[kubelet-wait] %d s of %d s: %s", (int)wait_seconds(&w), limit_s,
-                                   why.message);
-                        fflush(stdout);
-                }
+                progress_update(&progress, &w, "for the kubelet to register this node", why.message);
                 wait_pause(PAUSE_MS);
         }
         if (r < 0) {
                 *e = why;
                 return r;
         }
-        printf("[kubelet-wait] Node %s was registered after %.1f s\n", j->state.node_name, wait_seconds(&w));
+        progress_print("[kubelet-wait] Node %s was registered after %.1f s", j->state.node_name,
+                       wait_seconds(&w));
         return mark(j, e);
 }

@@ -162,7 +162,8 @@ void preflight_kubelet(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, c->level, c->name,
                               "kubelet.service does not exist. Install the kubelet, or a later phase will "
                               "fail to start it");
-        else if (unit_enabled(p->bus, UNIT_KUBELET, &enabled, NULL) == 0 && !enabled)
+        else if ((p->ctx->verbose || phase_is_dry(p->ctx)) &&
+                 unit_enabled(p->bus, UNIT_KUBELET, &enabled, NULL) == 0 && !enabled)
                 preflight_add(p, c->level, c->name, "kubelet.service is not enabled; triarch will enable it");
 }
 

@@ -1,6 +1,7 @@
 /* Stopping and starting the static pods. They are stopped while the data is replaced. All of them must
  * restart, because their caches may hold state that is newer than the restored data. */
 #include "agent/base/ports.h"
+#include "agent/base/progress.h"
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_snapshot.h"
 #include "agent/clients/unit.h"
@@ -71,6 +72,21 @@ static bool has_exited(const struct recover *x, const struct pod *p) {
         return r == 0 && (p != &pods[ETCD] || !recover_data_in_use(x));
 }
 
+static int wait_for_exit(const struct recover *x, const struct pod *p, const struct waiting *w,
+                         struct error *e) {
+        struct progress progress = { .phase = "recover" };
+        char what[64];
+        bool exited;
+
+        snprintf(what, sizeof what, "for %s to stop", p->name);
+        while (!(exited = has_exited(x, p)) && wait_more(w))
+                progress_update(&progress, w, what, NULL);
+        progress_clear();
+        return exited ? 0
+                      : error_set(e, EXIT_FAILED,
+                                  "timed out waiting for %s to stop. See `journalctl -u kubelet`", p->name);
+}
+
 static int stop(const struct recover *x, size_t first, size_t end, struct error *e) {
         struct waiting w = wait_begin(x->config->timeouts.control_plane_us, PAUSE_MS);
         int r = 0;
@@ -78,16 +94,7 @@ static int stop(const struct recover *x, size_t first, size_t end, struct error 
         for (size_t i = first; i < end && r == 0; i++)
                 r = move(x, &pods[i], false, e);
         for (size_t i = first; i < end && r == 0 && !*x->root; i++)
-                while (!has_exited(x, &pods[i])) {
-                        if (!wait_more(&w))
-                                return error_set(
-                                        e, EXIT_FAILED,
-                                        "timed out waiting for %s to stop. See `journalctl -u kubelet`",
-                                        pods[i].name);
-                        if (wait_seconds(&w) > 5 && wait_should_report(&w))
-                                recover_log("waiting for %s to stop (%u s left)", pods[i].name,
-                                            wait_left_s(&w));
-                }
+                r = wait_for_exit(x, &pods[i], &w, e);
         return r;
 }
 
@@ -113,16 +120,16 @@ static int query_etcd(const struct etcd_client *client, struct etcd_store *ret, 
 static int verify_etcd(const struct recover *x, struct error *e) {
         struct waiting w = wait_begin(x->config->timeouts.control_plane_us, PAUSE_MS);
         struct etcd_store store;
+        struct progress progress = { .phase = "recover" };
         struct error why;
+        int r;
 
-        while (query_etcd(&x->client, &store, &why) < 0) {
-                if (!wait_more(&w))
-                        return error_set(e, EXIT_FAILED,
-                                         "%s. See etcd's log in /var/log/pods/kube-system_etcd-*",
-                                         why.message);
-                if (wait_seconds(&w) > 5 && wait_should_report(&w))
-                        recover_log("waiting for etcd (%u s left): %s", wait_left_s(&w), why.message);
-        }
+        while ((r = query_etcd(&x->client, &store, &why)) < 0 && wait_more(&w))
+                progress_update(&progress, &w, "for etcd", why.message);
+        progress_clear();
+        if (r < 0)
+                return error_set(e, EXIT_FAILED, "%s. See etcd's log in /var/log/pods/kube-system_etcd-*",
+                                 why.message);
         if (store.cluster != (uint64_t)x->journal.cluster || store.revision < (uint64_t)x->journal.revision)
                 return error_set(
                         e, EXIT_FAILED,

@@ -1,4 +1,5 @@
 #include "agent/base/monotonic.h"
+#include "agent/base/progress.h"
 #include "agent/base/wait.h"
 #include "agent/runtime/images.h"
 #include "agent/runtime/oci.h"
@@ -7,7 +8,7 @@
 #include <errno.h>
 #include <pthread.h>
 
-enum { TRIES = 3, PULL_TIMEOUT_S = 1800, PROGRESS_EVERY_S = 10, MAX_PASSWORD = 4096 };
+enum { TRIES = 3, PULL_TIMEOUT_S = 1800, MAX_PASSWORD = 4096 };
 
 /* The state that the worker threads share. */
 struct pull {
@@ -147,10 +148,10 @@ static void report(const struct pull *p, const struct image_result *r) {
         if (r->outcome == IMAGE_FAILED)
                 return; /* the caller reports failures after all pulls have finished */
         if (r->outcome == IMAGE_PULLED)
-                printf("[images] pulled %s (%.1f s; %zu of %zu)\n", r->image, r->seconds, p->done, p->n);
+                progress_print("[images] pulled %s (%.1f s; %zu of %zu)", r->image, r->seconds, p->done,
+                               p->n);
         else if (!p->q->quiet)
-                printf("[images] kept %s (%zu of %zu)\n", r->image, p->done, p->n);
-        fflush(stdout);
+                progress_print("[images] kept %s (%zu of %zu)", r->image, p->done, p->n);
 }
 
 static void *work(void *arg) {
@@ -175,25 +176,32 @@ static void *work(void *arg) {
         return NULL;
 }
 
-/* Waits for the workers, and periodically prints which images are still pending. */
+/* Names the first image that is still pending. The caller holds the lock. */
+static void show_progress(const struct pull *p, struct progress *progress, const struct waiting *w) {
+        char what[512];
+
+        for (size_t i = 0; i < p->next; i++)
+                if (p->results[i].outcome == IMAGE_WAITING) {
+                        snprintf(what, sizeof what, "for %s, %zu of %zu done", p->results[i].image, p->done,
+                                 p->n);
+                        progress_update(progress, w, what, NULL);
+                        return;
+                }
+}
+
 static void wait_for_all(struct pull *p) {
-        int64_t begin = monotonic_us();
+        const struct waiting w = wait_begin(0, 0); /* each pull has its own timeout */
+        struct progress progress = { .phase = "images" };
         struct timespec next;
 
-        clock_gettime(CLOCK_MONOTONIC, &next);
-        next.tv_sec += PROGRESS_EVERY_S;
         pthread_mutex_lock(&p->lock);
-        while (p->done < p->n)
-                if (pthread_cond_timedwait(&p->finished, &p->lock, &next) == ETIMEDOUT) {
-                        next.tv_sec += PROGRESS_EVERY_S;
-                        for (size_t i = 0; i < p->next; i++)
-                                if (p->results[i].outcome == IMAGE_WAITING)
-                                        printf("[images] waiting for %s (%lld s elapsed, timeout %u min)\n",
-                                               p->results[i].image,
-                                               (long long)(monotonic_us() - begin) / 1000000,
-                                               PULL_TIMEOUT_S / 60);
-                        fflush(stdout);
-                }
+        while (p->done < p->n) {
+                show_progress(p, &progress, &w);
+                clock_gettime(CLOCK_MONOTONIC, &next);
+                next.tv_sec++;
+                pthread_cond_timedwait(&p->finished, &p->lock, &next);
+        }
+        progress_clear();
         pthread_mutex_unlock(&p->lock);
 }
 

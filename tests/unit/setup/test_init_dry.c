@@ -104,15 +104,15 @@ static void test_an_empty_tree(void **state) {
         after = snapshot(*state);
         assert_int_equal(status, 0);
         assert_string_equal(before, after);
-        expect(text, "[certs] would have made /etc/kubernetes/pki/ca.key\n");
+        expect(text, "[certs] would have created /etc/kubernetes/pki/ca.key\n");
         expect(text, "DNS:kubernetes.default.svc, ");
         expect(text, "IP Address:172.18.0.154, ");
-        expect(text, "[kubeconfig] would have made /etc/kubernetes/super-admin.conf\n");
-        expect(text, "[control-plane] would have made /etc/kubernetes/manifests/kube-apiserver.yaml\n");
+        expect(text, "[kubeconfig] would have created /etc/kubernetes/super-admin.conf\n");
+        expect(text, "[control-plane] would have created /etc/kubernetes/manifests/kube-apiserver.yaml\n");
         expect(text, "    - --advertise-address=172.18.0.154\n");
-        expect(text, "[kubelet-start] would have made /var/lib/kubelet/config.yaml\n");
+        expect(text, "[kubelet-start] would have created /var/lib/kubelet/config.yaml\n");
         expect(text, "clusterDomain: cluster.local\n");
-        expect(text, "[agent] would have made /etc/triarch/config.yaml\n");
+        expect(text, "[agent] would have created /etc/triarch/config.yaml\n");
         expect(text, "Dry run: nothing was changed; ");
         expect_no_secret(text);
 }
@@ -132,7 +132,7 @@ static void test_a_finished_tree(void **state) {
         expect(text, "Dry run: nothing was changed; ");
         expect(text,
                "would have applied ConfigMap kube-system/kubeadm-config\n"); /* nobody is asked for it */
-        assert_null(strstr(text, "would have made"));
+        assert_null(strstr(text, "would have created"));
 }
 
 /* A file that differs would have stopped init: the difference is shown, and what comes after it, too. */
@@ -158,7 +158,7 @@ static void test_files_that_differ(void **state) {
         expect(text, "dry run: nothing was changed; 5 files that are there differ");
 }
 
-/* Left out is left out; one phase alone works, too, without what those before it would have made. */
+/* Left out is left out; one phase alone works, too, without what those before it would have created. */
 static void test_phases_are_left_out(void **state) {
         CLEANUP(freep) char *text = NULL;
         int status;
@@ -167,7 +167,7 @@ static void test_phases_are_left_out(void **state) {
         text = init(*state, &status, "--dry-run", "--skip-phases=certs/ca,kubeconfig,control-plane/scheduler",
                     NULL);
         assert_int_equal(status, 0);
-        assert_null(strstr(text, "[certs] would have made /etc/kubernetes/pki/ca."));
+        assert_null(strstr(text, "[certs] would have created /etc/kubernetes/pki/ca."));
         expect(text, "/pki/apiserver.crt\n");
         assert_null(strstr(text, "[kubeconfig]"));
         assert_null(strstr(text, "kube-scheduler.yaml"));

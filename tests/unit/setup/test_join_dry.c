@@ -48,9 +48,9 @@ static void test_files_are_named(void **state) {
                 fail_msg("%s", e.message);
         assert_int_equal(entries_under(f->root), EMPTY);
         expect(text, "this machine would join it as n2 at " JOINER_ADDRESS "\n");
-        expect(text, "[join] would have made /etc/kubernetes/pki/ca.key\n");
-        expect(text, "[join] would have made /etc/kubernetes/manifests/etcd.yaml\n");
-        expect(text, "[join] would have made /var/lib/kubelet/config.yaml\n");
+        expect(text, "[join] would have created /etc/kubernetes/pki/ca.key\n");
+        expect(text, "[join] would have created /etc/kubernetes/manifests/etcd.yaml\n");
+        expect(text, "[join] would have created /var/lib/kubelet/config.yaml\n");
         expect(text, "the token was not used");
         assert_null(strstr(text, "super-admin"));
         free(text);
@@ -58,7 +58,7 @@ static void test_files_are_named(void **state) {
         f->join.worker = true;
         text = run(f, &r, &e);
         assert_int_equal(r, 0);
-        expect(text, "[join] would have made /etc/kubernetes/kubelet.conf\n");
+        expect(text, "[join] would have created /etc/kubernetes/kubelet.conf\n");
         assert_null(strstr(text, "manifests"));
         assert_int_equal(entries_under(f->root), EMPTY);
         free(text);
@@ -75,7 +75,7 @@ static void test_another_master_is_found(void **state) {
         text = run(f, &r, &e);
         assert_true(r < 0);
         assert_int_equal(e.status, EXIT_FAILED);
-        assert_null(strstr(text, "would have made"));
+        assert_null(strstr(text, "would have created"));
         assert_int_equal(entries_under(f->root), EMPTY);
         free(text);
         fixture_end(f);
@@ -96,7 +96,7 @@ static void test_enrolled_machine_is_shown_everything(void **state) {
         if (r < 0)
                 fail_msg("%s", e.message);
         assert_int_equal(entries_under(f->root), before);
-        expect(text, "[control-plane] would have made /etc/kubernetes/manifests/kube-apiserver.yaml\n");
+        expect(text, "[control-plane] would have created /etc/kubernetes/manifests/kube-apiserver.yaml\n");
         expect(text, "    - --advertise-address=" JOINER_ADDRESS "\n");
         assert_null(strstr(text, "PRIVATE KEY"));
         free(text);

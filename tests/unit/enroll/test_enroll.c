@@ -101,7 +101,7 @@ static void test_wrong_secret_is_denied(void **state) {
         char *last = &s->token[PKI_TOKEN_SIZE - 2];
 
         *last = *last == 'a' ? 'b' : 'a';
-        expect_refusal(s, ENROLL_DENIED, "not valid here");
+        expect_refusal(s, ENROLL_DENIED, "invalid token: it is mistyped");
         assert_int_equal(s->j.outcome, ENROLL_OUT_WRONG);
         assert_int_equal(world_uses_left(&s->w, s->token), 1);
         end(s);
@@ -164,7 +164,7 @@ static void test_used_up_token_but_the_same_joiner_may_resume(void **state) {
         joining_init(&other, &s->w, s->token);
         s->j = other;
         s->j.joiner.userdata = &s->j;
-        expect_refusal(s, ENROLL_USED_UP, "used up");
+        expect_refusal(s, ENROLL_USED_UP, "has no uses left");
         end(s);
 }
 
@@ -196,9 +196,10 @@ static void test_name_or_address_that_exists(void **state) {
 
         s->w.members.n = 2;
         *m = (struct etcd_member){ .name = "n2", .peer_url = "https://172.18.0.99:2380" };
-        expect_refusal(s, ENROLL_NAME_EXISTS, "the name is taken: the cluster has the member n2 at");
+        expect_refusal(s, ENROLL_NAME_EXISTS, "the name is in use: the cluster already has the member n2 at");
         *m = (struct etcd_member){ .name = "other", .peer_url = "https://" JOINER_ADDRESS ":2380" };
-        expect_refusal(s, ENROLL_NAME_EXISTS, "the address is taken: the cluster has the member other at");
+        expect_refusal(s, ENROLL_NAME_EXISTS,
+                       "the address is in use: the cluster already has the member other at");
         assert_int_equal(world_uses_left(&s->w, s->token), 1);
         /* a learner that never started holds nothing: the machine at its address may take it over */
         *m = (struct etcd_member){ .peer_url = "https://" JOINER_ADDRESS ":2380", .learner = true };
@@ -213,13 +214,14 @@ static void test_clock_off_by_an_hour(void **state) {
         s->j.clock_offset_ns = INT64_C(3600000000000);
         expect_refusal(s, ENROLL_CLOCK, "the clocks differ by 3");
         /* both times, an hour apart: 2026-11-23T11:..Z and 2026-11-23T10:..Z */
-        char *joiner = strstr(s->j.e.message, "the joiner says 20"),
-             *master = strstr(s->j.e.message, "the master 20");
+        char *joiner = strstr(s->j.e.message, "the joining node has 20"),
+             *master = strstr(s->j.e.message, "the master has 20");
         assert_non_null(joiner);
         assert_non_null(master);
-        assert_int_equal(joiner[strlen("the joiner says 2026-11-23T10:00:00.000")], 'Z');
-        assert_int_equal(master[strlen("the master 2026-11-23T10:00:00.000")], 'Z');
-        assert_memory_not_equal(joiner + strlen("the joiner says "), master + strlen("the master "), 13);
+        assert_int_equal(joiner[strlen("the joining node has 2026-11-23T10:00:00.000")], 'Z');
+        assert_int_equal(master[strlen("the master has 2026-11-23T10:00:00.000")], 'Z');
+        assert_memory_not_equal(joiner + strlen("the joining node has "), master + strlen("the master has "),
+                                13);
         assert_int_equal(world_uses_left(&s->w, s->token), 1);
 
         s->j.clock_offset_ns = 0;

@@ -235,7 +235,7 @@ static void test_listen_takes_both_families(void **state) {
         }
         for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
                 assert_int_equal(listen_by_hand(*state, wrong[i], text, sizeof text), EXIT_INPUT);
-                if (!strstr(text, "want ADDRESS:PORT"))
+                if (!strstr(text, "expected ADDRESS:PORT"))
                         fail_msg("%s: %s", wrong[i], text);
         }
 }

@@ -149,7 +149,7 @@ static void test_other_certificates_of_the_cluster_are_refused(void **state) {
         expect_spec(&ca, &(struct leaf_spec){ .san = other }, "triarch://");
         expect_spec(&ca, &(struct leaf_spec){ .eku = "clientAuth" }, "purpose");
         expect_spec(&ca, &(struct leaf_spec){ .eku = "" }, "serverAuth");
-        expect_spec(&ca, &(struct leaf_spec){ .is_ca = true }, "CA certificate as its own");
+        expect_spec(&ca, &(struct leaf_spec){ .is_ca = true }, "CA certificate as its serving certificate");
         ca_done(&ca);
 }
 
@@ -169,7 +169,7 @@ static void test_other_clusters_are_refused(void **state) {
         /* our CA is public: sending it along proves nothing */
         assert_true(judge(leaf, &ours, &ours, &e) < 0);
         assert_true(judge(forged, &ours, &ours, &e) < 0);
-        assert_non_null(strstr(e.message, "not one of the cluster's CA"));
+        assert_non_null(strstr(e.message, "not issued by the cluster CA"));
         assert_true(judge(forged, NULL, &ours, &e) < 0);
         assert_non_null(strstr(e.message, "no CA certificate"));
         X509_free(leaf);

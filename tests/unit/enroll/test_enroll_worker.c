@@ -95,7 +95,7 @@ static void test_name_of_a_master_or_of_a_node_that_is_ready(void **state) {
         struct setup *s = begin(state, ENROLL_WORKER, ENROLL_WORKER);
 
         s->j.joiner.node_name = "n1";
-        expect_refusal(s, ENROLL_NAME_EXISTS, "the cluster has the member n1");
+        expect_refusal(s, ENROLL_NAME_EXISTS, "the cluster already has the member n1");
         s->j.joiner.node_name = "n2";
         s->w.node_result = 1;
         expect_refusal(s, ENROLL_NAME_EXISTS, "kubectl delete node n2");
@@ -127,7 +127,7 @@ static void test_master_with_the_name_of_a_node(void **state) {
         struct setup *s = begin(state, ENROLL_MASTER, ENROLL_MASTER);
 
         s->w.node_result = 1;
-        expect_refusal(s, ENROLL_NAME_EXISTS, "the cluster has a node n2");
+        expect_refusal(s, ENROLL_NAME_EXISTS, "the cluster already has a node n2");
         s->w.node_result = -EAGAIN;
         joining_run(&s->j, &s->w);
         assert_int_equal(s->j.r, 0);
@@ -139,7 +139,7 @@ static void test_request_that_is_none_spends_no_use(void **state) {
 
         s->j.joiner.csr = "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n";
         expect_refusal(s, ENROLL_FAILED, "journalctl");
-        assert_non_null(strstr(s->w.audit, "no certificate request"));
+        assert_non_null(strstr(s->w.audit, "failed to parse the certificate request"));
         end(s);
 }
 

@@ -107,7 +107,7 @@ static void test_uses_are_consumed_and_a_resumed_join_is_free(void **state) {
         assert_int_equal(t.uses_left, 1);
         assert_int_equal(consume(*state, now, joiner(id, "n3", "172.18.0.156", 2), &e), 0);
         assert_int_equal(consume(*state, now, joiner(id, "n4", "172.18.0.157", 3), &e), -EDQUOT);
-        assert_non_null(strstr(e.message, "used up"));
+        assert_non_null(strstr(e.message, "has no uses left"));
         /* the same key under another name is another joiner */
         assert_int_equal(consume(*state, now, joiner(id, "n4", "172.18.0.157", 1), &e), -EDQUOT);
         assert_int_equal(consume(*state, now, joiner(id, "n2", "172.18.0.155", 1), &e), 0);

@@ -161,7 +161,7 @@ static void test_somebody_elses_changes_are_kept(void **state) {
         put_raw(root, OLD, "ours\nand theirs\n", 0644);
         put_raw(root, NEW, "y\n", 0644);
         assert_int_equal(own_str(&c, NEW, "x\n", &e), -EEXIST);
-        assert_non_null(strstr(e.message, "was changed since"));
+        assert_non_null(strstr(e.message, "was modified after triarch wrote it"));
         assert_string_equal(e.file, NEW);
         undo(root);
         assert_true(is(root, OLD, "ours\nand theirs\n"));
@@ -226,7 +226,7 @@ static void test_refusals(void **state) {
 
         make_etc(root);
         assert_int_equal(own_str(&c, OLD, "x\n", &e), -EEXIST);
-        assert_non_null(strstr(e.message, "triarch did not write it"));
+        assert_non_null(strstr(e.message, "was not written by triarch"));
         snprintf(real, sizeof real, "%s/etc/link.conf", root);
         assert_int_equal(symlink("old.conf", real), 0);
         assert_int_equal(put_str(&c, "/etc/link.conf", 0644, "x\n", &e), -EINVAL);

@@ -221,7 +221,7 @@ static void test_parts_missing(void **state) {
         make_sample(&s);
         snprintf(file, sizeof file, "%s/a.tar", (char *)*state);
         write_sample(&s, file, WHOLE & ~WITH_INDEX);
-        expect_bad(file, "no index.json");
+        expect_bad(file, "index.json is missing");
         write_sample(&s, file, WHOLE & ~WITH_LAYER);
         expect_bad(file, s.layer_blob.digest);
         write_sample(&s, file, WHOLE & ~WITH_CONFIG);

@@ -96,7 +96,7 @@ static void test_versions_of_the_format(void **state) {
                             "[" RUNTIME ".containerd.runtimes.runc.options]\n  SystemdCgroup = true\n",
                             "[" IMAGES ".registry]\n  config_path = \"/etc/containerd/certs.d\"\n"),
                       RUNTIME_CERTS);
-        refuses("\nversion = 5\n", &plain, 2, "version = 5 is not known");
+        refuses("\nversion = 5\n", &plain, 2, "unsupported version = 5");
 }
 
 /* containerd 2 leaves out what version 1 says of CRI, and every release what stands under the names of
@@ -111,7 +111,7 @@ static void test_version_1_becomes_2(void **state) {
               RUNTIME_CERTS);
         gives("[" OLD "]\n  sandbox_image = \"x\"\n", &plain,
               LINES("version = 2\n[" OLD "]\n  sandbox_image = \"" PAUSE "\"\n"), RUNTIME_CERTS);
-        refuses("# c\n[plugins.strange]\n", &plain, 2, "the plugin \"strange\"");
+        refuses("# c\n[plugins.strange]\n", &plain, 2, "the plugin name \"strange\"");
 }
 
 static void test_cri_is_switched_on(void **state) {
@@ -201,17 +201,17 @@ static void test_names_of_another_version(void **state) {
 
 static void test_refuses_what_contradicts(void **state) {
         (void)state;
-        refuses("version = 2\nplugins = { }\n", &plain, 2, "on one line");
-        refuses("version = 2\n[plugins\n", &plain, 2, "no end");
-        refuses("version = 2\nroot = 1\nroot = 2\n", &plain, 3, "root is there twice, first on line 2");
-        refuses("version = 2\n[" OLD "]\n[" OLD "]\n", &plain, 3, "is there twice, first on line 2");
+        refuses("version = 2\nplugins = { }\n", &plain, 2, "in an inline table");
+        refuses("version = 2\n[plugins\n", &plain, 2, "unterminated table header");
+        refuses("version = 2\nroot = 1\nroot = 2\n", &plain, 3, "root is defined twice, first on line 2");
+        refuses("version = 2\n[" OLD "]\n[" OLD "]\n", &plain, 3, "is defined twice, first on line 2");
         refuses("\xff\xfev", &plain, 1, "UTF-16");
-        refuses("# f\xc3\xbcr\n# f\xfcr\n", &plain, 2, "not UTF-8");
-        refuses("version = 2\nroot = \xe2\x80\x9cx\xe2\x80\x9d\n", &plain, 2, "plain quotes");
+        refuses("# f\xc3\xbcr\n# f\xfcr\n", &plain, 2, "invalid UTF-8");
+        refuses("version = 2\nroot = \xe2\x80\x9cx\xe2\x80\x9d\n", &plain, 2, "straight quotes");
         refuses("version = 2\n[" OLD ".containerd]\ndefault_runtime_name = \"x\"\n", &plain, 3,
                 "no runtime_type");
         refuses_files((const char *[FILES]){ "version = 3\n" }, 1, &plain, RUNTIME_CONFIG, 1,
-                      "containerd 1 does not");
+                      "containerd 1.x does not");
 }
 
 #define GPU                                                                                                  \
@@ -369,10 +369,10 @@ static void test_plugins_elsewhere(void **state) {
         char out[16384];
 
         run_dry(*state, "/srv/cni", out, sizeof out);
-        if (!strstr(out, "warning: containerd looks for CNI's plug-ins in /srv/cni"))
+        if (!strstr(out, "warning: containerd looks for CNI plugins in /srv/cni"))
                 fail_msg("%s", out);
         run_dry(*state, "/usr/lib/cni", out, sizeof out);
-        assert_null(strstr(out, "plug-ins"));
+        assert_null(strstr(out, "CNI plugin"));
 }
 
 static void make_program(void *state, const char *dir, const char *name) {
@@ -395,7 +395,8 @@ static void test_plugins_that_lack(void **state) {
         const struct phase_ctx ctx = { .config = &c, .root = *state };
 
         assert_true(runtime_cni_missing(&ctx, out));
-        assert_non_null(strstr(out, "loopback, bridge, host-local, portmap: not in /opt/cni/bin, but"));
+        assert_non_null(strstr(
+                out, "loopback, bridge, host-local, portmap: not found in /opt/cni/bin. flannel needs"));
         make_program(*state, "/opt/cni/bin", "loopback");
         make_program(*state, "/opt/cni/bin", "bridge");
         make_program(*state, "/usr/lib/cni", "host-local");
@@ -407,7 +408,7 @@ static void test_plugins_that_lack(void **state) {
         c.cri_socket = containerd;
         run_dry(*state, "/usr/lib/cni", dry, sizeof dry);
         assert_true(runtime_cni_missing(&ctx, out));
-        assert_non_null(strstr(out, "loopback, bridge: not in /usr/lib/cni, but"));
+        assert_non_null(strstr(out, "loopback, bridge: not found in /usr/lib/cni. flannel needs"));
         c.cni = CNI_NONE;
         assert_false(runtime_cni_missing(&ctx, out));
 }

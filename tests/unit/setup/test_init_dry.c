@@ -113,7 +113,7 @@ static void test_an_empty_tree(void **state) {
         expect(text, "[kubelet-start] would have created /var/lib/kubelet/config.yaml\n");
         expect(text, "clusterDomain: cluster.local\n");
         expect(text, "[agent] would have created /etc/triarch/config.yaml\n");
-        expect(text, "Dry run: nothing was changed; ");
+        expect(text, "Dry run: nothing was changed. ");
         expect_no_secret(text);
 }
 
@@ -129,13 +129,13 @@ static void test_a_finished_tree(void **state) {
         after = snapshot(*state);
         assert_int_equal(status, 0);
         assert_string_equal(before, after);
-        expect(text, "Dry run: nothing was changed; ");
+        expect(text, "Dry run: nothing was changed. ");
         expect(text,
                "would have applied ConfigMap kube-system/kubeadm-config\n"); /* nobody is asked for it */
         assert_null(strstr(text, "would have created"));
 }
 
-/* A file that differs would have stopped init: the difference is shown, and what comes after it, too. */
+/* A file that differs would have failed init: the difference is shown, and what comes after it, too. */
 static void test_files_that_differ(void **state) {
         CLEANUP(freep) char *before = NULL, *after = NULL, *text = NULL, *made = NULL;
         int status;
@@ -149,13 +149,13 @@ static void test_files_that_differ(void **state) {
         after = snapshot(*state);
         assert_string_equal(before, after);
         assert_int_equal(status, 1);
-        expect(text,
-               "[etcd] would have stopped: /etc/kubernetes/manifests/etcd.yaml exists and differs from what "
-               "this configuration gives\n");
+        expect(text, "[etcd] would have failed: /etc/kubernetes/manifests/etcd.yaml already exists and does "
+                     "not match "
+                     "this configuration\n");
         expect(text, "    image: registry.k8s.io/etcd:3.6.8-0\n");
         expect(text, "    image: mirror.example/k8s/etcd:3.6.8-0\n");
-        expect(text, "[control-plane] would have stopped: /etc/kubernetes/manifests/kube-scheduler.yaml");
-        expect(text, "dry run: nothing was changed; 5 files that are there differ");
+        expect(text, "[control-plane] would have failed: /etc/kubernetes/manifests/kube-scheduler.yaml");
+        expect(text, "dry run: nothing was changed. 5 existing files do not match");
 }
 
 /* Left out is left out; one phase alone works, too, without what those before it would have created. */

@@ -132,7 +132,7 @@ static void test_another_configuration_is_refused(void **state) {
         list(t, &before);
         expect_exit(t, INIT(t, NULL, "--pod-network-cidr", "10.245.0.0/16"), 2);
         expect_output(t, "[ERROR FileAvailable--etc-kubernetes-manifests-kube-controller-manager.yaml]");
-        expect_output(t, "exists and differs");
+        expect_output(t, "already exists and does not match");
         list(t, &after);
         expect_kept(&before, &after, NULL, NULL);
         assert_int_equal(before.n, after.n);
@@ -161,7 +161,7 @@ static void test_a_phase_of_a_made_master_needs_no_options(void **state) {
         char path[128];
 
         expect_exit(t, run(t, NULL, cmd_init, "init", "phase", "certs", "triarch", (char *)NULL), 3);
-        expect_output(t, "give --vip ADDR/PREFIX");
+        expect_output(t, "Set --vip ADDR/PREFIX");
         expect_exit(t, INIT(t, NULL), 0);
         list(t, &before);
         snprintf(path, sizeof path, "%s/etc/triarch/pki/enroll.crt", t->dir);
@@ -187,7 +187,7 @@ static void test_the_configuration_of_an_agent_alone_is_none_for_a_phase(void **
         snprintf(path, sizeof path, "%s/etc/triarch/config.yaml", t->dir);
         assert_int_equal(file_write(path, 0644, (gid_t)-1, alone, strlen(alone), 0), 0);
         expect_exit(t, run(t, NULL, cmd_init, "init", "phase", "certs", "apiserver", (char *)NULL), 3);
-        expect_output(t, "give --vip ADDR/PREFIX");
+        expect_output(t, "Set --vip ADDR/PREFIX");
 }
 
 static void test_skipped_phases_make_nothing(void **state) {
@@ -231,7 +231,7 @@ static void test_reset_takes_it_back(void **state) {
                 if (!S_ISDIR(l.v[i].st.st_mode) && !ends_with(l.v[i].path, "/mine"))
                         fail_msg("%s is still there", l.v[i].path);
         expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), 0);
-        expect_output(t, "nothing of triarch's");
+        expect_output(t, "no files created by triarch were found");
 }
 
 /* On a tree nobody is known to have other ones. */
@@ -245,7 +245,7 @@ static void test_the_last_snapshots_outlive_a_reset(void **state) {
         snprintf(path, sizeof path, "%s/one", dir);
         assert_int_equal(file_write(path, 0600, (gid_t)-1, "x", 1, 0), 0);
         expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), 0);
-        expect_output(t, "snapshots stay in ");
+        expect_output(t, "snapshots were kept in ");
         assert_int_equal(access(path, F_OK), 0);
         snprintf(path, sizeof path, "%s/var/lib/triarch/host", t->dir);
         assert_int_equal(access(path, F_OK), -1);

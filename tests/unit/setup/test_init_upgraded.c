@@ -90,7 +90,7 @@ static void test_nothing_is_put_back(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 copy(*state, pods[i]);
         init(*state, "/old", "v1.35.1", NULL, out, sizeof out);
-        assert_non_null(strstr(out, "runs Kubernetes v1.36.2 by now, not v1.35.1"));
+        assert_non_null(strstr(out, "now runs Kubernetes v1.36.2, not v1.35.1"));
         expect_new(*state);
 
         /* Moved away to have it made again; the others know the version. */

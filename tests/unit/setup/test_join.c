@@ -55,7 +55,7 @@ static void test_refused_join_leaves_nothing(void **state) {
         f->join.pins = f->service->w.pins;
         f->join.port = PORT + 1; /* nobody listens */
         assert_true(join_run(&f->join, &e) < 0);
-        assert_non_null(strstr(e.message, "cannot connect"));
+        assert_non_null(strstr(e.message, "failed to connect"));
         assert_int_equal(entries_under(f->root), EMPTY);
         fixture_end(f);
 }
@@ -136,7 +136,7 @@ static void make_the_master_slow(struct fixture *f) {
                 f->join.token = wrong;
                 assert_true(join_run(&f->join, &e) < 0); /* or turned away: those before are not over */
         }
-        assert_non_null(strstr(e.message, "try again in 4 s"));
+        assert_non_null(strstr(e.message, "Try again in 4 s"));
         f->join.token = f->service->token;
 }
 
@@ -222,7 +222,7 @@ static void test_file_is_the_way_in(void **state) {
         memcpy(wrong_hash, hash, sizeof wrong_hash);
         wrong_hash[10] = wrong_hash[10] == '0' ? '1' : '0';
         expect_no_way_in(f, &(struct way_in){ f->token, "192.0.2.1:6443", hash },
-                         "cannot connect to 192.0.2.1:7644");
+                         "failed to connect to 192.0.2.1:7644");
         expect_no_way_in(f, &(struct way_in){ wrong_token, endpoint, hash }, "the master refused");
         expect_no_way_in(f, &(struct way_in){ f->token, endpoint, wrong_hash }, wrong_hash);
         kill_at(f, join_with_file(f, &(struct way_in){ f->token, endpoint, hash }), 1);

@@ -47,7 +47,7 @@ static void test_files_are_named(void **state) {
         if (r < 0)
                 fail_msg("%s", e.message);
         assert_int_equal(entries_under(f->root), EMPTY);
-        expect(text, "this machine would join it as n2 at " JOINER_ADDRESS "\n");
+        expect(text, "this machine would join as n2 at " JOINER_ADDRESS "\n");
         expect(text, "[join] would have created /etc/kubernetes/pki/ca.key\n");
         expect(text, "[join] would have created /etc/kubernetes/manifests/etcd.yaml\n");
         expect(text, "[join] would have created /var/lib/kubelet/config.yaml\n");

@@ -205,7 +205,7 @@ static void test_unknown_word_is_refused(void **state) {
         assert_int_equal(join_file_put(f->root, "done", "enrol\nfuture\n", 13, NULL), 0);
         assert_true(join_run(&f->join, &e) < 0);
         assert_non_null(strstr(e.message, "newer triarch"));
-        assert_non_null(strstr(e.message, "(future)"));
+        assert_non_null(strstr(e.message, "step \"future\" is unknown"));
         fixture_end(f);
 }
 

@@ -66,7 +66,7 @@ static void test_says_which_file_has_none_and_where_to_get_it(void **state) {
         char path[PATH_MAX], said[PATH_MAX + 128], far[5000];
 
         tmp_path(*state, "token", path);
-        snprintf(said, sizeof said, "%s: there is no token in it", path);
+        snprintf(said, sizeof said, "%s: no token found", path);
         for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
                 put(path, bad[i], strlen(bad[i]));
                 expect_refused(path, said);
@@ -76,17 +76,17 @@ static void test_says_which_file_has_none_and_where_to_get_it(void **state) {
         memcpy(far + sizeof far - sizeof TOKEN, TOKEN, sizeof TOKEN);
         put(path, far, sizeof far);
         expect_refused(path, said);
-        snprintf(said, sizeof said, "%s: Is a directory; `triarch token create`", (char *)*state);
+        snprintf(said, sizeof said, "%s: Is a directory. Run `triarch token create`", (char *)*state);
         expect_refused(*state, said);
         assert_int_equal(unlink(path), 0);
-        snprintf(said, sizeof said, "%s: No such file or directory; `triarch token create`", path);
+        snprintf(said, sizeof said, "%s: No such file or directory. Run `triarch token create`", path);
         expect_refused(path, said);
 }
 
 static void test_a_token_for_a_name_is_not_repeated(void **state) {
         (void)state;
-        expect_refused(TOKEN, "looks like the token itself");
-        expect_refused("Abcdef.0123456789abcde", "looks like the token itself");
+        expect_refused(TOKEN, "looks like a token");
+        expect_refused("Abcdef.0123456789abcde", "looks like a token");
 }
 
 /* A terminal, and a child that asks there. */

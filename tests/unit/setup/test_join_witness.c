@@ -88,11 +88,11 @@ static void keeps_its_role(void **state, bool witness, const char *said) {
 }
 
 static void test_a_witness_stays_one(void **state) {
-        keeps_its_role(state, true, "as a witness, not as a master; give --witness");
+        keeps_its_role(state, true, "as a witness, not as a master. Add --witness");
 }
 
 static void test_a_master_stays_one(void **state) {
-        keeps_its_role(state, false, "as a master, not as a witness; leave out --witness");
+        keeps_its_role(state, false, "as a master, not as a witness. Omit --witness");
 }
 
 /* Who joins through a witness is none, and release 0.1.0 does not know the word. */
@@ -143,7 +143,7 @@ static void test_it_needs_something_to_vote_on(void **state) {
         assert_int_equal(join_witness_useful(etcd, &e), 0);
         assert_int_equal(join_witness_useful(address, &e), 0);
         assert_int_equal(join_witness_useful(nothing, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "join as a master or a worker"));
+        assert_non_null(strstr(e.message, "Join as a master or a worker"));
 }
 
 static bool is_enough(bool witness, unsigned long mb) {

@@ -164,13 +164,13 @@ static void test_stored_bundle_of_another_role_or_cluster(void **state) {
 
         store_bundle(f, ENROLL_MASTER);
         assert_int_equal(join_run(&f->join, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "into the cluster as a master"));
+        assert_non_null(strstr(e.message, "joining the cluster as a master"));
         join_done(&f->join);
         assert_false(there(f, "/etc/kubernetes"));
         store_bundle(f, ENROLL_WORKER);
         f->join.pins.v[0][strlen("sha256:")] ^= 1;
         assert_int_equal(join_run(&f->join, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "into another cluster as a worker"));
+        assert_non_null(strstr(e.message, "joining another cluster as a worker"));
         fixture_end(f);
 }
 

@@ -140,7 +140,7 @@ static void test_no_node_comes(void **state) {
         assert_int_equal(kube_node_mark(k, "n1", &marks, 0, &outcome, &e), -ENOENT);
         server_stop(&s);
         kube_free(k);
-        assert_non_null(strstr(e.message, "there is no Node n1"));
+        assert_non_null(strstr(e.message, "did not register Node n1"));
 }
 
 /* A worker's node: before 1.34 the annotation of the socket, and nothing else. */

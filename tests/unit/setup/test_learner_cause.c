@@ -30,23 +30,24 @@ static void test_the_deepest_cause_is_told(void **state) {
         f.behind = LEARNER_SILENT;
         expect_cause(&f, "5 MiB so far");
         f.called = false;
-        expect_cause(&f, "no connection comes in");
+        expect_cause(&f, "the other members cannot connect to the learner");
         f.answers = false;
-        expect_cause(&f, "etcd is starting");
+        expect_cause(&f, "etcd is still starting");
         f.listens = false;
         snprintf(f.kubelet_said, sizeof f.kubelet_said, "ErrImagePull");
-        expect_cause(&f, "it said: ErrImagePull");
+        expect_cause(
+                &f, "has not started the etcd pod; see `journalctl -u kubelet`. Last log line: ErrImagePull");
         snprintf(f.etcd_said, sizeof f.etcd_said, "bad flag");
-        expect_cause(&f, "its last words: bad flag");
+        expect_cause(&f, "keeps exiting; see its log in /var/log/pods. Last log line: bad flag");
         snprintf(f.etcd_said, sizeof f.etcd_said,
                  "discovery failed: incompatible with current running cluster");
-        expect_cause(&f, "the version");
+        expect_cause(&f, "version is incompatible");
         snprintf(f.kubelet, sizeof f.kubelet, "failed");
-        expect_cause(&f, "the kubelet does not run (failed)");
+        expect_cause(&f, "the kubelet is not running (failed)");
         snprintf(f.unreached, sizeof f.unreached, "https://a:2380");
-        expect_cause(&f, "no connection goes out to the member https://a:2380");
+        expect_cause(&f, "cannot connect to the member https://a:2380");
         snprintf(f.refused, sizeof f.refused, "expired");
-        expect_cause(&f, "certificate is not accepted");
+        expect_cause(&f, "certificate was rejected");
         snprintf(f.etcd_said, sizeof f.etcd_said, "write: no space left on device");
         expect_cause(&f, "/data is full (1024 MiB free)");
 }

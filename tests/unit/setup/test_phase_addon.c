@@ -95,9 +95,10 @@ static void test_objects(void **state) {
                 { CLUSTER ENDPOINT PODS INIT ADDRESS, DNS_ALL "; " PROXY_ALL "; " FLANNEL_ALL },
                 { CLUSTER ENDPOINT INIT ADDRESS, DNS_ALL "; " PROXY_ALL "; " FLANNEL_ALL },
                 { CLUSTER ENDPOINT PODS INIT ADDRESS AGENT "cni: none\n",
-                  DNS_ALL "; " PROXY_ALL "; no flannel: cni is none" },
+                  DNS_ALL "; " PROXY_ALL "; skipping flannel: cni is none" },
                 { CLUSTER ENDPOINT PODS "dns: {disabled: true}\nproxy: {disabled: true}\n" INIT ADDRESS,
-                  "no coredns: dns.disabled is true; no kube-proxy: proxy.disabled is true; " FLANNEL_ALL },
+                  "skipping coredns: dns.disabled is true; skipping kube-proxy: proxy.disabled is "
+                  "true; " FLANNEL_ALL },
                 { CLUSTER ENDPOINT PODS INIT ADDRESS "skipPhases: [addon/kube-proxy]\n",
                   DNS_ALL "; " FLANNEL_ALL },
                 { CLUSTER ENDPOINT PODS INIT ADDRESS "skipPhases: [addon/coredns, addon/flannel]\n",

@@ -156,7 +156,7 @@ static void test_interface_must_carry_the_network(void **state) {
         group.interface = none;
         preflight_vip_interface(p, &check);
         assert_int_equal(p->n, 3);
-        assert_non_null(strstr(p->v[2].text, "there is no interface nosuch0"));
+        assert_non_null(strstr(p->v[2].text, "interface nosuch0, which is configured for the VIP"));
 }
 
 /* localhost is a name that every machine knows, and no virtual address. */
@@ -187,7 +187,7 @@ static void test_an_endpoint_that_leads_elsewhere(void **state) {
                 preflight_endpoint(p, &check);
                 assert_int_equal(p->n, t[i].findings);
                 if (p->n)
-                        assert_non_null(strstr(p->v[0].text, "not to the virtual address 172.18.0.192"));
+                        assert_non_null(strstr(p->v[0].text, "not to the VIP 172.18.0.192"));
         }
 }
 

@@ -72,19 +72,19 @@ static const struct wait {
 } waits[] = {
 #define WAIT(field, member) field, offsetof(struct timeouts, member)
         { WAIT("controlPlaneComponentHealthCheck", control_plane_us), wait_for_api_server, -ETIMEDOUT,
-          "does not answer, 1 s were waited for it" },
+          "/livez is not healthy after 1 s" },
         { WAIT("controlPlaneComponentHealthCheck", control_plane_us), start_etcd, -ETIMEDOUT,
-          "gave up after 1 s waiting for this machine's etcd to start" },
+          "timed out after 1 s waiting for this machine's etcd to start" },
         { WAIT("controlPlaneComponentHealthCheck", control_plane_us), ask_own_etcd, -ETIMEDOUT,
-          "gave up after 1 s waiting for this machine's etcd to serve" },
+          "timed out after 1 s waiting for this machine's etcd to serve" },
         { WAIT("kubeletHealthCheck", kubelet_us), wait_for_api_server, -ETIMEDOUT,
-          "the kubelet (http://127.0.0.1:10248/healthz): " },
+          "; kubelet (http://127.0.0.1:10248/healthz): " },
         { WAIT("kubernetesAPICall", api_call_us), call_api_server, -EAGAIN,
-          "does kube-apiserver run there?" },
+          "Check that kube-apiserver is running there" },
         { WAIT("etcdAPICall", etcd_call_us), promote, -ETIMEDOUT,
-          "gave up after 1 s waiting for etcd to make this machine a voting member" },
+          "timed out after 1 s waiting for etcd to promote this machine to a voting member" },
         { WAIT("tlsBootstrap", tls_bootstrap_us), register_worker, -ETIMEDOUT,
-          "the kubelet has not registered this node, 1 s were waited for it" },
+          "the kubelet has not registered this node after 1 s" },
 };
 
 struct outcome {

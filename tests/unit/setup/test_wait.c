@@ -103,8 +103,7 @@ static void test_who_does_not_come_is_named(void **state) {
         o = run(*state, api.port, 1);
         server_stop(&api);
         assert_int_equal(o.r, -ETIMEDOUT);
-        if (!strstr(o.e.message,
-                    "kube-scheduler does not answer at https://[::1]:1/livez, 1 s were waited") ||
+        if (!strstr(o.e.message, "kube-scheduler at https://[::1]:1/livez is not healthy after 1 s") ||
             !strstr(o.e.message, "/var/log/pods/kube-system_kube-scheduler-host1_*/kube-scheduler"))
                 fail_msg("%s", o.e.message);
 }

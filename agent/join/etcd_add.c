@@ -216,7 +216,7 @@ static int try_add(struct join_etcd *x, struct learner_watch *watch, struct erro
         if ((r = check_version(j, &x->client, e)) < 0)
                 return r;
         if ((r = etcd_member_add_learner(&x->client, x->peer_url, &id, &with, &x->why)) == 0) {
-                progress_print("[etcd] added %s as a learner with ID %" PRIx64 "", x->peer_url, id);
+                progress_print("[etcd] added %s as a learner with ID %" PRIx64, x->peer_url, id);
                 x->members = with;
                 return 1;
         }

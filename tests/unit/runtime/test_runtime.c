@@ -375,6 +375,30 @@ static void test_plugins_elsewhere(void **state) {
         assert_null(strstr(out, "CNI plugin"));
 }
 
+static void test_diff_is_shown_only_with_v(void **state) {
+        const char *words[] = { "triarch",
+                                "init",
+                                "phase",
+                                "runtime",
+                                "--root",
+                                *state,
+                                "--vip=172.18.0.192/22",
+                                "--node-name=host1",
+                                "--apiserver-advertise-address=172.18.0.154",
+                                NULL,
+                                NULL };
+        char out[16384];
+
+        for (int verbose = 0; verbose <= 1; verbose++) {
+                words[ARRAY_SIZE(words) - 2] = verbose ? "-v" : NULL;
+                put_config(*state, "version = 2\n");
+                if (program_run(words, out, sizeof out) != 0)
+                        fail_msg("%s", out);
+                assert_non_null(strstr(out, "[runtime] changed /etc/containerd/config.toml\n"));
+                assert_int_equal(strstr(out, "SystemdCgroup = true") != NULL, verbose);
+        }
+}
+
 static void make_program(void *state, const char *dir, const char *name) {
         char path[PATH_MAX], part[PATH_MAX];
 
@@ -429,6 +453,7 @@ int main(void) {
                 cmocka_unit_test(test_hosts_files),
                 tmp_test(test_plugin_directories),
                 tmp_test(test_plugins_elsewhere),
+                tmp_test(test_diff_is_shown_only_with_v),
                 tmp_test(test_plugins_that_lack),
         };
 

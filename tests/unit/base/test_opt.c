@@ -113,8 +113,8 @@ static void test_errors(void **state) {
                 { { "--dry-run=maybe" }, "--dry-run", "\"maybe\" is neither true nor false" },
                 { { "-o", "xml" }, "--output", "\"xml\" is neither text nor json" },
                 { { "-v", "100" }, "-v", "\"100\" is not a number from 0 to 99" },
-                { { "-v", "x" }, "-v", "not a number" },
-                { { "-v", "" }, "-v", "not a number" },
+                { { "-v=x" }, "-v", "not a number" },
+                { { "--v=" }, "-v", "not a number" },
                 { { "--root", "/does/not/exist" }, "--root", "/does/not/exist: No such file" },
         };
 

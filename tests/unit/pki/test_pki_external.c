@@ -218,8 +218,8 @@ static void test_commands(void **state) {
         assert_int_equal(run(*state, cmd_init, "init", NULL, out), 1);
         assert_non_null(strstr(out, "triarch certs generate-csr"));
         assert_int_equal(run(*state, cmd_certs, "certs", "generate-csr", out), 0);
-        assert_non_null(strstr(out, "[certs] made /etc/kubernetes/pki/apiserver.csr\n"));
-        assert_non_null(strstr(out, "[certs] made /etc/kubernetes/admin.conf.csr\n"));
+        assert_non_null(strstr(out, "[certs] created /etc/kubernetes/pki/apiserver.csr\n"));
+        assert_non_null(strstr(out, "[certs] created /etc/kubernetes/admin.conf.csr\n"));
         sign_all(*state);
         if (run(*state, cmd_init, "init", NULL, out) != 0)
                 fail_msg("%s", out);

@@ -51,11 +51,13 @@ static int show(struct session *s, const struct input *in, struct error *e) {
 static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
         const json_t *current_gen = s->declared.current_gen;
         int r;
 
         if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = in->file ? proposal_read_file(s, current_gen, in->file, &w, p.findings, e)
+            (in->file && (r = proposal_file_read(in->file, &file, e)) < 0) ||
+            (r = in->file ? proposal_parse(s, current_gen, &file, &w, p.findings, e)
                           : proposal_read_generation(s, current_gen, &w, e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
@@ -65,14 +67,17 @@ static int diff(struct session *s, const struct input *in, struct error *e) {
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(desired_done) struct desired w = { 0 };
-        int r;
+        CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
+        int r = proposal_file_read(in->file, &file, e);
 
-        if (proposal_cancels_undo(s, in->file))
+        if (r < 0)
+                return r;
+        if (proposal_cancels_undo(s, &file))
                 return change_roll_back(s, &in->flags, e);
-        if (proposal_is_in_progress(s, in->file))
+        if (proposal_is_in_progress(s, &file))
                 return change_rejoin(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = proposal_read_file(s, s->declared.current_gen, in->file, &w, p.findings, e)) < 0 ||
+            (r = proposal_parse(s, s->declared.current_gen, &file, &w, p.findings, e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);

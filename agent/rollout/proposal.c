@@ -9,16 +9,23 @@ void proposal_done(struct proposal *p) {
         json_decref(p->findings);
 }
 
-int proposal_read_file(const struct session *s, const json_t *base, const char *file, struct desired *ret,
-                       json_t *findings, struct error *e) {
-        CLEANUP(secret_freep) char *text = NULL;
-        size_t size;
-        int r = config_read_file(file, &text, &size, e);
+void proposal_file_done(struct proposal_file *f) {
+        secret_free(f->text);
+}
 
-        if (r == 0 && strlen(text) != size)
-                r = error_at(e, config_file_name(file), 0, 0,
-                             "the file contains a NUL byte. Save it as UTF-8 text");
-        return r < 0 ? r : desired_parse(text, config_file_name(file), base, s->own, ret, findings, e);
+int proposal_file_read(const char *file, struct proposal_file *ret, struct error *e) {
+        size_t size;
+        int r = config_read_file(file, &ret->text, &size, e);
+
+        ret->name = config_file_name(file);
+        if (r == 0 && strlen(ret->text) != size)
+                return error_at(e, ret->name, 0, 0, "the file contains a NUL byte. Save it as UTF-8 text");
+        return r;
+}
+
+int proposal_parse(const struct session *s, const json_t *base, const struct proposal_file *file,
+                   struct desired *ret, json_t *findings, struct error *e) {
+        return desired_parse(file->text, file->name, base, s->own, ret, findings, e);
 }
 
 int proposal_read_generation(const struct session *s, const json_t *generation, struct desired *ret,
@@ -41,7 +48,7 @@ int proposal_route(const struct session *s, bool overwrite, struct desired *w, s
         return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
 }
 
-bool proposal_is_in_progress(const struct session *s, const char *file) {
+bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
         struct declared before = s->declared; /* a shallow copy: owns nothing */
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(desired_done) struct desired w = { 0 };
@@ -52,21 +59,21 @@ bool proposal_is_in_progress(const struct session *s, const char *file) {
                 return false;
         if (!before.first_hop && before.previous)
                 before.current_gen = before.previous;
-        if (proposal_read_file(s, before.current_gen, file, &w, NULL, &unused) < 0 ||
+        if (proposal_parse(s, before.current_gen, file, &w, NULL, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
                 return false;
         last = json_array_get(route, json_array_size(route) - 1);
         return generation_same(last ? last : before.current_gen, goal);
 }
 
-bool proposal_cancels_undo(const struct session *s, const char *file) {
+bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file) {
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(desired_done) struct desired w = { 0 };
         const struct declared *d = &s->declared;
         struct error unused;
 
         return declared_wanted(d) && d->options.undoes &&
-               proposal_read_file(s, d->current_gen, file, &w, NULL, &unused) == 0 &&
+               proposal_parse(s, d->current_gen, file, &w, NULL, &unused) == 0 &&
                route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 

@@ -74,7 +74,7 @@ if [ $1 = tells ]; then
 	cat "$dir"/a?/log | grep -q "ERROR:" && bad log "$(grep -h ERROR: "$dir"/a?/log)"
 
 	# --- what it tells
-	ctl $owner status >"$dir/text" && grep -q "^class    healthy" "$dir/text" && grep -q "active for" "$dir/text" && ok "status" "$(grep '^owner' "$dir/text")" ||
+	ctl $owner status -v >"$dir/text" && grep -q "^health   healthy" "$dir/text" && grep -q "active for" "$dir/text" && ok "status" "$(grep '^owner' "$dir/text")" ||
 		bad status "$(cat "$dir/text")"
 	elsewhere=$((owner % 3 + 1))
 	ctl $elsewhere vip status | grep -q "^owner    n$owner (10.77.0.$owner)" && ok "vip status on another node names the owner" || bad "vip status" "$(ctl $elsewhere vip status)"

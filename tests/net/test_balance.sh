@@ -79,7 +79,7 @@ spreads_over "three healthy masters share" 30 "lost=0 n1=10 n2=10 n3=10"
 spreads_over "a client on the owner itself, too" 9 "lost=0 n1=3 n2=3 n3=3" $owner
 other=$((owner % 3 + 1)) third=$(((owner + 1) % 3 + 1))
 spreads_over "and one on another master" 9 "lost=0 n1=3 n2=3 n3=3" $other
-ctl $owner status | grep -q '^balance  new connections are load-balanced across 10.77.0' && ok "status says over whom" "$(ctl $owner status | grep '^balance')" || bad status "$(ctl $owner status)"
+ctl $owner status -v | grep -q '^balance  new connections are load-balanced across 10.77.0' && ok "status says over whom" "$(ctl $owner status -v | grep '^balance')" || bad status "$(ctl $owner status -v)"
 
 # --- an open connection stays where it is when the others change
 in_ns 4 python3 -c '

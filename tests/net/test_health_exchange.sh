@@ -167,8 +167,8 @@ part_liar() {
 	is_told() { told $1 | grep -q "'degraded', 5, .*the other masters' clocks"; }
 	wait_for 5 is_told $other && ok "status on n$other tells its class, why, and its clock" "$(told $other)" ||
 		bad "status on another node" "$(told $other)"
-	ctl $other status | grep -E "^ +n$old .*degraded.*clock \+[45].*the other masters' clocks" >"$dir/text" &&
-		ok "in text, too" "$(cat "$dir/text")" || bad "status text" "$(ctl $other status)"
+	ctl $other status -v | grep -E "^ +n$old .*degraded.*clock \+[45].*the other masters' clocks" >"$dir/text" &&
+		ok "in text, too" "$(cat "$dir/text")" || bad "status text" "$(ctl $other status -v)"
 	correction=$(field $old 's["clock"]["correctionSeconds"]')
 	awk -v c="$correction" 'BEGIN { exit !(c > -0.001 && c < 0.001) }' && ok "its own correction is near 0" "$correction s" || bad "its own correction" "$correction"
 }

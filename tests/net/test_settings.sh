@@ -16,7 +16,7 @@ manifests=etc/kubernetes/manifests
 init() { # TREE [OPTION...]: sets out
 	mkdir -p "$dir/$1"
 	out=$("$triarch" init --root "$dir/$1" --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --node-name n1 "${@:2}" 2>&1 |
-		grep -v '\] made '
+		grep -v '\] created '
 		echo "status ${PIPESTATUS[0]}")
 }
 cluster() { printf 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n%s\n' "$1" >"$dir/cluster.yaml"; }

@@ -30,7 +30,8 @@ install(FILES packaging/triarch-vmac.network DESTINATION lib/systemd/network REN
 install(FILES packaging/triarch-vmac.nm.conf DESTINATION lib/NetworkManager/conf.d RENAME triarch-vmac.conf)
 install(FILES packaging/triarch.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md")
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml")
+install(FILES packaging/triarch.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
 
 # Packages: run `cpack -G DEB` or `cpack -G RPM` in the build directory. Format-specific files are in the components deb and rpm.
 install(FILES packaging/deb/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT deb EXCLUDE_FROM_ALL)

@@ -19,8 +19,8 @@ is "what it asks for by name, as Fedora has them" "dbus;libcurl >= 7.87.0;system
 is "no library by a version that Debian alone gives its symbols" "libcurl.so.4()(64bit)" \
 	"$(rpm -qp --requires "$file" | grep libcurl.so)"
 is "what it recommends" "chrony;libarchive.so.13()(64bit);libnftables.so.1()(64bit);" "$(rpm -qp --recommends "$file" | tr '\n' ';')"
-is "directories of its own alone" "/usr/share/doc/triarch /usr/share/doc/triarch/docs /usr/share/licenses/triarch" \
-	"$(query '[%{FILEMODES:perms} %{FILENAMES}\n]' | sed -n 's/^d[^ ]* //p' | grep -v build-id | xargs)"
+is "directories of its own alone" "/usr/share/doc/triarch /usr/share/doc/triarch/docs /usr/share/licenses/triarch /usr/share/triarch" \
+	"$(query '[%{FILEMODES:perms} %{FILENAMES}\n]' | sed -n 's/^d[^ ]* //p' | grep -v 'build-id\|/triarch/docs/' | xargs)"
 is "modes and owners" "-rw-r--r-- root:root
 -rwxr-xr-x root:root" "$(query '[%{FILEMODES:perms} %{FILEUSERNAME}:%{FILEGROUPNAME}\n]' | grep ^- | sort -u)"
 

@@ -1,5 +1,5 @@
 /* Each field of the configuration once: a value that is not its default, what it does, and where that is
- * tested. The tables of docs/configuration.md and the tests of test_config_fields.c are made of it. */
+ * tested. The tests of test_config_fields.c are made of it. */
 #ifndef TESTS_CONFIG_CASES_H
 #define TESTS_CONFIG_CASES_H
 

@@ -1,4 +1,4 @@
-/* The rows of docs/configuration.md, out of the tables of agent/config/tables*.c. */
+/* The configuration fields as rows, from the tables in agent/config/tables*.c. */
 #ifndef TESTS_CONFIG_ROWS_H
 #define TESTS_CONFIG_ROWS_H
 

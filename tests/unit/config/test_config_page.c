@@ -1,175 +1,184 @@
-/* docs/configuration.md: its tables are those that read the configuration. TRIARCH_WRITE_DOCS=1 in the
- * environment writes them anew; the text around them is written by hand. */
-#include "agent/base/error.h"
-#include "agent/util/file.h"
-#include "templates/versions.h"
-#include "tests/unit/config_cases.h"
+/* Checks that the tables of docs/reference/configuration.md match the tables of the configuration reader. To
+ * document a new field, add the row "| `PATH` | MEANING |" to the page, and run with TRIARCH_WRITE_DOCS=1. */
+#include "agent/generation/fields.h"
+#include "tests/unit/config_reference.h"
 #include "tests/unit/config_rows.h"
-#include "tests/unit/tmpdir.h"
 
-#define PAGE "docs/configuration.md"
+/* Collects every field of both API versions, including the fields of list items and map values. */
+static void collect(struct rows *rows, const struct config_kind *kind, const struct field *table,
+                    const char *prefix) {
+        for (const struct field *f = table; f->key; f++) {
+                char path[128], below[136];
 
-struct line {         /* of a table */
-        char *fields; /* one or several that say the same */
-        char *says;   /* the other columns */
-        const char *key;
-};
-struct table {
-        struct line v[ROWS_MAX];
-        size_t n;
-};
-
-static char *format(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-static char *format(const char *fmt, ...) {
-        char *text;
-        va_list args;
-
-        va_start(args, fmt);
-        assert_true(vasprintf(&text, fmt, args) >= 0);
-        va_end(args);
-        return text;
+                if (f->ops == &op_ignore || !*f->key)
+                        continue;
+                assert_true(snprintf(path, sizeof path, "%s%s", prefix, f->key) < (int)sizeof path);
+                assert_true(rows->n < ROWS_MAX);
+                if (!row_is_group(f))
+                        rows_add(rows, kind, f, path);
+                snprintf(below, sizeof below, "%s%s.", path,
+                         row_is_group(f)       ? ""
+                         : f->ops == &op_keyed ? ".*"
+                                               : "[]");
+                if (f->sub)
+                        collect(rows, kind, f->ops == &op_keyed ? f->sub + 1 : f->sub, below);
+        }
 }
 
-/* The row of the other version of its kind. */
-static const struct row *other_version(const struct rows *rows, const struct row *row) {
+static struct rows *rows_of(const char *kind) {
+        struct rows *rows = calloc(1, sizeof *rows);
+
+        assert_non_null(rows);
+        for (const struct config_kind *k = config_kinds; k->kind; k++)
+                if (!strcmp(k->kind, kind))
+                        collect(rows, k, k->fields, "");
+        return rows;
+}
+
+static const struct row *find(const struct rows *rows, const char *path, bool old) {
         for (size_t i = 0; i < rows->n; i++)
-                if (rows->v[i].kind->old != row->kind->old &&
-                    !strcmp(rows->v[i].kind->kind, row->kind->kind) && !strcmp(rows->v[i].path, row->path))
+                if (rows->v[i].kind->old == old && !strcmp(rows->v[i].path, path))
                         return &rows->v[i];
         return NULL;
 }
 
+/* Tells whether another row documents the field: that of v1beta4, of the InitConfiguration, or of the first
+ * list with the same items. */
+static bool is_repeated(const struct rows *rows, const struct rows *init, const struct row *row) {
+        const struct row *inherited = row->kind->join ? find(init, row->path, false) : NULL;
+
+        if (row->kind->old && find(rows, row->path, false))
+                return true;
+        if (inherited && inherited->field->check == row->field->check && strcmp(row->path, "dryRun") != 0)
+                return true;
+        for (const struct row *before = rows->v; before < row; before++)
+                if (before->field == row->field)
+                        return true;
+        return false;
+}
+
 static const char *only_in(const struct rows *rows, const struct row *row) {
-        if (!strcmp(row->kind->kind, AGENT_KIND) || other_version(rows, row))
+        if (!strcmp(row->kind->kind, AGENT_KIND) || strchr(row->path, '[') ||
+            find(rows, row->path, !row->kind->old))
                 return "";
         return row->kind->old ? " (v1beta3)" : " (v1beta4)";
 }
 
-static char *says(const struct rows *rows, const struct row *row) {
-        const struct config_case *c = config_case_of(row->kind->kind, row->path);
+/* Tells whether a running cluster can change the field. The fields of an item follow their list. */
+static const char *changeable(const struct rows *rows, const struct row *row) {
+        char path[sizeof row->path];
+        const struct field *f;
+
+        snprintf(path, sizeof path, "%.*s", (int)strcspn(row->path, "["), row->path);
+        f = find(rows, path, row->kind->old)->field;
+        if (row->kind->join || f->once)
+                return "one run";
+        if (!strcmp(path, "kubernetesVersion"))
+                return "upgrade";
+        if (f->own && strcmp(path, "patches.directory") != 0) /* patches become part of the generation */
+                return "per node";
+        return field_fixed(path) ? "no" : "yes";
+}
+
+static void print_default(FILE *out, const struct field *f) {
+        if (f->required)
+                fputs("required", out);
+        else if (f->def && *f->def)
+                fprintf(out, "`%s`", f->def);
+        else if (f->ops == &op_bool && strcmp(f->key, "enabled") != 0) /* that of a health check is derived */
+                fputs("`false`", out);
+}
+
+static void print_field(FILE *out, const char *page, const struct rows *rows, const struct row *row) {
+        char allowed[CELL], meaning[CELL];
+
+        if (!meaning_of(page, row->kind->kind, row->path, meaning))
+                fail_msg(CONFIG_PAGE " does not describe %s of %s", row->path, row->kind->kind);
+        fprintf(out, "| `%s` | %s%s | ", row->path, value_type_of(row->field)->name, only_in(rows, row));
+        print_default(out, row->field);
+        fprintf(out, " | %s | %s | %s |\n", allowed_values(row->field, allowed), changeable(rows, row),
+                meaning);
+}
+
+static void print_refused(FILE *out, const struct row *row) {
         const struct field *f = row->field;
-        const char *quote = f->def && *f->def ? "`" : "", *refused = "", *text = f->refused;
 
-        if (!f->ops)
-                refused = "**refused**: ";
-        else if (f->ops == &op_only)
-                refused = "**refused** unless it is the default: ";
+        fprintf(out, "| %s | `%s` | ", row->kind->kind, row->path);
+        if (f->ops)
+                fprintf(out, "any value but `%s` | %s |\n", f->def, f->refused);
         else
-                text = c ? c->does : "";
-        return format("| %s%s%s | %s%s%s |", quote, f->def ? f->def : "", quote, refused, text,
-                      only_in(rows, row));
+                fprintf(out, "always | %s |\n", f->refused);
 }
 
-/* One line for fields that have the same name in several places and do the same there. */
-static void add(struct table *t, const struct row *row, char *text) {
-        const char *dot = strrchr(row->path, '.'), *key = dot ? dot + 1 : row->path;
-
-        for (size_t i = 0; i < t->n; i++) {
-                struct line *l = &t->v[i];
-                char *before = l->fields;
-
-                if (strcmp(l->key, key) != 0 || strcmp(l->says, text) != 0)
-                        continue;
-                l->fields = format("%s, `%s`", before, row->path);
-                free(before);
-                free(text);
-                return;
-        }
-        t->v[t->n++] = (struct line){ format("`%s`", row->path), text, key };
-}
-
-/* What the InitConfiguration says of the same field, or the case says that it does. */
-static bool is_as_in_init(const struct rows *rows, const struct row *row, const char *text) {
-        const struct config_case *c = config_case_of(row->kind->kind, row->path);
-
-        if (strcmp(row->kind->kind, JOIN_KIND) != 0)
-                return false;
-        for (size_t i = 0; i < rows->n; i++) {
-                CLEANUP(freep) char *its = NULL;
-
-                if (strcmp(rows->v[i].kind->kind, INIT_KIND) != 0 || strcmp(rows->v[i].path, row->path) != 0)
-                        continue;
-                its = says(rows, &rows->v[i]);
-                if (!strcmp(its, text))
-                        return true;
-        }
-        return c && !strcmp(c->does, "as in the InitConfiguration");
-}
-
-static void print_table(FILE *out, const struct rows *rows, const char *kind) {
-        struct table t = { .n = 0 };
-
-        for (size_t i = 0; i < rows->n; i++) {
-                const struct row *row = &rows->v[i];
-                char *text;
-
-                if (strcmp(row->kind->kind, kind) != 0 || (row->kind->old && other_version(rows, row)))
-                        continue;
-                text = says(rows, row);
-                if (is_as_in_init(rows, row, text))
-                        free(text);
-                else
-                        add(&t, row, text);
-        }
-        fputs("| field | default | what it does |\n| --- | --- | --- |\n", out);
-        for (size_t i = 0; i < t.n; i++) {
-                fprintf(out, "| %s %s\n", t.v[i].fields, t.v[i].says);
-                free(t.v[i].fields);
-                free(t.v[i].says);
-        }
-}
-
-static const char *kind_of(const char *heading) {
-        static const char *const kinds[] = { CLUSTER_KIND, INIT_KIND, JOIN_KIND, AGENT_KIND };
-
-        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-                if (!strcmp(heading, kinds[i]))
-                        return kinds[i];
-        return NULL;
-}
-
-/* The page with the table below each kind's heading made anew. */
-static char *with_tables(const struct rows *rows, char *page, size_t *ret_tables) {
-        const char *kind = NULL;
-        char *ret, *line;
-        bool within = false;
+struct table {
+        FILE *out;
+        char *text;
         size_t size;
-        FILE *out = open_memstream(&ret, &size);
+};
 
-        assert_non_null(out);
-        while ((line = strsep(&page, "\n"))) {
-                bool row = *line == '|';
+static void table_begin(struct table *t, const char *head) {
+        assert_non_null(t->out = open_memstream(&t->text, &t->size));
+        fprintf(t->out, "%s\n|", head);
+        for (const char *s = head + 1; (s = strchr(s, '|')); s++)
+                fputs(" --- |", t->out);
+        fputc('\n', t->out);
+}
 
-                if (!strncmp(line, "## ", 3))
-                        kind = kind_of(line + 3);
-                if (kind && row && !within) {
-                        print_table(out, rows, kind);
-                        ++*ret_tables;
+static void table_end(struct table *t, char **page, const char *heading) {
+        assert_int_equal(fclose(t->out), 0);
+        doc_set_table(page, heading, t->text);
+        free(t->text);
+}
+
+static void render_kind(char **page, const char *kind, FILE *refused, FILE *fixed) {
+        CLEANUP(freep) struct rows *rows = rows_of(kind), *init = rows_of(INIT_KIND);
+        struct table fields;
+
+        table_begin(&fields, "| Field | Type | Default | Allowed values | Can change | Meaning |");
+        for (const struct row *row = rows->v; row < rows->v + rows->n; row++) {
+                if (is_repeated(rows, init, row))
+                        continue;
+                if (row->field->refused) {
+                        print_refused(refused, row);
+                        continue;
                 }
-                within = kind && row;
-                if (!within)
-                        fprintf(out, "%s%s", line, page ? "\n" : "");
+                print_field(fields.out, *page, rows, row);
+                if (!strcmp(changeable(rows, row), "no") && !strchr(row->path, '[') &&
+                    strncmp(row->path, "vip.", 4) != 0)
+                        fprintf(fixed, "| %s | `%s` | %s |\n", kind, row->path, field_fixed(row->path));
         }
-        fclose(out);
-        return ret;
+        table_end(&fields, page, kind);
 }
 
 static void test_page_is_up_to_date(void **state) {
-        CLEANUP(freep) struct rows *rows = calloc(1, sizeof *rows);
-        CLEANUP(freep) char *have = NULL, *copy = NULL, *want = NULL;
-        size_t size, tables = 0;
+        static const char *const kinds[] = { AGENT_KIND, CLUSTER_KIND, INIT_KIND, JOIN_KIND };
+        CLEANUP(freep) char *page = doc_read(CONFIG_PAGE);
+        struct table refused, fixed;
 
         (void)state;
-        assert_non_null(rows);
-        rows_make(rows);
-        assert_int_equal(file_read(PAGE, 1 << 20, &have, &size), 0);
-        assert_non_null(copy = strdup(have));
-        want = with_tables(rows, copy, &tables);
-        assert_int_equal(tables, 4);
-        if (getenv("TRIARCH_WRITE_DOCS"))
-                assert_int_equal(file_write(PAGE, 0644, (gid_t)-1, want, strlen(want), 0), 0);
-        else if (strcmp(have, want) != 0)
-                fail_msg(PAGE " is not up to date: TRIARCH_WRITE_DOCS=1 %s writes it", "test_config_page");
+        table_begin(&refused, "| Kind | Field | Refused | Reason or alternative |");
+        table_begin(&fixed, "| Kind | Field | Reason |");
+        fprintf(fixed.out, "| " AGENT_KIND " | the fields of `vip` that are marked *no* | %s |\n",
+                field_fixed("vip"));
+        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+                render_kind(&page, kinds[i], refused.out, fixed.out);
+        for (const struct config_kind *k = config_kinds; k->kind; k++) {
+                assert_non_null(strstr(page, k->api_version));
+                assert_true(k->refused || strstr(page, k->kind));
+                if (k->refused)
+                        fprintf(refused.out, "| %s | the whole document | always | %s |\n", k->kind,
+                                k->refused);
+        }
+        table_end(&refused, &page, "Refused fields");
+        table_end(&fixed, &page, "Fields that cannot change");
+        doc_expect(CONFIG_PAGE, page);
+}
+
+static void test_listed_values_are_accepted(void **state) {
+        (void)state;
+        for (const struct syntax *s = syntaxes; s < syntaxes + ARRAY_SIZE(syntaxes); s++)
+                for (const char *const *word = s->words; word && *word; word++)
+                        assert_null(s->check(*word));
 }
 
 static void test_defaults_name_the_versions(void **state) {
@@ -183,6 +192,7 @@ static void test_defaults_name_the_versions(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_page_is_up_to_date),
+                cmocka_unit_test(test_listed_values_are_accepted),
                 cmocka_unit_test(test_defaults_name_the_versions),
         };
 

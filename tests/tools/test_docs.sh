@@ -1,0 +1,8 @@
+#!/bin/bash
+# Checks the manual against the program: links, command lines, examples, the JSON Schema and the reference pages.
+# The arguments select tests, for example docs_links.
+set -euo pipefail
+cd "$(dirname "$0")"
+export TRIARCH=${TRIARCH:-$PWD/../../build/release/triarch}
+[ $# -gt 0 ] || set -- docs_links docs_examples docs_reference
+exec /usr/bin/python3 -B -m unittest -v "$@"

@@ -117,6 +117,7 @@ else()
 endif()
 
 include(templates/embed.cmake OPTIONAL)
+include(packaging/completion/embed.cmake)
 
 add_executable(triarch agent/main.c)
 target_link_libraries(triarch PRIVATE triarch-agent-cli)

@@ -29,6 +29,8 @@ install(FILES packaging/triarch.tmpfiles DESTINATION lib/tmpfiles.d RENAME triar
 install(FILES packaging/triarch-vmac.network DESTINATION lib/systemd/network RENAME 00-triarch-vmac.network)
 install(FILES packaging/triarch-vmac.nm.conf DESTINATION lib/NetworkManager/conf.d RENAME triarch-vmac.conf)
 install(FILES packaging/triarch.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES packaging/completion/triarch.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME triarch)
+install(FILES packaging/completion/triarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml")
 install(FILES packaging/triarch.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
@@ -41,6 +43,10 @@ install(CODE "set(doc ${CMAKE_INSTALL_DOCDIR})\nset(man ${CMAKE_INSTALL_MANDIR})
   COMPONENT deb EXCLUDE_FROM_ALL)
 install(SCRIPT packaging/deb/finish.cmake COMPONENT deb EXCLUDE_FROM_ALL)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/licenses/triarch COMPONENT rpm) # Debian has it in common-licenses
+# Debian's zsh searches vendor-completions in /usr. Other distributions, and all of them in /usr/local, search site-functions.
+install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _triarch
+  COMPONENT deb EXCLUDE_FROM_ALL)
+install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _triarch COMPONENT rpm)
 
 set(scripts ${CMAKE_BINARY_DIR}/scripts)
 file(READ packaging/scripts/common common)
@@ -100,7 +106,9 @@ set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/postun)
 # System directories that this package must not own.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION /usr/lib/systemd /usr/lib/systemd/system /usr/lib/systemd/network
   /usr/lib/systemd/system/kubelet.service.wants /usr/lib/systemd/system/timers.target.wants /usr/lib/sysusers.d
-  /usr/lib/tmpfiles.d /usr/lib/NetworkManager /usr/lib/NetworkManager/conf.d /usr/share/licenses /usr/share/man /usr/share/man/man8)
+  /usr/lib/tmpfiles.d /usr/lib/NetworkManager /usr/lib/NetworkManager/conf.d /usr/share/licenses /usr/share/man /usr/share/man/man8
+  /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions
+  /usr/share/fish /usr/share/fish/vendor_completions.d)
 set(CPACK_RPM_DEFAULT_DIR_PERMISSIONS # independent of the umask
   OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(CPACK_RPM_USER_FILELIST "%license /usr/share/licenses/triarch/LICENSE")

@@ -15,6 +15,7 @@ struct raw_common {
 };
 
 struct parser {
+        const char *command;
         struct opt *all; /* the command's options, then the common ones; terminated by a NULL name */
         struct option *longs;
         char *shorts;
@@ -35,14 +36,12 @@ static bool has_name(const struct opt *table, const char *name) {
 
 static int parser_init(struct parser *p, const struct opt *table, struct raw_common *raw) {
         const struct opt common[] = {
-                { "root", 0, OPT_STRING, &raw->root, "DIR",
-                  "operate on the directory tree under DIR and do not start services" },
-                { "rootfs", 0, OPT_STRING, &raw->root, "DIR", "alias for --root" },
-                { "output", 'o', OPT_STRING, &raw->output, "FORMAT",
-                  "output format: text (default) or json" },
-                { "v", 'v', OPT_LEVEL, &raw->verbose, "[N]", "show details; N is the verbosity, 0 to 10" },
-                { "verbose", 0, OPT_FLAG, &raw->verbose_flag, NULL, "same as -v" },
-                { "help", 'h', OPT_FLAG, &raw->help, NULL, "show this help" },
+                { "root", 0, OPT_STRING, .target = &raw->root },
+                { "rootfs", 0, OPT_STRING, .target = &raw->root },
+                { "output", 'o', OPT_STRING, .target = &raw->output },
+                { "v", 'v', OPT_LEVEL, .target = &raw->verbose },
+                { "verbose", 0, OPT_FLAG, .target = &raw->verbose_flag },
+                { "help", 'h', OPT_FLAG, .target = &raw->help },
         };
         size_t n = 0, m, shorts = 0;
 
@@ -77,18 +76,7 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
         return 0;
 }
 
-static void print_help(const char *usage, const struct parser *p) {
-        printf("%s\n\nOptions:\n", usage);
-        for (const struct opt *o = p->all; o->name; o++) {
-                char left[64], short_name[] = { '-', o->short_name, ',', ' ', 0 };
-
-                snprintf(left, sizeof left, "%s--%s%s%s", o->short_name ? short_name : "    ", o->name,
-                         o->arg ? " " : "", o->arg ? o->arg : "");
-                printf("  %-44s %s\n", left, o->help);
-        }
-}
-
-static int unknown_option(const struct parser *p, const char *command, const char *word, struct error *e) {
+static int unknown_option(const struct parser *p, const char *word, struct error *e) {
         size_t len = strcspn(word, "=");
         const char *best = NULL;
         unsigned distance = SUGGEST_FAR;
@@ -98,7 +86,7 @@ static int unknown_option(const struct parser *p, const char *command, const cha
         for (const struct opt *o = p->all; !strncmp(name, "--", 2) && o->name; o++) {
                 unsigned d = suggest_distance(name + 2, o->name);
 
-                if (d < distance) {
+                if (d < distance && !o->unlisted) {
                         distance = d;
                         best = o->name;
                 }
@@ -106,7 +94,7 @@ static int unknown_option(const struct parser *p, const char *command, const cha
         if (best)
                 return error_at(e, name, 0, 0, "unknown option. Did you mean --%s?", best);
         return error_at(e, name, 0, 0, "unknown option. Run `triarch %s --help` to list the options",
-                        command);
+                        p->command);
 }
 
 /* Appends a repeated value: "a" and then "b" give "a,b", stored after the lists that were joined earlier. */
@@ -187,7 +175,7 @@ static int parse_option(const struct parser *p, int c, char **argv, struct commo
                 return error_at(e, name, 0, 0, "this option requires a value");
         }
         if (c == '?')
-                return unknown_option(p, argv[0], optopt > 0 && optopt < LONG_BASE ? letter : word, e);
+                return unknown_option(p, optopt > 0 && optopt < LONG_BASE ? letter : word, e);
         if (c < LONG_BASE) {
                 const char *value = optarg && *optarg == '=' ? optarg + 1 : optarg; /* -v=5 */
 
@@ -198,7 +186,7 @@ static int parse_option(const struct parser *p, int c, char **argv, struct commo
         if (optarg && optarg == word)
                 word = argv[optind - 2];
         if (is_abbreviated(o, word))
-                return unknown_option(p, argv[0], word, e);
+                return unknown_option(p, word, e);
         return store(o, value_of(o, optarg, argv), common, e);
 }
 
@@ -230,9 +218,9 @@ static int parse_common(const struct raw_common *raw, struct common *c, struct e
         return parse_root(raw->root, c, e);
 }
 
-int opt_parse(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
+int opt_parse(int argc, char **argv, const char *command, const struct opt *table, struct common *c,
               struct error *e) {
-        CLEANUP(parser_done) struct parser p = { 0 };
+        CLEANUP(parser_done) struct parser p = { .command = command };
         struct raw_common raw = { 0 };
         int r, o;
 
@@ -246,15 +234,9 @@ int opt_parse(int argc, char **argv, const char *usage, const struct opt *table,
         while ((o = getopt_long(argc, argv, p.shorts, p.longs, NULL)) != -1)
                 if ((r = parse_option(&p, o, argv, c, e)) < 0)
                         return r;
-        if (raw.help) {
-                print_help(usage, &p);
-                return 1;
-        }
-        if ((r = parse_common(&raw, c, e)) < 0)
-                return r;
         c->args = argv + optind;
         c->n_args = argc - optind;
-        return 0;
+        return raw.help ? 1 : parse_common(&raw, c, e);
 }
 
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e) {
@@ -264,16 +246,4 @@ int opt_refuse(const struct common *c, unsigned without, const char *name, struc
                 return error_set(e, EXIT_INPUT,
                                  "%s does not support --root: it operates on the running machine", name);
         return 0;
-}
-
-int opt_parse_only(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
-                   struct error *e) {
-        unsigned without = c->without;
-        int r = opt_parse(argc, argv, usage, table, c, e);
-
-        if (r != 0)
-                return r;
-        if (c->n_args > 0)
-                return error_set(e, EXIT_INPUT, "%s: unexpected argument \"%s\"", argv[0], c->args[0]);
-        return opt_refuse(c, without, argv[0], e);
 }

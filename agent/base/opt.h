@@ -1,4 +1,5 @@
-/* The command line parser, based on getopt_long. Each command has a table of options. */
+/* The command line parser, based on getopt_long. The caller supplies a table of options and prints the help.
+ */
 #ifndef AGENT_BASE_OPT_H
 #define AGENT_BASE_OPT_H
 
@@ -16,9 +17,8 @@ struct opt {
         const char *name; /* without "--" */
         char short_name;  /* 0: none */
         enum opt_type type;
-        void *target;    /* bool * or const char ** */
-        const char *arg; /* "ADDR/PREFIX" in the help; NULL for flags */
-        const char *help;
+        void *target;  /* bool * or const char ** */
+        bool unlisted; /* accepted, but never suggested for a misspelled option */
 };
 
 /* The options that all commands share. A command's own option with the same name replaces the common one,
@@ -32,20 +32,16 @@ struct common {
         size_t lists_used;
         char **args; /* the positional arguments, in order; borrowed from argv */
         int n_args;
-        unsigned without; /* for opt_parse_only(): the enum opt_without flags of the command */
+        unsigned without; /* for command_parse_only(): the enum opt_without flags of the command */
 };
 
 /* Parses argv[1..] with `table` (terminated by a NULL name) and the common options, and overwrites *c.
- * Abbreviated names are rejected. A flag may also be written as --NAME=true or --NAME=false. --help prints
- * `usage`. Returns 0; 1 if help was printed and the program should exit with 0; or -EINVAL with *e
- * (EXIT_INPUT) for an unknown option or a missing value. */
-int opt_parse(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
+ * Abbreviated names are rejected. A flag may also be written as --NAME=true or --NAME=false. `command` is
+ * the command's name in messages. Returns 0; 1 for --help, in which case only c->args and c->n_args are set;
+ * or -EINVAL with *e (EXIT_INPUT) for an unknown option or a missing value. */
+int opt_parse(int argc, char **argv, const char *command, const struct opt *table, struct common *c,
               struct error *e);
 
-/* Works like opt_parse(), but rejects positional arguments and the common options in c->without, which the
- * caller sets first. */
-int opt_parse_only(int argc, char **argv, const char *usage, const struct opt *table, struct common *c,
-                   struct error *e);
 /* Rejects the common options in *c that the command `name` does not support. Returns 0, or -EINVAL with *e
  * (EXIT_INPUT). */
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e);

@@ -1,41 +1,25 @@
 #include "agent/adopt/master.h"
 #include "agent/base/clean.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/clients/curl.h"
 #include "agent/init/phase_kube.h"
 #include <errno.h>
 
-static const char usage[] =
-        "Usage: triarch adopt [--kubeadm-config FILE] [--keepalived-conf FILE] [--dry-run] [OPTIONS]\n"
-        "       triarch adopt --undo\n\n"
-        "Takes over a running master that uses kubeadm and keepalived. The command compares the running\n"
-        "components with the cluster's configuration. The agent then takes over the VIP with keepalived's\n"
-        "VRID, and keepalived is stopped and masked. No Kubernetes component restarts.\n"
-        "Run the command on each master, and on the VIP owner last. --undo switches back to keepalived.";
-
 static int parse(int argc, char **argv, struct adopt_input *in, struct error *e) {
-        const struct opt table[] = {
-                { "kubeadm-config", 0, OPT_STRING, &in->kubeadm_config, "FILE",
-                  "read kubeadm's configuration from FILE instead of the cluster's ConfigMaps" },
-                { "keepalived-conf", 0, OPT_STRING, &in->keepalived_conf, "FILE",
-                  "keepalived's configuration; default: the static pod's, or "
-                  "/etc/keepalived/keepalived.conf" },
-                { "keepalived-unit", 0, OPT_STRING, &in->unit, "UNIT",
-                  "unit that runs keepalived; default: the static pod, or keepalived.service" },
-                { "node-name", 0, OPT_STRING, &in->flags.node_name, "NAME",
-                  "node name; default: the etcd member's name, or the host name" },
-                { "apiserver-advertise-address", 0, OPT_STRING, &in->flags.advertise_address, "ADDR",
-                  "node IP; default: the API server's advertise address" },
-                { "patches", 0, OPT_STRING, &in->flags.patches, "DIR",
-                  "directory of the patches that were passed to kubeadm" },
-                { "ignore-preflight-errors", 0, OPT_LIST, &in->flags.ignore_preflight_errors, "NAME,...",
-                  "checks and differences to report as warnings, or \"all\"" },
-                { "dry-run", 0, OPT_FLAG, &in->dry_run, NULL,
-                  "run the checks and print the configuration without changing anything" },
-                { "undo", 0, OPT_FLAG, &in->undo, NULL, "stop the agent and start keepalived again" },
+        const struct binding table[] = {
+                { "kubeadm-config", &in->kubeadm_config },
+                { "keepalived-conf", &in->keepalived_conf },
+                { "keepalived-unit", &in->unit },
+                { "node-name", &in->flags.node_name },
+                { "apiserver-advertise-address", &in->flags.advertise_address },
+                { "patches", &in->flags.patches },
+                { "ignore-preflight-errors", &in->flags.ignore_preflight_errors },
+                { "dry-run", &in->dry_run },
+                { "undo", &in->undo },
                 { 0 },
         };
-        int r = opt_parse(argc, argv, usage, table, &in->common, e);
+        int r = command_parse(argc, argv, "adopt", table, &in->common, e);
 
         if (r != 0)
                 return r;

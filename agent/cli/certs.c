@@ -1,25 +1,15 @@
 /* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
-#include "agent/base/error.h"
 #include "agent/cli/command.h"
+#include "agent/cli/help.h"
 
 static const struct verb {
         const char *name;
         command_fn run;
-        const char *help;
 } verbs[] = {
-        { "check-expiration", certs_check_expiration,
-          "show when the certificates expire, and which ones are being served" },
-        { "renew", certs_renew, "renew this master's certificates" },
-        { "generate-csr", certs_generate_csr,
-          "generate keys and certificate signing requests for an external CA" },
+        { "check-expiration", certs_check_expiration },
+        { "renew", certs_renew },
+        { "generate-csr", certs_generate_csr },
 };
-
-static void usage(FILE *f) {
-        fputs("Usage: triarch certs COMMAND [OPTIONS]\n\nCommands:\n", f);
-        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-                fprintf(f, "  %-18s %s\n", verbs[i].name, verbs[i].help);
-        fputs("\nRun `triarch certs COMMAND --help` for a command's options.\n", f);
-}
 
 static const struct verb *find(const char *word) {
         for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
@@ -54,21 +44,19 @@ static bool wants_help(int argc, char **argv) {
 int cmd_certs(int argc, char **argv) {
         int at = find_word(argc, argv);
         const struct verb *verb = at ? find(argv[at]) : NULL;
-        char title[64];
+        const struct command *certs = tree_find("certs");
         struct error e;
 
         if (verb) {
                 for (; at > 1; at--) /* the options keep their order */
                         argv[at] = argv[at - 1];
-                snprintf(title, sizeof title, "certs %s", verb->name);
-                argv[1] = title;
+                argv[1] = argv[0];
                 return verb->run(argc - 1, argv + 1);
         }
         if (wants_help(argc, argv)) {
-                usage(stdout);
+                help_print(stdout, certs);
                 return EXIT_DONE;
         }
-        error_set(&e, EXIT_INPUT,
-                  "certs: missing or unknown command. Run `triarch certs --help` to list the commands");
+        tree_unknown(certs, tree_walk(certs, argv + 1, argc - 1).first_arg, &e);
         return error_print(&e);
 }

@@ -1,18 +1,9 @@
-#include "agent/base/opt.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/init/phase.h"
 #include <errno.h>
 #include <time.h>
-
-static const char usage[] =
-        "Usage: triarch certs generate-csr [--config FILE] [OPTIONS]\n\n"
-        "Generates keys and certificate signing requests (CSRs) for an external CA. ca.crt must be present\n"
-        "and ca.key absent. The CSR for the certificate FILE.crt is written next to its key as FILE.csr\n"
-        "(for a kubeconfig, NAME.conf.csr is the CSR for NAME.conf.crt). Have the CA sign the CSRs, put the\n"
-        "certificates next to them, and run init, which verifies each certificate.\n"
-        "front-proxy-ca and etcd/ca are also treated as external if only their certificates are present.\n"
-        "If both the certificate and the key are absent, init creates these CAs.";
 
 struct certs {
         struct common common;
@@ -64,21 +55,17 @@ static int run(struct certs *c, struct error *e) {
 
 int certs_generate_csr(int argc, char **argv) {
         struct certs c = { .common = { .without = OPT_NO_JSON }, .flags = { .cluster = true } };
-        const struct opt table[] = {
-                { "config", 0, OPT_STRING, &c.config_file, "FILE",
-                  "the configuration file that you will pass to init" },
-                { "cert-dir", 0, OPT_STRING, &c.flags.cert_dir, "DIR",
-                  "certificate directory; default: /etc/kubernetes/pki" },
-                { "vip", 0, OPT_STRING, &c.flags.vip, "ADDR/PREFIX", "same as for init" },
-                { "node-name", 0, OPT_STRING, &c.flags.node_name, "NAME", "same as for init" },
-                { "apiserver-advertise-address", 0, OPT_STRING, &c.flags.advertise_address, "ADDR",
-                  "same as for init" },
-                { "control-plane-endpoint", 0, OPT_STRING, &c.flags.control_plane_endpoint, "HOST[:PORT]",
-                  "same as for init" },
+        const struct binding table[] = {
+                { "config", &c.config_file },
+                { "cert-dir", &c.flags.cert_dir },
+                { "vip", &c.flags.vip },
+                { "node-name", &c.flags.node_name },
+                { "apiserver-advertise-address", &c.flags.advertise_address },
+                { "control-plane-endpoint", &c.flags.control_plane_endpoint },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse_only(argc, argv, usage, table, &c.common, &e);
+        int r = command_parse_only(argc, argv, "certs generate-csr", table, &c.common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

@@ -1,20 +1,11 @@
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/expiration.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/render/values.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch certs check-expiration [-o text|json] [--config FILE] [--cert-dir DIR]\n\n"
-        "Shows when this machine's certificates expire, as kubeadm's table or its "
-        "CertificateExpirationInfo.\n"
-        "On a running machine, it also checks which certificates the API server, etcd and the kubelet are\n"
-        "serving, because a server may still use an older certificate than the one on disk.\n"
-        "Run it as root, because only root can read the kubeconfigs. If a certificate exists but cannot be\n"
-        "read, the command shows the others and then fails.";
 
 enum { MAX_CERTIFICATES = 32 };
 
@@ -126,15 +117,13 @@ int certs_check_expiration(int argc, char **argv) {
         if (!k)
                 return error_memory(&e), error_print(&e);
         k->flags = (struct config_flags){ .cluster = true, .runs = true, .any_address = true };
-        const struct opt table[] = {
-                { "config", 0, OPT_STRING, &k->config_file, "FILE",
-                  "configuration file; default: " TRIARCH_CONFIG_FILE },
-                { "cert-dir", 0, OPT_STRING, &k->flags.cert_dir, "DIR",
-                  "certificate directory; default: /etc/kubernetes/pki" },
+        const struct binding table[] = {
+                { "config", &k->config_file },
+                { "cert-dir", &k->flags.cert_dir },
                 { 0 },
         };
 
-        if ((r = opt_parse_only(argc, argv, usage, table, &k->common, &e)) != 0)
+        if ((r = command_parse_only(argc, argv, "certs check-expiration", table, &k->common, &e)) != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         if (check(k, &e) < 0)
                 return error_print(&e);

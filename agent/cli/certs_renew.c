@@ -1,23 +1,14 @@
 /* triarch certs renew */
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/certs/renewal.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/context.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
-
-static const char usage[] =
-        "Usage: triarch certs renew [all | NAME] [--due] [OPTIONS]\n\n"
-        "Renews this master's certificates with the local CA. NAME is a name that\n"
-        "`triarch certs check-expiration` lists, such as apiserver, etcd-server or admin.conf. Subjects\n"
-        "and SANs are preserved, and the SANs in /etc/triarch/config.yaml are added. The previous file is\n"
-        "saved in /var/lib/triarch/certs. For an external CA, the command writes a CSR to FILE.csr "
-        "instead.\n\n"
-        "triarch-certs.service runs this command with --due every day, and before the kubelet starts.";
 
 static const char *text_of(const json_t *o, const char *key) {
         const char *text = json_string_value(json_object_get(o, key));
@@ -126,15 +117,13 @@ int certs_renew(int argc, char **argv) {
         struct renewal_order order = { 0 };
         const char *config_file = TRIARCH_CONFIG_FILE;
         struct common common;
-        const struct opt table[] = {
-                { "due", 0, OPT_FLAG, &order.due, NULL,
-                  "renew only certificates that have passed two thirds of their lifetime" },
-                { "config", 0, OPT_STRING, &config_file, "FILE",
-                  "configuration file; default: " TRIARCH_CONFIG_FILE },
+        const struct binding table[] = {
+                { "due", &order.due },
+                { "config", &config_file },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse(argc, argv, usage, table, &common, &e);
+        int r = command_parse(argc, argv, "certs renew", table, &common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

@@ -11,14 +11,11 @@ struct change_flags {
         bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull;
         const char *settle, *archive;
 };
-/* Entries for an option table (agent/base/opt.h). */
+/* Entries for a table of bindings (agent/cli/parse.h). */
 // clang-format off
 #define CHANGE_OPTIONS(f)                                                                                    \
-        { "yes", 'y', OPT_FLAG, &(f)->yes, NULL, "do not ask for confirmation" },                            \
-        { "settle", 0, OPT_STRING, &(f)->settle, "TIME", "time each step must stay healthy; default: 2m" },  \
-        { "no-wait", 0, OPT_FLAG, &(f)->no_wait, NULL, "exit as soon as the rollout has started" },          \
-        { "again", 0, OPT_FLAG, &(f)->again, NULL, "retry a change that failed or is being rolled back" },   \
-        { "overwrite", 0, OPT_FLAG, &(f)->overwrite, NULL, "overwrite drift and keep backup copies" }
+        { "yes", &(f)->yes }, { "settle", &(f)->settle }, { "no-wait", &(f)->no_wait },                      \
+        { "again", &(f)->again }, { "overwrite", &(f)->overwrite }
 // clang-format on
 
 /* Opens a session. Requires root on a master. */

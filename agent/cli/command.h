@@ -1,5 +1,5 @@
-/* The entry points of the subcommands. Each file NAME.c defines cmd_NAME(), and main.c has the command
- * table. */
+/* The entry points of the subcommands. Each file NAME.c defines cmd_NAME(), and tree.h describes the
+ * commands. */
 #ifndef AGENT_CLI_COMMAND_H
 #define AGENT_CLI_COMMAND_H
 
@@ -8,6 +8,9 @@
 /* Runs a subcommand, whose name is argv[0]. Prints any error itself, and returns the exit status. */
 typedef int (*command_fn)(int argc, char **argv);
 
+int cmd_help(int argc, char **argv);
+int cmd_completion(int argc, char **argv);
+int cmd_complete(int argc, char **argv); /* the hidden `__complete`; see completion.c */
 int cmd_version(int argc, char **argv);
 int cmd_config(int argc, char **argv);
 int cmd_config_validate(const char *file, bool json);

@@ -1,23 +1,10 @@
 /* `triarch config show | diff | apply | undo | adopt`. */
-#include "agent/base/opt.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/rollout/route.h"
-
-static const char usage[] =
-        "Usage: triarch config show [-o json]\n"
-        "       triarch config diff [-f FILE] [--overwrite] [-o json]\n"
-        "       triarch config apply -f FILE [--yes] [--overwrite] [--settle TIME] [--no-wait] [--again]\n"
-        "       triarch config undo | adopt [--yes] [--overwrite] [--settle TIME] [--no-wait]\n\n"
-        "Manages the configuration that all masters share. A change is rolled out to one master at a\n"
-        "time, and each master is verified before the next one starts.\n\n"
-        "  show    prints the current generation, ready for editing\n"
-        "  diff    shows what FILE would change and restart on each master; without FILE, shows drift\n"
-        "  apply   shows the diff, asks for confirmation, and rolls out the change\n"
-        "  undo    rolls back to the previous generation, or rolls back the change in progress\n"
-        "  adopt   imports the changes that were made with kubeadm, or manually on this master";
 
 struct input {
         struct change_flags flags;
@@ -168,13 +155,16 @@ int cmd_config_change(int argc, char **argv) {
         struct input in = { 0 };
         struct change_flags *f = &in.flags;
         struct common common;
-        const struct opt table[] = {
-                { "file", 'f', OPT_STRING, &in.file, "FILE", "configuration file, or - for standard input" },
+        char path[32];
+        const struct binding table[] = {
+                { "file", &in.file },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };
-        int r = opt_parse(argc, argv, usage, table, &common, &e);
+        int r;
 
+        snprintf(path, sizeof path, "config %s", argv[0]);
+        r = command_parse(argc, argv, path, table, &common, &e);
         if (r == 0)
                 r = run(find(argv[0]), &common, &in, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;

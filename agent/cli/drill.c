@@ -1,26 +1,16 @@
 #include "agent/adopt/drill.h"
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/gap_meter.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch drill [--group N] [--rounds N] [--url URL --ca-file FILE] [-o text|json]\n"
-        "                     [--config FILE] [--socket PATH]\n\n"
-        "Tests failover by moving the VIP to each master and back to its original owner. Meanwhile, this\n"
-        "machine sends an API request to the VIP every 10 ms, each on a new connection. After each move,\n"
-        "the API must respond and the cluster must become healthy again. The command prints the longest\n"
-        "gap between responses for each move.\n"
-        "It refuses to start (exit status 2) unless every master is healthy and reachable, and every etcd\n"
-        "member is a started voter. Without Kubernetes, specify the endpoint with --url and --ca-file.";
 
 enum {
         INTERVAL_MS = 10,
@@ -290,22 +280,17 @@ int cmd_drill(int argc, char **argv) {
                            .moves = json_array() };
         struct error e;
         int r;
-        const struct opt table[] = {
-                { "group", 0, OPT_STRING, &d.group, "N", "test the VIP that has this virtualRouterID" },
-                { "rounds", 0, OPT_STRING, &d.rounds_text, "N",
-                  "number of rounds through all masters; default: 1" },
-                { "url", 0, OPT_STRING, &d.url_given, "URL",
-                  "URL to probe; default: https://VIP:PORT/livez" },
-                { "ca-file", 0, OPT_STRING, &d.ca_given, "FILE",
-                  "CA certificate for the URL; default: the cluster CA" },
-                { "config", 0, OPT_STRING, &d.config_file, "FILE",
-                  "configuration file; default: " TRIARCH_CONFIG_FILE },
-                { "socket", 0, OPT_STRING, &d.socket_path, "PATH",
-                  "the agent's control socket; default: " TRIARCH_SOCKET },
+        const struct binding table[] = {
+                { "group", &d.group },
+                { "rounds", &d.rounds_text },
+                { "url", &d.url_given },
+                { "ca-file", &d.ca_given },
+                { "config", &d.config_file },
+                { "socket", &d.socket_path },
                 { 0 },
         };
 
-        r = opt_parse(argc, argv, usage, table, &d.common, &e);
+        r = command_parse(argc, argv, "drill", table, &d.common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         if (check(&d, &e) < 0)

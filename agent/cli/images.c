@@ -1,22 +1,13 @@
 #include "agent/runtime/images.h"
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/live_config.h"
 #include "agent/runtime/oci.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch config images list [OPTIONS] [-o json]\n"
-        "       triarch config images pull [OPTIONS] [IMAGE...]\n"
-        "       triarch config images save FILE [OPTIONS] [IMAGE...]\n"
-        "       triarch config images load FILE [OPTIONS] [IMAGE...]\n\n"
-        "Manages the cluster's container images, or only the specified images. list prints them. pull makes\n"
-        "the container runtime pull the missing ones. save writes them to a tar archive in the OCI image\n"
-        "layout. load imports such an archive into containerd, for example on an air-gapped machine.";
 
 /* The parsed command line. The strings point into argv. */
 struct images {
@@ -28,20 +19,16 @@ struct images {
 
 static int parse(int argc, char **argv, struct images *in, struct error *e) {
         struct config_flags *f = &in->flags;
-        const struct opt table[] = {
-                { "config", 0, OPT_STRING, &in->config_file, "FILE",
-                  "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists" },
-                { "kubernetes-version", 0, OPT_STRING, &f->kubernetes_version, "VERSION",
-                  "Kubernetes version of the control plane" },
-                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME",
-                  "registry to pull the images from" },
-                { "cri-socket", 0, OPT_STRING, &f->cri_socket, "URI", "the container runtime's socket" },
-                { "auth-file", 0, OPT_STRING, &in->auth_file, "FILE",
-                  "registry credentials; default: the kubelet's, " REGISTRY_AUTH_FILE },
+        const struct binding table[] = {
+                { "config", &in->config_file },
+                { "kubernetes-version", &f->kubernetes_version },
+                { "image-repository", &f->image_repository },
+                { "cri-socket", &f->cri_socket },
+                { "auth-file", &in->auth_file },
                 { 0 },
         };
 
-        return opt_parse(argc, argv, usage, table, &in->common, e);
+        return command_parse(argc, argv, "config images", table, &in->common, e);
 }
 
 /* Decides whether to read this machine's configuration. The default images are never a silent substitute for

@@ -1,22 +1,16 @@
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/suggest.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/init/phase.h"
 #include "agent/members/retired.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/file_set.h"
 #include "agent/render/live_config.h"
 #include <errno.h>
-
-#define USAGE                                                                                                \
-        "Usage: triarch init [OPTIONS]\n"                                                                    \
-        "       triarch init phase [NAME [SUB-PHASE]] [OPTIONS]\n\n"                                         \
-        "Sets up this machine as the first master. A second run changes nothing. To complete an\n"           \
-        "interrupted run, run the command again. `triarch init phase` lists the phases. On an existing\n"    \
-        "master, a phase needs no options, because it uses " TRIARCH_CONFIG_FILE "."
 
 /* The parsed command line. The strings point into argv. */
 struct init {
@@ -29,48 +23,31 @@ struct init {
 
 static int parse(int argc, char **argv, struct init *in, struct error *e) {
         struct config_flags *f = &in->flags;
-        const struct opt table[] = {
-                { "config", 0, OPT_STRING, &in->config_file, "FILE",
-                  "configuration file (see `triarch config print-defaults`)" },
-                { "vip", 0, OPT_STRING, &f->vip, "ADDR/PREFIX",
-                  "virtual IP (VIP) and the prefix length of its network" },
-                { "interface", 0, OPT_STRING, &f->interface, "IF", "network interface for the VIP" },
-                { "node-name", 0, OPT_STRING, &f->node_name, "NAME", "node name; default: the host name" },
-                { "apiserver-advertise-address", 0, OPT_STRING, &f->advertise_address, "ADDR",
-                  "node IP: this machine's own address" },
-                { "apiserver-bind-port", 0, OPT_STRING, &f->bind_port, "PORT",
-                  "API server port; default: " PORT_TEXT(PORT_API_SERVER) },
-                { "apiserver-cert-extra-sans", 0, OPT_LIST, &f->cert_sans, "NAME,...",
-                  "additional DNS names and IP addresses for the API server's certificate" },
-                { "control-plane-endpoint", 0, OPT_STRING, &f->control_plane_endpoint, "HOST[:PORT]",
-                  "endpoint that clients use to reach the API; default: the VIP" },
-                { "kubernetes-version", 0, OPT_STRING, &f->kubernetes_version, "VERSION",
-                  "Kubernetes version of the control plane" },
-                { "image-repository", 0, OPT_STRING, &f->image_repository, "NAME",
-                  "registry to pull the images from" },
-                { "pod-network-cidr", 0, OPT_STRING, &f->pod_subnet, "CIDR", "IP address range for pods" },
-                { "service-cidr", 0, OPT_STRING, &f->service_subnet, "CIDR",
-                  "IP address range for services" },
-                { "service-dns-domain", 0, OPT_STRING, &f->dns_domain, "NAME",
-                  "DNS domain for services; default: cluster.local" },
-                { "cert-dir", 0, OPT_STRING, &f->cert_dir, "DIR",
-                  "certificate directory; default: /etc/kubernetes/pki" },
-                { "cri-socket", 0, OPT_STRING, &f->cri_socket, "URI", "the container runtime's socket" },
-                { "patches", 0, OPT_STRING, &f->patches, "DIR",
-                  "directory of patches for the static pods and the kubelet" },
-                { "dry-run", 0, OPT_FLAG, &f->dry_run, NULL,
-                  "print what would be done without changing anything" },
-                { "skip-phases", 0, OPT_LIST, &f->skip_phases, "NAME,...",
-                  "phases to skip, each as PHASE or PHASE/SUB-PHASE" },
-                { "ignore-preflight-errors", 0, OPT_LIST, &f->ignore_preflight_errors, "NAME,...",
-                  "checks whose errors are reported as warnings, or \"all\"" },
-                { "token-ttl", 0, OPT_STRING, &f->token_ttl, "DURATION",
-                  "lifetime of the printed join token; default: 2h" },
-                { "skip-token-print", 0, OPT_FLAG, &in->skip_token, NULL,
-                  "do not create or print a join token" },
+        const struct binding table[] = {
+                { "config", &in->config_file },
+                { "vip", &f->vip },
+                { "interface", &f->interface },
+                { "node-name", &f->node_name },
+                { "apiserver-advertise-address", &f->advertise_address },
+                { "apiserver-bind-port", &f->bind_port },
+                { "apiserver-cert-extra-sans", &f->cert_sans },
+                { "control-plane-endpoint", &f->control_plane_endpoint },
+                { "kubernetes-version", &f->kubernetes_version },
+                { "image-repository", &f->image_repository },
+                { "pod-network-cidr", &f->pod_subnet },
+                { "service-cidr", &f->service_subnet },
+                { "service-dns-domain", &f->dns_domain },
+                { "cert-dir", &f->cert_dir },
+                { "cri-socket", &f->cri_socket },
+                { "patches", &f->patches },
+                { "dry-run", &f->dry_run },
+                { "skip-phases", &f->skip_phases },
+                { "ignore-preflight-errors", &f->ignore_preflight_errors },
+                { "token-ttl", &f->token_ttl },
+                { "skip-token-print", &in->skip_token },
                 { 0 },
         };
-        int r = opt_parse(argc, argv, USAGE, table, &in->common, e);
+        int r = command_parse(argc, argv, "init", table, &in->common, e);
 
         return r == 0 ? opt_refuse(&in->common, OPT_NO_JSON, "init", e) : r;
 }
@@ -92,8 +69,13 @@ static int unknown_phase(const char *name, struct error *e) {
         char list[256] = "";
         const struct phase *p;
 
-        for (size_t i = 0; (p = phase_at(i)); i++)
+        for (size_t i = 0; (p = phase_at(i)); i++) {
+                if (suggest_distance(name, p->name) < SUGGEST_FAR)
+                        return error_set(e, EXIT_INPUT,
+                                         "unknown phase \"%s\". Did you mean `triarch init phase %s`?", name,
+                                         p->name);
                 snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", i ? ", " : "", p->name);
+        }
         return error_set(e, EXIT_INPUT, "unknown phase \"%s\". Available phases: %s", name, list);
 }
 
@@ -270,13 +252,10 @@ int cmd_init(int argc, char **argv) {
         const char *sub = NULL;
         struct error e = { .status = EXIT_FAILED };
         int r = parse(argc, argv, &in, &e);
-        bool phase = r == 0 && in.common.n_args > 0 && !strcmp(in.common.args[0], "phase");
 
         if (r > 0)
                 return EXIT_DONE;
-        if (r == 0 && in.common.n_args > 0 && !phase)
-                r = error_set(&e, EXIT_INPUT, "unexpected argument \"%s\"", in.common.args[0]);
-        if (r == 0 && phase) {
+        if (r == 0 && in.common.n_args > 0) { /* the only subcommand is "phase" */
                 r = pick_phase(&in, &p, &sub, &e);
                 if (r == 0 && !p) {
                         list_phases();

@@ -1,8 +1,8 @@
 #include "agent/config/join.h"
 #include "agent/base/decimal.h"
-#include "agent/base/opt.h"
 #include "agent/base/ports.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/config/fields.h"
 #include "agent/join/run.h"
 #include "agent/join/token.h"
@@ -11,13 +11,6 @@
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <signal.h>
-
-static const char usage[] =
-        "Usage: triarch join [--worker | --witness] HOST[:PORT] --token-file - "
-        "--discovery-token-ca-cert-hash sha256:HEX [OPTIONS]\n\n"
-        "Joins this machine to a cluster as a master, witness or worker. HOST is an existing master. To get\n"
-        "the full join command, run `triarch token create [--worker] --print-join-command` on that master.\n"
-        "To complete an interrupted join, run the command again. To roll it back, run `triarch join --undo`.";
 
 struct args {
         struct common common;
@@ -116,37 +109,24 @@ static int take_file(struct args *a, struct join *j, bool worker, struct error *
 }
 
 static int parse(int argc, char **argv, struct args *a, struct join *j, struct error *e) {
-        const struct opt table[] = {
-                { "token", 0, OPT_STRING, &a->token, "TOKEN",
-                  "join token from `triarch token create` on a master" },
-                { "token-file", 0, OPT_STRING, &a->token_file, "FILE",
-                  "read the token from FILE, or - for standard input; keeps it out of process listings" },
-                { "discovery-token-ca-cert-hash", 0, OPT_LIST, &a->pins, "sha256:HEX[,...]",
-                  "hash of the cluster CA's public key" },
-                { "config", 0, OPT_STRING, &a->config_file, "FILE",
-                  "JoinConfiguration file; without controlPlane, this machine joins as a worker" },
-                { "node-name", 0, OPT_STRING, &j->flags.node_name, "NAME",
-                  "node name; default: the host name" },
-                { "apiserver-advertise-address", 0, OPT_STRING, &j->flags.advertise_address, "ADDR",
-                  "node IP; default: the source address used to reach HOST" },
-                { "cri-socket", 0, OPT_STRING, &j->flags.cri_socket, "URI",
-                  "the container runtime's socket" },
-                { "patches", 0, OPT_STRING, &j->flags.patches, "DIR",
-                  "directory of patches for the static pods and the kubelet" },
-                { "undo", 0, OPT_FLAG, &a->undo, NULL, "roll back an unfinished join" },
-                { "dry-run", 0, OPT_FLAG, &j->flags.dry_run, NULL,
-                  "print what would be done without changing anything or using up the token" },
-                { "ignore-preflight-errors", 0, OPT_LIST, &j->flags.ignore_preflight_errors, "NAME,...",
-                  "checks whose errors are reported as warnings, or \"all\"" },
-                { "worker", 0, OPT_FLAG, &j->worker, NULL, "join as a worker; requires a worker token" },
-                { "witness", 0, OPT_FLAG, &j->flags.witness, NULL,
-                  "join as a witness, which votes in etcd and on the VIP but runs no API server; requires a "
-                  "master token" },
-                { "control-plane", 0, OPT_FLAG, &a->control_plane, NULL,
-                  "accepted for compatibility with kubeadm; joining as a master is the default" },
+        const struct binding table[] = {
+                { "token", &a->token },
+                { "token-file", &a->token_file },
+                { "discovery-token-ca-cert-hash", &a->pins },
+                { "config", &a->config_file },
+                { "node-name", &j->flags.node_name },
+                { "apiserver-advertise-address", &j->flags.advertise_address },
+                { "cri-socket", &j->flags.cri_socket },
+                { "patches", &j->flags.patches },
+                { "undo", &a->undo },
+                { "dry-run", &j->flags.dry_run },
+                { "ignore-preflight-errors", &j->flags.ignore_preflight_errors },
+                { "worker", &j->worker },
+                { "witness", &j->flags.witness },
+                { "control-plane", &a->control_plane },
                 { 0 },
         };
-        int r = opt_parse(argc, argv, usage, table, &a->common, e);
+        int r = command_parse(argc, argv, "join", table, &a->common, e);
 
         if (r != 0 || (r = opt_refuse(&a->common, OPT_NO_JSON | OPT_NO_ROOT, "join", e)) < 0)
                 return r;

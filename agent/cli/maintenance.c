@@ -1,6 +1,6 @@
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_status.h"
 #include "agent/maintenance/command.h"
@@ -8,19 +8,6 @@
 #include "agent/maintenance/loop.h"
 #include "agent/rollout/vacate.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch maintenance run [--drain [--disable-eviction]] [--again] -- COMMAND [ARGUMENT...]\n"
-        "       triarch maintenance begin [--drain [--disable-eviction]] [--again]\n"
-        "       triarch maintenance end [--node NAME]\n"
-        "       triarch maintenance status [-o text|json]\n\n"
-        "Runs disruptive work, such as a reboot or a package upgrade, on one master at a time. run waits "
-        "for\n"
-        "the maintenance lock and until all other masters are healthy. It then moves the VIP and CoreDNS to\n"
-        "other nodes, runs COMMAND, and exits with its status. The lock is released when this master has\n"
-        "been healthy for two minutes, also after a reboot. If run is interrupted before COMMAND starts, it\n"
-        "releases the lock. begin and end do the same for tools that need two calls. A master that dies\n"
-        "keeps the lock until it returns, or until you run `end --node` on another master.";
 
 struct maintenance {
         const char *node;
@@ -176,15 +163,11 @@ int cmd_maintenance(int argc, char **argv) {
         struct common common;
         struct error e = { .status = EXIT_FAILED };
         int own = argc, r;
-        const struct opt table[] = {
-                { "again", 0, OPT_FLAG, &m.again, NULL,
-                  "proceed even if the same work failed on another master" },
-                { "drain", 0, OPT_FLAG, &m.drain, NULL,
-                  "evict this node's pods first, and uncordon it afterwards" },
-                { "disable-eviction", 0, OPT_FLAG, &m.no_eviction, NULL,
-                  "with --drain: delete the pods, ignoring disruption budgets" },
-                { "node", 0, OPT_STRING, &m.node, "NAME",
-                  "end: release the lock of this master, if it is dead or you have inspected it" },
+        const struct binding table[] = {
+                { "again", &m.again },
+                { "drain", &m.drain },
+                { "disable-eviction", &m.no_eviction },
+                { "node", &m.node },
                 { 0 },
         };
 
@@ -193,7 +176,7 @@ int cmd_maintenance(int argc, char **argv) {
                         own = i;
         if (own < argc)
                 m.command = argv + own + 1;
-        r = opt_parse(own, argv, usage, table, &common, &e);
+        r = command_parse(own, argv, "maintenance", table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         m.json = common.json;

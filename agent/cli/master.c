@@ -1,9 +1,9 @@
 #include "agent/base/clean.h"
 #include "agent/base/duration.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/master_list.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/token.h"
 #include "agent/cli/upkeep_common.h"
@@ -12,13 +12,6 @@
 #include "agent/remove/target.h"
 #include "agent/render/named_files.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch master list [-o json]\n"
-        "       triarch master remove NODE [--dry-run] [--old-machine-destroyed]\n"
-        "       triarch master replace NODE [--ttl DURATION] [--old-machine-destroyed]\n\n"
-        "Lists, removes or replaces masters. Run it on a working master. NODE is a name, node IP or ID from\n"
-        "the list. `replace` only prints the join command for the new machine; that join removes NODE.";
 
 struct master {
         struct common common;
@@ -181,17 +174,14 @@ static int run(struct master *m, struct error *e) {
 
 int cmd_master(int argc, char **argv) {
         struct master m = { 0 };
-        const struct opt table[] = {
-                { "old-machine-destroyed", 0, OPT_FLAG, &m.destroyed, NULL,
-                  "confirm that NODE will never run again, so its name and node IP can be reused" },
-                { "ttl", 0, OPT_STRING, &m.ttl, "DURATION",
-                  "replace: how long the join command is valid; default: 30m" },
-                { "dry-run", 0, OPT_FLAG, &m.dry_run, NULL,
-                  "remove: check the quorum without changing anything" },
+        const struct binding table[] = {
+                { "old-machine-destroyed", &m.destroyed },
+                { "ttl", &m.ttl },
+                { "dry-run", &m.dry_run },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse(argc, argv, usage, table, &m.common, &e);
+        int r = command_parse(argc, argv, "master", table, &m.common, &e);
 
         if (r == 0)
                 r = run(&m, &e);

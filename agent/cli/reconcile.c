@@ -1,18 +1,13 @@
 #include "agent/members/reconcile.h"
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/host/parts.h"
 #include "agent/join/retire.h"
 #include "agent/maintenance/reconcile_loop.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch reconcile [--follow | --time | --retire]\n\n"
-        "Synchronizes the VIP's member list with the voting members of etcd.\n"
-        "triarch-reconcile.service does this after every change. Without options, it runs once.";
 
 static void say(void *userdata, const char *text) {
         (void)userdata;
@@ -61,17 +56,15 @@ static int run_time(const struct common *common, struct error *e) {
 
 int cmd_reconcile(int argc, char **argv) {
         bool forever = false, clocks = false, retire = false;
-        const struct opt table[] = {
-                { "follow", 0, OPT_FLAG, &forever, NULL, "keep running and reconcile after every change" },
-                { "time", 0, OPT_FLAG, &clocks, NULL,
-                  "only update chrony's peers from the local member list" },
-                { "retire", 0, OPT_FLAG, &retire, NULL,
-                  "only stop the control plane here, if this master was removed" },
+        const struct binding table[] = {
+                { "follow", &forever },
+                { "time", &clocks },
+                { "retire", &retire },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
         struct common common = { .without = OPT_NO_JSON };
-        int r = opt_parse_only(argc, argv, usage, table, &common, &e);
+        int r = command_parse_only(argc, argv, "reconcile", table, &common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

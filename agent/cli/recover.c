@@ -1,7 +1,7 @@
 /* The `triarch recover` command. */
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/config/context.h"
@@ -9,14 +9,6 @@
 #include "agent/recover/job.h"
 #include <errno.h>
 #include <inttypes.h>
-
-static const char usage[] =
-        "Usage: triarch recover --lost NAME,NAME [--disk DIR]\n"
-        "       triarch recover --lost NAME,NAME --from FILE [--key FILE]\n"
-        "       triarch recover --check [--from FILE [--key FILE]] [-o json]\n\n"
-        "Recovers a cluster that has permanently lost a majority of its masters. This machine becomes\n"
-        "the only member, using its own etcd data or a snapshot. The old data is moved, not deleted.\n"
-        "If the recovery is interrupted, run the command again.";
 
 /* The kinds of objects that are counted, so that the operator can recognize the cluster. */
 static const struct kind {
@@ -214,24 +206,18 @@ int cmd_recover(int argc, char **argv) {
         CLEANUP(recover_done) struct recover x = { .root = common.root };
         const char *key_file = NULL;
         bool only_check = false;
-        const struct opt table[] = {
-                { "lost", 0, OPT_LIST, &x.lost, "NAMES",
-                  "all other masters; each must be wiped or disconnected" },
-                { "from", 0, OPT_STRING, &x.from, "FILE",
-                  "a triarch or etcdctl snapshot, or a copy of member/snap/db" },
-                { "key", 0, OPT_STRING, &key_file, "FILE",
-                  "private key of an encrypted snapshot; - is standard input" },
-                { "disk", 0, OPT_LIST, &x.disks, "DIRS",
-                  "etcd data directories of lost masters; the newest data is used" },
-                { "go-back", 0, OPT_FLAG, &x.go_back, NULL,
-                  "restore the snapshot even though this single-master cluster is healthy" },
-                { "check", 0, OPT_FLAG, &only_check, NULL,
-                  "only restore to a temporary file and show the contents" },
+        const struct binding table[] = {
+                { "lost", &x.lost },
+                { "from", &x.from },
+                { "key", &key_file },
+                { "disk", &x.disks },
+                { "go-back", &x.go_back },
+                { "check", &only_check },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
         uint8_t key[PKI_X25519_SIZE];
-        int r = opt_parse_only(argc, argv, usage, table, &common, &e);
+        int r = command_parse_only(argc, argv, "recover", table, &common, &e);
 
         x.key = key_file ? key : NULL;
         if (r == 0 && (r = refuse_options(&x, &common, only_check, &e)) == 0 &&

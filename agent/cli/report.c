@@ -1,18 +1,9 @@
 #include "agent/base/decimal.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/report/collect.h"
 #include <time.h>
-
-static const char usage[] =
-        "Usage: triarch report [--output FILE] [--journal-lines N] [--socket PATH] [--config FILE]\n"
-        "                      [--root DIR]\n\n"
-        "Creates a support archive. It contains the agent's status and history, the etcd members, the\n"
-        "configuration, the static pods, the logs of triarch, the kubelet, containerd and chrony, the\n"
-        "network and kernel state, and a list of files. Private keys and tokens are not read, and any\n"
-        "text that looks like a secret is replaced with \"[removed]\". Review the archive before you\n"
-        "share it: it contains host names, IP addresses and log lines.";
 
 enum { LINES = 2000, MAX_LINES = 100000 };
 
@@ -56,19 +47,15 @@ int cmd_report(int argc, char **argv) {
         struct common common;
         struct error e;
         int r;
-        const struct opt table[] = {
-                { "output", 0, OPT_STRING, &output, "FILE",
-                  "archive to write; default ./triarch-report-HOST-TIME.tar.gz" },
-                { "journal-lines", 0, OPT_STRING, &lines_text, "N",
-                  "number of recent log lines per unit; default 2000" },
-                { "socket", 0, OPT_STRING, &socket_path, "PATH",
-                  "the agent's socket; default " TRIARCH_SOCKET },
-                { "config", 0, OPT_STRING, &config_file, "FILE",
-                  "configuration file, used to find etcd; default " TRIARCH_CONFIG_FILE },
+        const struct binding table[] = {
+                { "output", &output },
+                { "journal-lines", &lines_text },
+                { "socket", &socket_path },
+                { "config", &config_file },
                 { 0 },
         };
 
-        r = opt_parse(argc, argv, usage, table, &common, &e);
+        r = command_parse(argc, argv, "report", table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         if (common.n_args > 0)

@@ -1,20 +1,14 @@
 #include "agent/join/reset.h"
 #include "agent/adopt/master.h"
 #include "agent/base/clean.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/clients/unit.h"
 #include "agent/dns/move.h"
 #include "agent/init/phase.h"
 #include <errno.h>
-
-#define USAGE                                                                                                \
-        "Usage: triarch reset [--force] [OPTIONS]\n\n"                                                       \
-        "Reverts the changes that init or join made to this machine. Removes its etcd member and, on a\n"    \
-        "master, its Node from the cluster. Stops its services and deletes everything that triarch\n"        \
-        "created here, including keys and data."
 
 /* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
  * --force is required. */
@@ -115,14 +109,13 @@ int cmd_reset(int argc, char **argv) {
         const char *cert_dir = NULL;
         struct common common = { .without = OPT_NO_JSON };
         bool force = false;
-        const struct opt table[] = {
-                { "force", 'f', OPT_FLAG, &force, NULL, "do not ask for confirmation" },
-                { "cert-dir", 0, OPT_STRING, &cert_dir, "DIR",
-                  "certificate directory, if it cannot be detected" },
+        const struct binding table[] = {
+                { "force", &force },
+                { "cert-dir", &cert_dir },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse_only(argc, argv, USAGE, table, &common, &e);
+        int r = command_parse_only(argc, argv, "reset", table, &common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

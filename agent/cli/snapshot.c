@@ -1,27 +1,16 @@
 /* The `triarch snapshot` command: save, list, check, unseal and new-key. */
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/snapshot/daily.h"
 #include "agent/snapshot/save.h"
 #include <errno.h>
 #include <sys/stat.h>
-
-static const char usage[] =
-        "Usage: triarch snapshot save FILE [--seal-to KEY] [--force]\n"
-        "       triarch snapshot save --daily\n"
-        "       triarch snapshot list [-o json]\n"
-        "       triarch snapshot check FILE [--key FILE] [-o json]\n"
-        "       triarch snapshot unseal FILE NEW-FILE --key FILE [--force]\n"
-        "       triarch snapshot new-key\n\n"
-        "A snapshot contains the database of this master's etcd member and the files needed to restore\n"
-        "it: the cluster's keys, certificates and configuration. Use - as the output file to write to\n"
-        "standard output.";
 
 enum { MAX_KUBEADM_COPIES = 16 };
 
@@ -309,10 +298,10 @@ static int run(const struct args *a, struct error *e) {
                 if (refuse_options(a, v, e) < 0)
                         return -EINVAL;
                 if (a->common.n_args != v->n_args)
-                        return error_set(e, EXIT_INPUT, "snapshot %s: %s. See `triarch snapshot --help`",
-                                         name,
-                                         a->common.n_args < v->n_args ? "missing FILE argument"
-                                                                      : "too many arguments");
+                        return error_set(
+                                e, EXIT_INPUT, "snapshot %s: %s. See `triarch snapshot %s --help`", name,
+                                a->common.n_args < v->n_args ? "missing FILE argument" : "too many arguments",
+                                name);
                 snprintf(full, sizeof full, "snapshot %s", name);
                 return opt_refuse(&a->common, v->without, full, e) < 0 ? -EINVAL : v->run(a, e);
         }
@@ -323,19 +312,12 @@ static int run(const struct args *a, struct error *e) {
 
 int cmd_snapshot(int argc, char **argv) {
         struct args a = { 0 };
-        const struct opt table[] = {
-                { "seal-to", 0, OPT_STRING, &a.seal_to, "KEY", "encrypt the snapshot with this public key" },
-                { "key", 0, OPT_STRING, &a.key_file, "FILE",
-                  "file with the private key; - is standard input" },
-                { "force", 'f', OPT_FLAG, &a.force, NULL, "replace an existing regular file" },
-                { "daily", 0, OPT_FLAG, &a.daily, NULL,
-                  "save in " TRIARCH_SNAPSHOT_DIR ", make the encrypted copy, prune old snapshots" },
-                { "config", 0, OPT_STRING, &a.config_file, "FILE",
-                  "configuration file; default " TRIARCH_CONFIG_FILE },
-                { 0 },
+        const struct binding table[] = {
+                { "seal-to", &a.seal_to }, { "key", &a.key_file },       { "force", &a.force },
+                { "daily", &a.daily },     { "config", &a.config_file }, { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse(argc, argv, usage, table, &a.common, &e);
+        int r = command_parse(argc, argv, "snapshot", table, &a.common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

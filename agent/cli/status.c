@@ -1,8 +1,8 @@
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
@@ -15,12 +15,6 @@
 #include <errno.h>
 
 enum { ETCD_TIMEOUT_MS = 3000 };
-
-static const char usage[] =
-        "Usage: triarch status [-o text|json] [--socket PATH]\n\n"
-        "Shows the status reported by this machine's agent: the VIP owner, this node's health status\n"
-        "and its reason, the health checks, the last known state of the other nodes, and recent\n"
-        "events. When run as root on a master, it also shows the etcd members.";
 
 static json_t *member_json(const struct etcd_member *m) {
         char id[24];
@@ -128,15 +122,13 @@ int cmd_status(int argc, char **argv) {
         struct common common = { .without = OPT_NO_ROOT };
         struct error e;
         int r;
-        const struct opt table[] = {
-                { "socket", 0, OPT_STRING, &socket_path, "PATH",
-                  "the agent's socket; default " TRIARCH_SOCKET },
-                { "config", 0, OPT_STRING, &config_file, "FILE",
-                  "configuration file, used to find etcd; default " TRIARCH_CONFIG_FILE },
+        const struct binding table[] = {
+                { "socket", &socket_path },
+                { "config", &config_file },
                 { 0 },
         };
 
-        r = opt_parse_only(argc, argv, usage, table, &common, &e);
+        r = command_parse_only(argc, argv, "status", table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         r = agent_status(socket_path, &report, &e);

@@ -2,11 +2,11 @@
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
 #include "agent/base/duration.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/time_text.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/fields.h"
 #include "agent/enroll/token_command.h"
@@ -16,14 +16,6 @@
 #include <time.h>
 
 enum { DEFAULT_TTL_S = 30 * 60 };
-
-static const char usage[] =
-        "Usage: triarch token create [--worker] [--ttl DURATION] [--uses N] [--node NAME[=ADDRESS]]\n"
-        "                            [--print-join-command]\n"
-        "       triarch token list [-o json]\n"
-        "       triarch token delete ID\n\n"
-        "Manages enrollment tokens, which are stored in etcd. A joining machine can use a token with\n"
-        "any master or with the VIP.";
 
 struct token_args {
         struct common common;
@@ -213,18 +205,16 @@ static int run(const struct token_args *a, char **args, int n, struct error *e) 
 
 int cmd_token(int argc, char **argv) {
         struct token_args a = { 0 };
-        const struct opt table[] = {
-                { "worker", 0, OPT_FLAG, &a.worker, NULL, "create a token for workers instead of masters" },
-                { "ttl", 0, OPT_STRING, &a.ttl, "DURATION", "time until the token expires; default 30m" },
-                { "uses", 0, OPT_STRING, &a.uses, "N",
-                  "number of machines that may use it, 1 to 8; default 1" },
-                { "node", 0, OPT_STRING, &a.node, "NAME[=ADDRESS]",
-                  "allow only this machine to use the token" },
-                { "print-join-command", 0, OPT_FLAG, &a.print_command, NULL, "print the full join command" },
+        const struct binding table[] = {
+                { "worker", &a.worker },
+                { "ttl", &a.ttl },
+                { "uses", &a.uses },
+                { "node", &a.node },
+                { "print-join-command", &a.print_command },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = opt_parse(argc, argv, usage, table, &a.common, &e);
+        int r = command_parse(argc, argv, "token", table, &a.common, &e);
 
         if (r > 0)
                 return EXIT_DONE;

@@ -1,23 +1,10 @@
-#include "agent/base/opt.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/render/live_config.h"
 #include "agent/rollout/rendered.h"
 #include "agent/rollout/route.h"
-
-static const char usage[] =
-        "Usage: triarch upgrade plan [VERSION] [--pull] [--images FILE] [-o json]\n"
-        "       triarch upgrade apply VERSION [--yes] [--images FILE] [--hold] [--settle TIME] ...\n"
-        "       triarch upgrade undo [--yes]\n\n"
-        "Upgrades Kubernetes on all masters to a later patch release or to the next minor version.\n"
-        "Workers are listed, but not upgraded.\n\n"
-        "  plan    shows the next versions, what would change, and what blocks the upgrade\n"
-        "  apply   pulls the images, takes a snapshot, and moves etcd to any intermediate version. It\n"
-        "          then upgrades one master at a time, and the add-ons last. It tells you which kubelet\n"
-        "          package to install, and waits until you have installed it\n"
-        "  undo    rolls back the upgrade. This is possible until the last etcd member runs its new\n"
-        "          minor version";
 
 enum { SKEW = 3 };
 
@@ -153,21 +140,16 @@ int cmd_upgrade(int argc, char **argv) {
         struct input in = { 0 };
         struct change_flags *f = &in.flags;
         struct common common;
-        const struct opt table[] = {
-                { "images", 0, OPT_STRING, &f->archive, "FILE",
-                  "image archive, which must be at this path on every master" },
-                { "pull", 0, OPT_FLAG, &f->pull, NULL,
-                  "pull the images now to check that they are available" },
-                { "etcd-bridge", 0, OPT_STRING, &in.bridge, "TAG",
-                  "use this later etcd patch release as the intermediate version" },
-                { "hold", 0, OPT_FLAG, &f->hold, NULL,
-                  "stop at the last point where a rollback is possible" },
-                { "disable-eviction", 0, OPT_FLAG, &f->no_eviction, NULL,
-                  "drain by deleting pods, ignoring PodDisruptionBudgets" },
+        const struct binding table[] = {
+                { "images", &f->archive },
+                { "pull", &f->pull },
+                { "etcd-bridge", &in.bridge },
+                { "hold", &f->hold },
+                { "disable-eviction", &f->no_eviction },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };
-        int r = opt_parse(argc, argv, usage, table, &common, &e);
+        int r = command_parse(argc, argv, "upgrade", table, &common, &e);
 
         if (r == 0)
                 r = run(&common, &in, &e);

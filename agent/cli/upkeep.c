@@ -1,5 +1,5 @@
-#include "agent/base/opt.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
@@ -9,24 +9,6 @@
 #include "agent/remove/forget.h"
 #include "agent/rollout/watch.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch upkeep status [-o text|json]\n"
-        "       triarch upkeep defragment [--force]\n"
-        "       triarch upkeep pause | resume | run | watch | dns\n\n"
-        "Required restarts and etcd defragmentation run automatically, one master at a time. triarch\n"
-        "restarts the controller manager and the scheduler after their kubeconfig is renewed, the API\n"
-        "server once a year, and any server that does not reload its new certificate.\n\n"
-        "  status   shows which master holds the maintenance lock, what each master is waiting for,\n"
-        "           and the upcoming and completed steps, with the longest downtime seen at the VIP\n"
-        "  defragment\n"
-        "           shrinks the local etcd member's database file now, under the maintenance lock\n"
-        "  pause    pauses automatic maintenance on all masters. Certificates are still renewed\n"
-        "  resume   resumes automatic maintenance\n"
-        "  run      run by triarch-upkeep.service: performs unfinished and due steps on this machine\n"
-        "  watch    run by triarch-watch.service: waits for a change that affects this machine\n"
-        "  dns      run by triarch-dns.service: keeps CoreDNS on two nodes, and fails over when one\n"
-        "           is down";
 
 static int run(const struct config *c, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c };
@@ -90,12 +72,11 @@ int cmd_upkeep(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         struct common common;
         bool force = false;
-        const struct opt table[] = {
-                { "force", 0, OPT_FLAG, &force, NULL,
-                  "defragment: if etcd is full, do not wait for members that are down" },
+        const struct binding table[] = {
+                { "force", &force },
                 { 0 },
         };
-        int r = opt_parse(argc, argv, usage, table, &common, &e);
+        int r = command_parse(argc, argv, "upkeep", table, &common, &e);
 
         if (r == 0)
                 r = dispatch(&common, force, &e);

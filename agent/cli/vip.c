@@ -1,10 +1,10 @@
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
-#include "agent/base/opt.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/cli/command.h"
+#include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_text.h"
 #include "agent/clients/agent.h"
@@ -13,28 +13,6 @@
 #include "vrrp/link/address.h"
 #include "vrrp/link/vmac.h"
 #include <errno.h>
-
-static const char usage[] =
-        "Usage: triarch vip status [-o text|json] [--socket PATH]\n"
-        "       triarch vip move [NODE] [--group N] [--force] [--socket PATH]\n"
-        "       triarch vip standby on|off [--group N] [--force] [--socket PATH]\n"
-        "       triarch vip flush [--config FILE]\n"
-        "       triarch vip reload [--config FILE] [--socket PATH]\n"
-        "       triarch vip rotate-key [--new|--send|--drop-old] [--config FILE] [--socket PATH]\n\n"
-        "status shows the owner of each VIP and all members.\n"
-        "move transfers the VIP to NODE, or to the best other node. If you run it on a node that does\n"
-        "not hold the VIP, the agent requests the VIP from its owner.\n"
-        "standby on makes this node release its VIPs and acquire none until you run standby off.\n"
-        "Without --force, move and standby refuse to leave a VIP without an owner. N is the\n"
-        "virtualRouterID of a group. If there are several groups, move requires --group, and standby\n"
-        "applies to all groups by default.\n"
-        "flush removes the VIPs from this machine's interfaces, and succeeds if there are none. It also\n"
-        "works while an agent is running, but the agent adds the VIPs that it holds again.\n"
-        "reload makes the agent reload its VIP keys, waits for it, and reports any problem with them.\n"
-        "rotate-key replaces the VIP key of the sealed transport. In a cluster, run it once on any\n"
-        "master. Otherwise, run it with --new on one member (also to create the first key) and copy the\n"
-        "key file to all members, then with --send on each, then with --drop-old on each. A step that\n"
-        "would make a member unreachable is refused.";
 
 enum { FOLLOW_MS = 3000, PAUSE_MS = 20 };
 
@@ -291,23 +269,14 @@ int cmd_vip(int argc, char **argv) {
         struct vip v = { 0 };
         struct error e;
         int r;
-        const struct opt table[] = {
-                { "socket", 0, OPT_STRING, &v.socket_path, "PATH",
-                  "the agent's socket; default " TRIARCH_SOCKET },
-                { "config", 0, OPT_STRING, &v.config_file, "FILE",
-                  "configuration file; default " TRIARCH_CONFIG_FILE },
-                { "group", 0, OPT_STRING, &v.group, "N",
-                  "move, standby: select the group with this virtualRouterID" },
-                { "force", 0, OPT_FLAG, &v.force, NULL,
-                  "move, standby: proceed even if no healthy node can take over" },
-                { "new", 0, OPT_FLAG, &v.new_key, NULL, "rotate-key: generate a new key and accept it" },
-                { "send", 0, OPT_FLAG, &v.send, NULL, "rotate-key: start sending with the newest key" },
-                { "drop-old", 0, OPT_FLAG, &v.drop_old, NULL,
-                  "rotate-key: remove all keys except the newest" },
-                { 0 },
+        const struct binding table[] = {
+                { "socket", &v.socket_path }, { "config", &v.config_file },
+                { "group", &v.group },        { "force", &v.force },
+                { "new", &v.new_key },        { "send", &v.send },
+                { "drop-old", &v.drop_old },  { 0 },
         };
 
-        r = opt_parse(argc, argv, usage, table, &v.common, &e);
+        r = command_parse(argc, argv, "vip", table, &v.common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         return run(&v, v.common.args, v.common.n_args, &e) < 0 ? error_print(&e) : EXIT_DONE;

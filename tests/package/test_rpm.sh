@@ -11,9 +11,10 @@ query() { rpm -qp --queryformat "$1" "$file"; }
 version=$("$build/triarch" version)
 is "name, version, licence, prefixes" "triarch ${version#triarch } Apache-2.0 (none)" \
 	"$(query '%{NAME} %{VERSION} %{LICENSE} %{PREFIXES}')"
-is "its description" "triarch init on the first machine and triarch join on the others make a
-highly available control plane: certificates, static pods, etcd members, and
-a node agent that keeps a virtual IP alive by VRRP and health checks." "$(query '%{DESCRIPTION}')"
+is "its description" "triarch sets up a highly available Kubernetes control plane. Run triarch init
+on the first machine and triarch join on the others. It manages certificates,
+static pods and etcd members, and its node agent provides a virtual IP (VIP)
+with failover based on VRRP and health checks." "$(query '%{DESCRIPTION}')"
 is "what it asks for by name, as Fedora has them" "dbus;libcurl >= 7.87.0;systemd >= 252;" \
 	"$(rpm -qp --requires "$file" | grep -v '^/bin/sh$\|^rpmlib\|^rtld\|\.so\.\|^systemd$' | sort -u | tr '\n' ';')"
 is "no library by a version that Debian alone gives its symbols" "libcurl.so.4()(64bit)" \
@@ -21,6 +22,8 @@ is "no library by a version that Debian alone gives its symbols" "libcurl.so.4()
 is "what it recommends" "chrony;libarchive.so.13()(64bit);libnftables.so.1()(64bit);" "$(rpm -qp --recommends "$file" | tr '\n' ';')"
 is "directories of its own alone" "/usr/share/doc/triarch /usr/share/doc/triarch/docs /usr/share/licenses/triarch /usr/share/triarch" \
 	"$(query '[%{FILEMODES:perms} %{FILENAMES}\n]' | sed -n 's/^d[^ ]* //p' | grep -v 'build-id\|/triarch/docs/' | xargs)"
+is "its completion scripts" "bash-completion/completions/triarch fish/vendor_completions.d/triarch.fish zsh/site-functions/_triarch" \
+	"$(rpm -qpl "$file" | sed -En 's,^/usr/share/((bash-completion|fish|zsh)/.*),\1,p' | sort | xargs)"
 is "modes and owners" "-rw-r--r-- root:root
 -rwxr-xr-x root:root" "$(query '[%{FILEMODES:perms} %{FILEUSERNAME}:%{FILEGROUPNAME}\n]' | grep ^- | sort -u)"
 

@@ -17,9 +17,10 @@ struct result {
 
 static int parse(struct result *r, const char *const *argv) {
         const struct opt table[] = {
-                { "config", 'c', OPT_STRING, &r->config, "F", "the file" },
-                { "vip", 0, OPT_STRING, &r->vip, "ADDR/PREFIX", "the address" },
-                { "dry-run", 'n', OPT_FLAG, &r->dry_run, NULL, "change nothing" },
+                { "config", 'c', OPT_STRING, &r->config, false },
+                { "vip", 0, OPT_STRING, &r->vip, false },
+                { "dry-run", 'n', OPT_FLAG, &r->dry_run, false },
+                { "hidden", 0, OPT_FLAG, &r->dry_run, true },
                 { 0 },
         };
         int argc = 0;
@@ -27,7 +28,7 @@ static int parse(struct result *r, const char *const *argv) {
         memset(r, 0, sizeof *r);
         for (; argv[argc]; argc++)
                 r->argv[argc] = (char *)argv[argc];
-        return opt_parse(argc, r->argv, "Usage: triarch test", table, &r->common, &r->e);
+        return opt_parse(argc, r->argv, "test", table, &r->common, &r->e);
 }
 
 #define ARGV(...) ((const char *const[]){ "test", __VA_ARGS__, NULL })
@@ -98,23 +99,24 @@ static void test_errors(void **state) {
         static const struct {
                 const char *argv[3], *file, *text;
         } t[] = {
-                { { "--bogus" }, "--bogus", "unknown option; `triarch test --help`" },
+                { { "--bogus" }, "--bogus", "unknown option. Run `triarch test --help`" },
                 { { "--bogus=x" }, "--bogus", "unknown option" },
-                { { "--confg", "x" }, "--confg", "did you mean --config?" },
-                { { "--Config", "x" }, "--Config", "did you mean --config?" },
-                { { "--conf", "x" }, "--conf", "did you mean --config?" },
+                { { "--confg", "x" }, "--confg", "Did you mean --config?" },
+                { { "--Config", "x" }, "--Config", "Did you mean --config?" },
+                { { "--conf", "x" }, "--conf", "Did you mean --config?" },
                 { { "--conf=x" }, "--conf", "unknown option" },
+                { { "--hiden" }, "--hiden", "unknown option. Run" },
                 { { "--dry" }, "--dry", "unknown option" },
                 { { "--", "x" }, NULL, NULL },
                 { { "-x" }, "-x", "unknown option" },
                 { { "-nx" }, "-x", "unknown option" },
-                { { "--config" }, "--config", "a value is missing" },
-                { { "-n", "-c" }, "-c", "a value is missing" },
-                { { "--dry-run=maybe" }, "--dry-run", "\"maybe\" is neither true nor false" },
-                { { "-o", "xml" }, "--output", "\"xml\" is neither text nor json" },
-                { { "-v", "100" }, "-v", "\"100\" is not a number from 0 to 99" },
-                { { "-v=x" }, "-v", "not a number" },
-                { { "--v=" }, "-v", "not a number" },
+                { { "--config" }, "--config", "this option requires a value" },
+                { { "-n", "-c" }, "-c", "this option requires a value" },
+                { { "--dry-run=maybe" }, "--dry-run", "\"maybe\": expected true or false" },
+                { { "-o", "xml" }, "--output", "\"xml\": expected text or json" },
+                { { "-v", "100" }, "-v", "\"100\": expected a number from 0 to 99" },
+                { { "-v=x" }, "-v", "expected a number" },
+                { { "--v=" }, "-v", "expected a number" },
                 { { "--root", "/does/not/exist" }, "--root", "/does/not/exist: No such file" },
         };
 

@@ -41,8 +41,8 @@ static void test_behind_the_commands_words(void **state) {
 
 static void test_lists_are_joined(void **state) {
         const char *names = NULL, *one = NULL;
-        const struct opt table[] = { { "names", 'n', OPT_LIST, &names, "NAME,...", "" },
-                                     { "one", 0, OPT_STRING, &one, "NAME", "" },
+        const struct opt table[] = { { "names", 'n', OPT_LIST, &names, false },
+                                     { "one", 0, OPT_STRING, &one, false },
                                      { 0 } };
         const char *argv[] = { "x", "--names", "a", "--one", "b", "-n", "c,d", "--names=e", "--one=f", NULL };
         struct common common;
@@ -96,7 +96,7 @@ static void test_the_program(void **state) {
                 { { "triarch", "--version" }, 0, "triarch " },
                 { { "triarch", "-v=10", "version" }, 0, "triarch " },
                 { { "triarch", "version", "--v=5" }, 0, "triarch " },
-                { { "triarch", "init", "\xe2\x80\x94vip", "x" }, 3, "(U+2014) is no \"-\"" },
+                { { "triarch", "init", "\xe2\x80\x94vip", "x" }, 3, "(U+2014) only looks like \"-\"" },
                 { { "triarch", "--root", "/" }, 3, "Usage: triarch COMMAND" },
         };
         char out[16384];

@@ -132,20 +132,37 @@ static void test_statuses(void **state) {
                 { { "--help" }, 0, "Usage: triarch COMMAND", "" },
                 { { "help" }, 0, "version", "" },
                 { { "bogus" }, 3, "", "triarch: unknown command \"bogus\"" },
+                { { "stauts" }, 3, "", "unknown command \"stauts\". Did you mean `triarch status`?" },
+                { { "maint" }, 3, "", "Did you mean `triarch maintenance`?" },
+                { { "snapshot", "svae", "x" }, 3, "", "Did you mean `triarch snapshot save`?" },
+                { { "config", "aply", "-f", "x" }, 3, "", "Did you mean `triarch config apply`?" },
+                { { "config", "images", "laod" }, 3, "", "Did you mean `triarch config images load`?" },
+                { { "certs", "renwe" }, 3, "", "Did you mean `triarch certs renew`?" },
+                { { "init", "phsae" }, 3, "", "Did you mean `triarch init phase`?" },
+                { { "init", "phase", "crets" }, 3, "", "Did you mean `triarch init phase certs`?" },
+                { { "token", "bogus" }, 3, "", "\"bogus\": expected one of create, list, delete" },
+                { { "snapshot", "check", "--kye" }, 3, "", "Did you mean --key?" },
+                { { "snapshot", "list", "--kye" }, 3, "", "Run `triarch snapshot list --help`" },
+                { { "snapshot", "--kye", "x", "check" }, 3, "", "--kye: unknown option" },
+                { { "help", "config", "images", "load" }, 0, "  triarch config images load FILE", "" },
+                { { "help", "snapshto" }, 0, "Usage: triarch COMMAND", "Did you mean `triarch snapshot`?" },
+                { { "member", "list", "-h" }, 0, "  triarch master list [OPTIONS]", "" },
+                { { "vip", "--socket", "status", "move", "-h" }, 0, "  triarch vip move [NODE]", "" },
+                { { "completion", "csh" }, 3, "", "unsupported shell \"csh\"" },
                 { { "version" }, 0, "triarch ", "" },
                 { { "version", "-o", "json" }, 0, "{\"version\": \"", "" },
                 { { "version", "x" }, 3, "", "triarch: version: unexpected argument \"x\"" },
                 { { "version", "--bogus" }, 3, "", "triarch: --bogus: unknown option" },
-                { { "version", "-o" }, 3, "", "triarch: -o: a value is missing" },
-                { { "config" }, 3, "", "expected `config print-defaults`" },
-                { { "config", "--help" }, 0, "Usage: triarch config", "" },
-                { { "config", "validate" }, 3, "", "expected" },
-                { { "config", "validate", "a", "b" }, 3, "", "expected" },
+                { { "version", "-o" }, 3, "", "triarch: -o: this option requires a value" },
+                { { "config" }, 3, "", "config: missing subcommand: expected one of show, diff," },
+                { { "config", "--help" }, 0, "Usage:\n  triarch config COMMAND", "" },
+                { { "config", "validate" }, 3, "", "unexpected or missing argument or option" },
+                { { "config", "validate", "a", "b" }, 3, "", "unexpected or missing argument or option" },
                 { { "config", "print-defaults" }, 0, "kind: ClusterConfiguration", "" },
                 { { "config", "validate", "absent.yaml" },
                   3,
                   "",
-                  "triarch: absent.yaml: cannot be read: No such file" },
+                  "triarch: absent.yaml: failed to read: No such file" },
                 { { "config", "validate", good }, 0, "../good.yaml: valid\n", "" },
                 { { "config", "validate", "-o", "json", good }, 0, "\"valid\": true", "" },
                 { { "config", "validate", bad },
@@ -159,49 +176,59 @@ static void test_statuses(void **state) {
                   "" },
                 { { "abcdef.0123456789abcdef" }, 3, "", "unknown command \"abcdef.****************\"" },
                 { { "config", "validate", bad, "-o", "json" }, 3, "\"line\": 4,\n  \"column\": 16,", "" },
-                { { "config", "print-defaults", "-o", "json" }, 3, "", "expected" },
-                { { "agent", "-o", "json" }, 3, "", "agent has no JSON output" },
-                { { "agent", "--root", "." }, 3, "", "--root is not for it" },
+                { { "config", "print-defaults", "-o", "json" },
+                  3,
+                  "",
+                  "unexpected or missing argument or option" },
+                { { "agent", "-o", "json" }, 3, "", "agent does not support JSON output" },
+                { { "agent", "--root", "." }, 3, "", "does not support --root" },
                 { { "agent", "--config", "absent.yaml" },
                   3,
                   "",
-                  "No such file or directory; `triarch config" },
-                { { "enroll", "-o", "json" }, 3, "", "enroll has no JSON output" },
-                { { "status", "--root", "." }, 3, "", "--root is not for it" },
-                { { "vip" }, 3, "", "vip: want status, move, standby, flush, reload or rotate-key" },
-                { { "vip", "status", "--config", good }, 3, "", "each with its own options" },
-                { { "vip", "status", "--root", "." }, 3, "", "each with its own options" },
-                { { "vip", "standby" }, 3, "", "each with its own options" },
-                { { "vip", "standby", "perhaps" }, 3, "", "want on or off, not \"perhaps\"" },
-                { { "vip", "move", "n2", "n3" }, 3, "", "each with its own options" },
-                { { "vip", "move", "--group", "256" }, 3, "", "--group: \"256\" must be a virtualRouterID" },
-                { { "vip", "status", "--force" }, 3, "", "each with its own options" },
-                { { "vip", "move", "--socket", "none" }, 1, "", "no agent answers on none" },
-                { { "vip", "flush", "-o", "json" }, 3, "", "each with its own options" },
-                { { "vip", "flush", "--socket", "x" }, 3, "", "each with its own options" },
-                { { "vip", "reload", "--socket", "none" }, 1, "", "no agent answers on none" },
+                  "No such file or directory. Run `triarch config" },
+                { { "enroll", "-o", "json" }, 3, "", "enroll does not support JSON output" },
+                { { "status", "--root", "." }, 3, "", "does not support --root" },
+                { { "vip" },
+                  3,
+                  "",
+                  "vip: missing subcommand: expected one of status, move, standby, flush, reload, "
+                  "rotate-key" },
+                { { "vip", "status", "--config", good }, 3, "", "options of that subcommand" },
+                { { "vip", "status", "--root", "." }, 3, "", "options of that subcommand" },
+                { { "vip", "standby" }, 3, "", "options of that subcommand" },
+                { { "vip", "standby", "perhaps" }, 3, "", "\"perhaps\": expected on or off" },
+                { { "vip", "move", "n2", "n3" }, 3, "", "options of that subcommand" },
+                { { "vip", "move", "--group", "256" }, 3, "", "--group \"256\": expected a virtualRouterID" },
+                { { "vip", "status", "--force" }, 3, "", "options of that subcommand" },
+                { { "vip", "move", "--socket", "none" }, 1, "", "cannot reach the agent at none" },
+                { { "vip", "flush", "-o", "json" }, 3, "", "options of that subcommand" },
+                { { "vip", "flush", "--socket", "x" }, 3, "", "options of that subcommand" },
+                { { "vip", "reload", "--socket", "none" }, 1, "", "cannot reach the agent at none" },
                 { { "vip", "reload", "--config", "absent.yaml" }, 3, "", "No such file or directory" },
-                { { "vip", "status", "--new" }, 3, "", "each with its own options" },
-                { { "vip", "rotate-key", "--new", "--send", "--config", good }, 3, "", "one step at a time" },
+                { { "vip", "status", "--new" }, 3, "", "options of that subcommand" },
+                { { "vip", "rotate-key", "--new", "--send", "--config", good },
+                  3,
+                  "",
+                  "specify only one of --new," },
                 { { "vip", "rotate-key", "--config", good },
                   3,
                   "",
-                  "which step? --new, then --send on each" },
+                  "no step specified. Run it with --new on one member" },
                 { { "vip", "rotate-key", "--send", "--config", good },
                   3,
                   "",
-                  "/nowhere/k: the key cannot be read" },
+                  "/nowhere/k: failed to read the VIP key" },
                 { { "vip", "rotate-key", "--new", "--config", good },
                   1,
                   "",
-                  "/nowhere/k: the key cannot be written" },
+                  "/nowhere/k: failed to write the VIP key" },
                 { { "token", "create", "--node", "A B" },
                   3,
                   "",
-                  "--node \"A B\": the name must be lower case" },
-                { { "join", "bad host" }, 3, "", "\"bad host\": want HOST or HOST:PORT" },
-                { { "join", "h1:+7" }, 3, "", "\"h1:+7\": want HOST or HOST:PORT" },
-                { { "join", "172.18.0" }, 3, "", "\"172.18.0\": want HOST or HOST:PORT" },
+                  "--node \"A B\": the name must consist of lowercase" },
+                { { "join", "bad host" }, 3, "", "\"bad host\": expected HOST or HOST:PORT" },
+                { { "join", "h1:+7" }, 3, "", "\"h1:+7\": expected HOST or HOST:PORT" },
+                { { "join", "172.18.0" }, 3, "", "\"172.18.0\": expected HOST or HOST:PORT" },
         };
         const struct place *p = *state;
 
@@ -238,7 +265,7 @@ static void test_two_members_are_warned_of(void **state) {
                    "10.0.0.2}]}\n");
         run(p->dir, args, &r);
         assert_int_equal(r.status, 0);
-        assert_non_null(strstr(r.out, "warning: two members"));
+        assert_non_null(strstr(r.out, "warning: with two members"));
 }
 
 /* init, too, before it does anything: here it ends at the phase that there is not. */
@@ -253,9 +280,8 @@ static void test_init_warns_of_four_members(void **state) {
                    "10.0.0.2}, {name: c, address: 10.0.0.3}, {name: d, address: 10.0.0.4}]}\n");
         run(p->dir, args, &r);
         assert_int_equal(r.status, 3);
-        assert_non_null(strstr(r.err,
-                               "warning: 4 members: the address survives 1 death, as it does with 3; 2 "
-                               "deaths take it away"));
+        assert_non_null(strstr(r.err, "warning: with 4 members, the VIP tolerates 1 failure, the same as "
+                                      "with 3. After 2 failures"));
         assert_true(is_empty(p->dir));
 }
 
@@ -283,8 +309,7 @@ static void test_unknown_phase_to_skip_is_invalid(void **state) {
                    "kind: InitConfiguration\nskipPhases: [addons]\n");
         run(p->dir, args, &r);
         assert_int_equal(r.status, 3);
-        assert_non_null(
-                strstr(r.err, "../bad.yaml: skipPhases (--skip-phases): there is no phase \"addons\""));
+        assert_non_null(strstr(r.err, "../bad.yaml: skipPhases (--skip-phases): unknown phase \"addons\""));
 }
 
 static void test_lost_output_is_a_failure(void **state) {
@@ -294,7 +319,7 @@ static void test_lost_output_is_a_failure(void **state) {
 
         run_to(p->dir, args, "/dev/full", &r);
         assert_int_equal(r.status, 1);
-        assert_non_null(strstr(r.err, "output could not be written"));
+        assert_non_null(strstr(r.err, "failed to write to standard output"));
 }
 
 int main(void) {

@@ -1,171 +1,178 @@
-/* The manual page and --help say the same: every command and option of the one is in the other. */
-#include "agent/util/macros.h"
+/* The command tree is complete and consistent, and the documents that are generated from it are up to date.
+ * To regenerate packaging/triarch.8 and docs/reference/commands.md, run this in the source root:
+ *
+ *     UPDATE_REFERENCE=1 build/dev/tests/test_manual
+ *
+ * tests/package/test_help.sh checks that the program accepts every listed option. */
+#include "tests/unit/cli/reference.h"
 #include <ctype.h>
 #include <setjmp.h>
-#include <spawn.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
-enum { TEXT_MAX = 64 * 1024, NAMES_MAX = 128, NAME_MAX_LEN = 40 };
+enum { WORDS_MAX = 32, TEXT_MAX = 256 * 1024 };
 
-struct names {
-        char items[NAMES_MAX][NAME_MAX_LEN];
-        size_t n;
-};
+static const char page_file[] = "packaging/triarch.8", reference_file[] = "docs/reference/commands.md";
 
-static bool has(const struct names *s, const char *name) {
-        for (size_t i = 0; i < s->n; i++)
-                if (!strcmp(s->items[i], name))
+static char *read_file(const char *path) {
+        CLEANUP(fclosep) FILE *f = fopen(path, "re");
+        char *text = calloc(1, TEXT_MAX);
+
+        if (!f || !text)
+                abort();
+        assert_true(fread(text, 1, TEXT_MAX, f) < TEXT_MAX);
+        return text;
+}
+
+static void expect_file(const char *path, const char *expected) {
+        CLEANUP(freep) char *found = NULL;
+
+        if (getenv("UPDATE_REFERENCE")) {
+                CLEANUP(fclosep) FILE *f = fopen(path, "we");
+
+                assert_true(f && fputs(expected, f) >= 0);
+        }
+        found = read_file(path);
+        if (strcmp(found, expected) != 0)
+                fail_msg("%s is out of date. Run this test with UPDATE_REFERENCE=1", path);
+}
+
+static void test_reference_is_current(void **state) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        FILE *f = open_memstream(&text, &size);
+
+        (void)state;
+        assert_non_null(f);
+        reference_markdown(f);
+        fclose(f);
+        expect_file(reference_file, text);
+}
+
+static void test_page_is_current(void **state) {
+        CLEANUP(freep) char *page = read_file(page_file), *text = NULL;
+        const char *begin = strstr(page, ".\\\" BEGIN GENERATED"), *end = strstr(page, ".\\\" END GENERATED");
+        size_t size;
+        FILE *f = open_memstream(&text, &size);
+
+        (void)state;
+        if (!f || !begin || !end)
+                abort();
+        fprintf(f, "%.*s\n", (int)(begin - page + strcspn(begin, "\n")), page);
+        reference_roff(f);
+        fputs(end, f);
+        fclose(f);
+        expect_file(page_file, text);
+}
+
+/* Covers the hand-written sections and the descriptions, which are not derived from the option tables. */
+static void test_page_names_only_existing_options(void **state) {
+        CLEANUP(freep) char *page = read_file(page_file);
+        size_t count = 0;
+
+        (void)state;
+        for (const char *p = page; (p = strstr(p, "\\-\\-"));) {
+                char name[64] = "";
+                size_t n = 0;
+
+                for (p += 4; n + 1 < sizeof name && (islower((unsigned char)*p) || !strncmp(p, "\\-", 2));
+                     p++) {
+                        p += *p == '\\';
+                        name[n++] = *p;
+                }
+                if (n && !tree_option(&tree_root, name) && !tree_option_in(tree_common, name) &&
+                    strcmp(name, tree_help_option.name) != 0)
+                        fail_msg("triarch.8 mentions --%s, which no command has", name);
+                count++;
+        }
+        assert_true(count > 100);
+}
+
+static bool is_listed(const struct command *c, const char *word) {
+        for (const struct command_option *o = c->options; o && o->name; o++)
+                if (word[1] == '-' ? !strcmp(word + 2, o->name) : word[1] == o->short_name && !word[2])
                         return true;
         return false;
 }
 
-static void add(struct names *s, const char *name, size_t len) {
-        char copy[NAME_MAX_LEN];
+/* Checks the triarch command in one line of an example of `owner`. */
+static void check_example(const struct command *owner, const char *line) {
+        const char *start = strstr(line, "triarch ");
+        char copy[256], *words[WORDS_MAX], *rest = copy, *word;
+        struct tree_position at;
+        int n = 0;
 
-        assert_true(len < sizeof copy);
-        snprintf(copy, sizeof copy, "%.*s", (int)len, name);
-        if (has(s, copy))
+        if (!start) {
+                fail_msg("the example \"%s\" does not run triarch", line);
                 return;
-        assert_true(s->n < NAMES_MAX);
-        memcpy(s->items[s->n++], copy, sizeof copy);
-}
-
-/* Every "--name" in a text. */
-static void add_options(struct names *s, const char *text) {
-        static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
-
-        for (const char *p = text; (p = strstr(p, "--")); p += 2) {
-                size_t len = strspn(p + 2, letters);
-
-                if (islower((unsigned char)p[2]) &&
-                    (p == text || !strchr("-abcdefghijklmnopqrstuvwxyz", p[-1])))
-                        add(s, p + 2, len);
         }
-}
-
-/* "triarch WORDS --help", its standard output. */
-static void help_of(const char *words, char out[TEXT_MAX]) {
-        char copy[64], *argv[6] = { (char *)"triarch" };
-        const char *program = getenv("TRIARCH");
-        posix_spawn_file_actions_t actions;
-        size_t n = 1, size = 0;
-        int ends[2], status;
-        ssize_t got;
-        pid_t pid;
-
-        assert_non_null(program);
-        snprintf(copy, sizeof copy, "%s", words);
-        for (char *rest = copy, *word; n < 4 && (word = strsep(&rest, " "));)
+        start += strlen("triarch ");
+        snprintf(copy, sizeof copy, "%.*s", (int)strcspn(start, ">|)"), start);
+        while (n < WORDS_MAX && (word = strsep(&rest, " ")) && strcmp(word, "--") != 0)
                 if (*word)
-                        argv[n++] = word;
-        argv[n] = (char *)"--help";
-        assert_int_equal(pipe(ends), 0);
-        posix_spawn_file_actions_init(&actions);
-        posix_spawn_file_actions_adddup2(&actions, ends[1], 1);
-        posix_spawn_file_actions_addclose(&actions, ends[0]);
-        assert_int_equal(posix_spawn(&pid, program, &actions, NULL, argv, environ), 0);
-        posix_spawn_file_actions_destroy(&actions);
-        close(ends[1]);
-        while ((got = read(ends[0], out + size, TEXT_MAX - 1 - size)) > 0)
-                size += (size_t)got;
-        out[size] = 0;
-        close(ends[0]);
-        assert_int_equal(waitpid(pid, &status, 0), pid);
-        assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+                        words[n++] = word;
+        at = tree_walk(&tree_root, words, n);
+        if (!at.command->usage || at.pending ||
+            (owner->usage ? at.command != owner : !tree_is_child(owner, at.command)))
+                fail_msg("\"%s\" is not a complete `triarch %s` command", line, owner->path);
+        for (int i = 0; i < n; i++)
+                if (words[i][0] == '-' && words[i][1] && !is_listed(at.command, words[i]))
+                        fail_msg("\"%s\" uses %s, which its help does not list", line, words[i]);
 }
 
-/* The page without roff's words: font changes and requests go, "\-" is "-". */
-static void read_page(char out[TEXT_MAX]) {
-        CLEANUP(fclosep) FILE *f = fopen("packaging/triarch.8", "r");
-        size_t n = 0;
-        int c;
+static void test_every_command_has_valid_examples(void **state) {
+        size_t commands = 0;
 
-        assert_non_null(f);
-        while ((c = getc(f)) != EOF && n < TEXT_MAX - 2) {
-                if (c == '\\') {
-                        c = getc(f);
-                        if (c == 'f') {
-                                getc(f);
-                                continue;
-                        }
+        (void)state;
+        for (const struct command *c = tree_next(&tree_root); c; c = tree_next(c), commands++) {
+                char copy[1024], *rest = copy;
+                const char *comment;
+
+                if (!c->summary || !c->description || !c->examples)
+                        fail_msg("`triarch %s` needs a summary, a description and an example", c->path);
+                assert_true(snprintf(copy, sizeof copy, "%s", c->examples) < (int)sizeof copy);
+                while ((comment = strsep(&rest, "\n"))) {
+                        const char *line = strsep(&rest, "\n");
+
+                        if (*comment != '#' || !line)
+                                fail_msg("each example of `triarch %s` must be a comment and a command",
+                                         c->path);
+                        else
+                                check_example(c, line);
                 }
-                if (c == '"') /* what an argument of a request is written in */
-                        continue;
-                out[n++] = (char)c;
         }
-        out[n] = 0;
-        assert_int_equal(c, EOF);
+        assert_true(commands > 60);
 }
 
-/* The commands that `triarch --help` lists, and those below them that have options of their own. */
-static void commands(struct names *s) {
-        static const char *const below[] = { "certs check-expiration", "certs renew",  "certs generate-csr",
-                                             "config images",          "config apply", "init phase" };
-        char help[TEXT_MAX], *rest = help, *line;
-
-        help_of("", help);
-        while ((line = strsep(&rest, "\n")))
-                if (line[0] == ' ' && line[1] == ' ' && islower((unsigned char)line[2]))
-                        add(s, line + 2, strcspn(line + 2, " "));
-        assert_true(s->n > 10);
-        for (size_t i = 0; i < ARRAY_SIZE(below); i++)
-                add(s, below[i], strlen(below[i]));
-}
-
-static void test_commands(void **state) {
-        static struct names s;
-        static char page[TEXT_MAX];
+/* The parser uses the first definition of an option below a top-level command for all its subcommands. */
+static void test_subcommands_agree_on_their_options(void **state) {
+        const struct command *top = &tree_root;
 
         (void)state;
-        read_page(page);
-        commands(&s);
-        for (size_t i = 0; i < s.n; i++) {
-                char synopsis[64];
+        for (const struct command *c = tree_next(&tree_root); c; c = tree_next(c)) {
+                if (tree_is_child(&tree_root, c))
+                        top = c;
+                assert_true((c == top) == (c->run != NULL));
+                for (const struct command_option *o = c->options; o && o->name; o++) {
+                        const struct command_option *first = tree_option(top, o->name);
 
-                snprintf(synopsis, sizeof synopsis, "\n.B triarch %s", s.items[i]);
-                if (!strstr(page, synopsis))
-                        fail_msg("triarch.8 has no synopsis of `triarch %s`", s.items[i]);
+                        if (!first || first->type != o->type || first->short_name != o->short_name ||
+                            tree_option_in(c->options, o->name) != o || (o->type == OPT_FLAG) != !o->arg)
+                                fail_msg("--%s of `triarch %s` is inconsistent or listed twice", o->name,
+                                         c->path);
+                }
         }
-        for (const char *p = page; (p = strstr(p, "\n.B triarch ")); p++) {
-                char name[NAME_MAX_LEN];
-
-                snprintf(name, sizeof name, "%.*s", (int)strcspn(p + 12, " \n"), p + 12);
-                if (!has(&s, name))
-                        fail_msg("triarch.8 has a synopsis of `triarch %s`, --help does not list it", name);
-        }
-}
-
-static void test_options(void **state) {
-        static struct names s, help, manual;
-        static char text[TEXT_MAX];
-
-        (void)state;
-        read_page(text);
-        add_options(&manual, text);
-        commands(&s);
-        for (size_t i = 0; i < s.n; i++) {
-                help_of(s.items[i], text);
-                add_options(&help, text);
-        }
-        assert_true(help.n > 30);
-        for (size_t i = 0; i < help.n; i++)
-                if (!has(&manual, help.items[i]))
-                        fail_msg("--%s is in --help and not in triarch.8", help.items[i]);
-        for (size_t i = 0; i < manual.n; i++)
-                if (!has(&help, manual.items[i]))
-                        fail_msg("--%s is in triarch.8 and in no --help", manual.items[i]);
 }
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_commands),
-                cmocka_unit_test(test_options),
+                cmocka_unit_test(test_every_command_has_valid_examples),
+                cmocka_unit_test(test_subcommands_agree_on_their_options),
+                cmocka_unit_test(test_reference_is_current),
+                cmocka_unit_test(test_page_is_current),
+                cmocka_unit_test(test_page_names_only_existing_options),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,82 @@
+#include "agent/cli/parse.h"
+#include "agent/cli/help.h"
+#include <assert.h>
+
+enum { OPTIONS_MAX = 48 };
+
+/* Builds the parser's table. Related subcommands share their bindings and reject each other's options
+ * themselves, so an option may be defined anywhere below the top-level command. Only those of `selected` are
+ * suggested for a misspelled option. */
+static void bind_options(const struct command *selected, const struct binding *table,
+                         struct opt out[OPTIONS_MAX]) {
+        const struct command *top;
+        char name[32];
+        size_t n = 0;
+
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(selected->path, " "), selected->path);
+        top = tree_find(name);
+        for (; table && table[n].name; n++) {
+                const struct command_option *o = tree_option(top, table[n].name);
+
+                assert(o && n + 1 < OPTIONS_MAX);
+                out[n] = (struct opt){ o->name, o->short_name, o->type, table[n].target,
+                                       .unlisted = !tree_option(selected, o->name) };
+        }
+        out[n] = (struct opt){ 0 };
+}
+
+/* Follows the subcommands in the positional arguments. *ret_rest is the first other argument, or NULL. */
+static const struct command *descend(const struct command *command, const struct common *c,
+                                     const char **ret_rest) {
+        const struct command *child;
+        int i = 0;
+
+        for (; i < c->n_args && (child = tree_child(command, c->args[i])); i++)
+                command = child;
+        *ret_rest = i < c->n_args ? c->args[i] : NULL;
+        return command;
+}
+
+static bool has_subcommands(const struct command *command) {
+        const struct command *next = tree_next(command);
+
+        return next && tree_is_child(command, next);
+}
+
+int command_parse(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                  struct error *e) {
+        const struct command *base = tree_find(path), *command;
+        struct opt options[OPTIONS_MAX];
+        struct tree_position at;
+        const char *rest;
+        int r;
+
+        assert(base);
+        at = tree_walk(base, argv + 1, argc - 1); /* only for messages: opt_parse() decides what is valid */
+        bind_options(at.command, table, options);
+        r = opt_parse(argc, argv, at.command->path, options, c, e);
+        if (r < 0) /* in `config aply -f FILE`, the mistake is the subcommand and not -f */
+                return !at.command->usage && at.first_arg && !at.unknown_option
+                               ? tree_unknown(at.command, at.first_arg, e)
+                               : r;
+        command = descend(base, c, &rest);
+        if (r > 0) {
+                help_print(stdout, command);
+                return 1;
+        }
+        if (!command->usage || (rest && has_subcommands(command)))
+                return tree_unknown(command, rest, e);
+        return 0;
+}
+
+int command_parse_only(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                       struct error *e) {
+        unsigned without = c->without;
+        int r = command_parse(argc, argv, path, table, c, e);
+
+        if (r != 0)
+                return r;
+        if (c->n_args > 0)
+                return error_set(e, EXIT_INPUT, "%s: unexpected argument \"%s\"", path, c->args[0]);
+        return opt_refuse(c, without, path, e);
+}

@@ -1,0 +1,25 @@
+/* The parser for one command's arguments. The command tree (tree.h) defines the options; a command only says
+ * where their values go. */
+#ifndef AGENT_CLI_PARSE_H
+#define AGENT_CLI_PARSE_H
+
+#include "agent/base/opt.h"
+
+struct binding {
+        const char *name; /* an option of the command or of one of its subcommands */
+        void *target;     /* bool * for a flag, otherwise const char ** */
+};
+
+/* Parses argv[1..] for the command `path`, such as "config images", and overwrites *c. `table` ends with a
+ * NULL name, and may be NULL. Subcommands stay in c->args. Returns 0; 1 if help was printed and the program
+ * should exit with 0; or -EINVAL with *e (EXIT_INPUT) for an invalid option, or for a missing or unknown
+ * subcommand. */
+int command_parse(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                  struct error *e);
+
+/* Works like command_parse(), but rejects positional arguments and the common options in c->without, which
+ * the caller sets first. */
+int command_parse_only(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                       struct error *e);
+
+#endif

@@ -1,0 +1,70 @@
+/* The command tree: every command with its options, description and examples. The parser, the help, shell
+ * completion, triarch(8) and docs/reference/commands.md all read these tables. The tables are in the files
+ * tree_*.c; tests/unit/cli/test_manual.c regenerates the documents. */
+#ifndef AGENT_CLI_TREE_H
+#define AGENT_CLI_TREE_H
+
+#include "agent/base/opt.h"
+
+struct command_option {
+        const char *name; /* without "--" */
+        char short_name;  /* 0: none */
+        enum opt_type type;
+        const char *arg; /* NULL for flags. FILE, PATH, DIR, DIRS and "a|b" also select the completion */
+        const char *help;
+};
+
+enum command_args { ARGS_OTHER, ARGS_FILE, ARGS_PHASE, ARGS_COMMAND };
+
+struct command {
+        const char *path;                  /* "config images load"; "" for triarch itself */
+        const char *alias;                 /* another name for the last word, or NULL */
+        int (*run)(int argc, char **argv); /* top-level commands only; argv[0] is the command's name */
+        const char *summary;
+        const char *usage;       /* the forms after the path, one per line; NULL: requires a subcommand */
+        const char *description; /* one paragraph per line, with literal text in backticks */
+        const char *examples;    /* command lines, each after a line "# comment" */
+        const struct command_option *options; /* only those that it uses; ends with a NULL name; or NULL */
+        enum command_args args;               /* how its arguments are completed */
+        const char *choices;                  /* the values of its first argument, "on|off"; or NULL */
+        bool internal;                        /* a subcommand that only systemd units run */
+};
+
+struct command_group {
+        const char *title;
+        const struct command *commands; /* each is followed by its subcommands; ends with a NULL path */
+};
+
+extern const struct command tree_root;
+extern const struct command_group tree_groups[];     /* ends with a NULL title */
+extern const struct command_option tree_common[];    /* the options that may precede any command */
+extern const struct command_option tree_help_option; /* every command has it */
+
+/* Returns the command after `c` in the order of the help, or NULL. The sequence starts at &tree_root. */
+const struct command *tree_next(const struct command *c);
+const struct command *tree_find(const char *path);
+const char *tree_name(const struct command *c); /* the last word of the path */
+bool tree_is_child(const struct command *parent, const struct command *c);
+/* Returns the direct subcommand with this name or alias, or NULL. */
+const struct command *tree_child(const struct command *parent, const char *name);
+/* Finds an option in one table, which may be NULL. */
+const struct command_option *tree_option_in(const struct command_option *table, const char *name);
+/* Finds an option of `c` or of any command below it. */
+const struct command_option *tree_option(const struct command *c, const char *name);
+/* Fills *e (EXIT_INPUT) for an unknown subcommand, with a suggestion if one is similar, or for a missing one
+ * if `word` is NULL. Returns -EINVAL. */
+int tree_unknown(const struct command *parent, const char *word, struct error *e);
+
+/* The state after a partial or invalid command line. The strings are borrowed from the words. */
+struct tree_position {
+        const struct command *command;
+        const struct command_option *pending; /* the last word is this option, and its value is missing */
+        const char *first_arg;
+        int n_args;          /* the words that are neither subcommands nor options */
+        bool options_ended;  /* by "--" */
+        bool unknown_option; /* before the first argument, which may therefore be that option's value */
+};
+/* Follows `words` down from `start`. Cannot fail. */
+struct tree_position tree_walk(const struct command *start, char *const *words, int n);
+
+#endif

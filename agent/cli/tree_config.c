@@ -1,0 +1,184 @@
+/* The commands for the cluster's configuration, its images and Kubernetes upgrades. */
+#include "agent/cli/tree_priv.h"
+#include "agent/runtime/registry_auth.h"
+
+// clang-format off
+#define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }
+#define YES         { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
+// clang-format on
+#define ROLLOUT_OPTIONS                                                                                      \
+        YES,                                                                                                 \
+                VALUE("settle", "DURATION",                                                                  \
+                      "time that each step must stay healthy before the next starts; default: 2m"),          \
+                FLAG("no-wait", "exit as soon as the rollout has started"),                                  \
+                FLAG("again", "retry a change that failed or is being rolled back"),                         \
+                FLAG("overwrite",                                                                            \
+                     "overwrite files that were changed outside triarch (drift), and keep backup copies")
+#define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
+#define IMAGE_OPTIONS                                                                                        \
+        VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \
+                KUBERNETES_VERSION, IMAGE_REPOSITORY, CRI_SOCKET
+#define ARCHIVE VALUE("images", "FILE", "image archive, which must be at this path on every master")
+#define TARGET_OPTIONS                                                                                       \
+        ARCHIVE, FLAG("pull", "pull the images now to check that they are available"),                       \
+                VALUE("etcd-bridge", "TAG", "use this later etcd patch release as the intermediate version")
+#define DISABLE_EVICTION FLAG("disable-eviction", "drain by deleting pods, ignoring PodDisruptionBudgets")
+
+const struct command tree_config[] = {
+        { .path = "config",
+          .run = cmd_config,
+          .summary = "print, validate or change the configuration of all masters",
+          .description = "Manages the configuration that all masters share. Each version of it is called a "
+                         "generation. A change is rolled out to one master at a time, and each master is "
+                         "verified before the next one starts.",
+          .examples = "# Export the configuration, so that you can edit it\ntriarch config show > "
+                      "cluster.yaml\n# Roll out the edited file\ntriarch config apply -f cluster.yaml" },
+        { .path = "config show",
+          .summary = "print the current configuration",
+          .usage = "[OPTIONS]",
+          .description = "Prints the current generation of the cluster's configuration, ready for editing.",
+          .examples =
+                  "# Export the configuration, so that you can edit it\ntriarch config show > cluster.yaml",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "config diff",
+          .summary = "show what a configuration file would change, or show drift",
+          .usage = "[-f FILE] [OPTIONS]",
+          .description = "Shows which files FILE would change on each master, which components would "
+                         "restart, and how the change can be rolled back. Without FILE, it shows drift: the "
+                         "changes that were made outside triarch.",
+          .examples = "# Preview a change\ntriarch config diff -f cluster.yaml\n# Find files that were "
+                      "edited manually\ntriarch config diff",
+          .options = OPTIONS(FILE_OPTION, PREVIEW_OVERWRITE, OUTPUT) },
+        { .path = "config apply",
+          .summary = "roll out a configuration file to all masters",
+          .usage = "-f FILE [OPTIONS]",
+          .description =
+                  "Shows the diff, asks for confirmation, and rolls out the change to one master at a time. "
+                  "If the change fails on a master, it is rolled back there and does not start on the others "
+                  "(exit status 1). The rollout continues if the command is interrupted.\n"
+                  "A change to a field that is immutable in a running cluster is refused (exit status 3).",
+          .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Retry after you have "
+                      "fixed the cause of a failure\ntriarch config apply -f cluster.yaml --again --yes",
+          .options = OPTIONS(FILE_OPTION, ROLLOUT_OPTIONS) },
+        { .path = "config undo",
+          .summary = "roll back the last configuration change",
+          .usage = "[OPTIONS]",
+          .description = "Rolls back the change in progress, or else returns to the previous generation. To "
+                         "roll back a version change, use `triarch upgrade undo`.",
+          .examples = "# Return to the previous configuration\ntriarch config undo",
+          .options = OPTIONS(ROLLOUT_OPTIONS) },
+        { .path = "config adopt",
+          .summary = "import changes that were made outside triarch",
+          .usage = "[OPTIONS]",
+          .description = "Imports the changes that were made with kubeadm, or manually on this master, as a "
+                         "new generation, and rolls it out to all masters.",
+          .examples = "# Keep a flag that was added manually to this master's API server manifest\ntriarch "
+                      "config adopt",
+          .options = OPTIONS(ROLLOUT_OPTIONS) },
+        { .path = "config print-defaults",
+          .summary = "print a commented configuration with all default values",
+          .usage = "",
+          .description =
+                  "Prints a commented configuration file with every supported field and its default value.",
+          .examples = "# Start a new configuration file\ntriarch config print-defaults > cluster.yaml" },
+        { .path = "config validate",
+          .summary = "check a configuration file",
+          .usage = "FILE [OPTIONS]",
+          .description = "Checks FILE as `init` and the agent do. An error is reported with its line and "
+                         "column (exit status 3).",
+          .examples = "# Check a file before you use it\ntriarch config validate cluster.yaml",
+          .options = OPTIONS(OUTPUT),
+          .args = ARGS_FILE },
+        { .path = "config migrate",
+          .summary = "convert a kubeadm configuration from v1beta3 to v1beta4",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Converts a kubeadm configuration from v1beta3 to v1beta4. Comments are not preserved.",
+          .examples = "# Convert a file\ntriarch config migrate --old-config old.yaml --new-config new.yaml",
+          .options = OPTIONS(VALUE("old-config", "FILE", "input file; default: standard input"),
+                             VALUE("new-config", "FILE",
+                                   "output file, which must not exist; default: standard output")) },
+        { .path = "config images",
+          .summary = "list, pull, save and load the cluster's container images",
+          .description =
+                  "Manages the cluster's container images: the control plane, the sandbox (pause) image and "
+                  "the add-ons.\n"
+                  "Without `--config`, the subcommands use this machine's cluster configuration, if it "
+                  "exists. Only root can read that file; other users must specify `--config` or "
+                  "`--kubernetes-version`. If no version is specified and the installed kubelet is "
+                  "incompatible with the default, these commands and `init` use the kubelet's version.",
+          .examples = "# Pull the images before you run init\ntriarch config images pull" },
+        { .path = "config images list",
+          .summary = "print the image names",
+          .usage = "[OPTIONS]",
+          .description = "Prints the names of the cluster's container images, one per line.",
+          .examples = "# List the images that a configuration file needs\ntriarch config images list "
+                      "--config cluster.yaml",
+          .options = OPTIONS(IMAGE_OPTIONS, OUTPUT, ROOT) },
+        { .path = "config images pull",
+          .summary = "pull the missing images",
+          .usage = "[IMAGE...] [OPTIONS]",
+          .description =
+                  "Makes the container runtime pull the cluster's missing images, or only the specified "
+                  "images, four at a time. Credentials come from `registries` in the configuration and from "
+                  "the credentials file. If a pull fails, the error lists the registries that were tried.",
+          .examples = "# Pull the images from a private registry\ntriarch config images pull "
+                      "--image-repository registry.example.com/k8s",
+          .options = OPTIONS(IMAGE_OPTIONS,
+                             VALUE("auth-file", "FILE",
+                                   "registry credentials; default: the kubelet's, " REGISTRY_AUTH_FILE)) },
+        { .path = "config images save",
+          .summary = "write the images to an archive",
+          .usage = "FILE [IMAGE...] [OPTIONS]",
+          .description =
+                  "Writes the cluster's images, or only the specified images, to a tar archive in the OCI "
+                  "image layout. `triarch config images load`, `ctr images import` and `docker load` can "
+                  "read it. An existing FILE is not overwritten. Requires containerd and libarchive.",
+          .examples = "# Create an archive for air-gapped machines\ntriarch config images save images.tar",
+          .options = OPTIONS(IMAGE_OPTIONS),
+          .args = ARGS_FILE },
+        { .path = "config images load",
+          .summary = "import the images from an archive",
+          .usage = "FILE [IMAGE...] [OPTIONS]",
+          .description =
+                  "Imports the images in an archive into containerd, so that no registry is needed. The "
+                  "whole archive is verified first, and existing images are kept. Requires libarchive.",
+          .examples = "# Import the images on an air-gapped machine\ntriarch config images load images.tar",
+          .options = OPTIONS(IMAGE_OPTIONS),
+          .args = ARGS_FILE },
+        { .path = "upgrade",
+          .run = cmd_upgrade,
+          .summary = "upgrade the masters to another Kubernetes version",
+          .description = "Upgrades Kubernetes on all masters to a later patch release or to the next minor "
+                         "version. Workers are listed, but not upgraded.",
+          .examples = "# Show the available upgrades\ntriarch upgrade plan" },
+        { .path = "upgrade plan",
+          .summary = "show the next versions and what an upgrade would change",
+          .usage = "[VERSION] [OPTIONS]",
+          .description = "Shows the next versions, what an upgrade would change, and what blocks it (exit "
+                         "status 2). The cluster is not changed.",
+          .examples = "# Show the available upgrades\ntriarch upgrade plan\n# Check one version, including "
+                      "its images\ntriarch upgrade plan v1.34.3 --pull",
+          .options = OPTIONS(TARGET_OPTIONS, PREVIEW_OVERWRITE, OUTPUT) },
+        { .path = "upgrade apply",
+          .summary = "upgrade all masters, one at a time",
+          .usage = "VERSION [OPTIONS]",
+          .description =
+                  "Pulls the images, takes a snapshot, and moves etcd to an intermediate version if "
+                  "necessary. It then drains and upgrades one master at a time, and the add-ons last. It "
+                  "tells you which kubelet package to install, and waits until you have installed it.",
+          .examples = "# Upgrade the masters\ntriarch upgrade apply v1.34.3\n# Upgrade an air-gapped "
+                      "cluster, and stop while a rollback is still possible\ntriarch upgrade apply v1.34.3 "
+                      "--images /root/images.tar --hold",
+          .options =
+                  OPTIONS(TARGET_OPTIONS, FLAG("hold", "stop at the last point where a rollback is possible"),
+                          DISABLE_EVICTION, ROLLOUT_OPTIONS) },
+        { .path = "upgrade undo",
+          .summary = "roll back an upgrade",
+          .usage = "[OPTIONS]",
+          .description = "Rolls back the upgrade in progress, or else the last upgrade. A rollback is "
+                         "possible until the last etcd member runs its new minor version.",
+          .examples = "# Return to the previous Kubernetes version\ntriarch upgrade undo",
+          .options = OPTIONS(ARCHIVE, DISABLE_EVICTION, ROLLOUT_OPTIONS) },
+        { 0 },
+};

@@ -1,0 +1,235 @@
+/* The commands for the daily operation of the masters and the VIP. */
+#include "agent/cli/tree_priv.h"
+
+#define DESTROYED                                                                                            \
+        FLAG("old-machine-destroyed",                                                                        \
+             "confirm that NODE will never run again, so its name and node IP can be reused")
+#define VIP_FORCE FLAG("force", "proceed even if no healthy node can take over the VIP")
+#define BEGIN_OPTIONS                                                                                        \
+        FLAG("drain", "cordon this node and evict its pods first, and uncordon it afterwards"),              \
+                FLAG("disable-eviction", "with --drain: delete the pods, ignoring PodDisruptionBudgets"),    \
+                FLAG("again", "proceed even if the same work failed on another master")
+#define LOCK_STATUS                                                                                          \
+        "Shows which master holds the maintenance lock, what each master is waiting for, and the upcoming "  \
+        "and completed steps, with the longest downtime measured at the VIP."
+
+const struct command tree_operate[] = {
+        { .path = "status",
+          .run = cmd_status,
+          .summary = "show whether the control plane is healthy",
+          .usage = "[OPTIONS]",
+          .description = "Shows whether the control plane is healthy, whether it can lose another master, "
+                         "and what to do about any problem. A table of the masters follows. `-v` adds the "
+                         "details: health checks, the VIP election and recent events.\n"
+                         "The information comes from this machine's agent. Run the command as root on a "
+                         "master to include etcd, certificates and snapshots.",
+          .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v",
+          .options = OPTIONS(SOCKET, CONFIG, OUTPUT,
+                             VERBOSE("show health checks, protocol details and recent events")) },
+        { .path = "master",
+          .alias = "member",
+          .run = cmd_master,
+          .summary = "list, remove or replace masters",
+          .description = "Lists, removes or replaces masters. Run it on a working master. A change that "
+                         "would lose the etcd quorum is refused. `member` is an alias of `master`.",
+          .examples = "# List the masters\ntriarch master list" },
+        { .path = "master list",
+          .summary = "list the masters and check the quorum",
+          .usage = "[OPTIONS]",
+          .description = "Queries every master, lists the results, and reports whether etcd has a quorum.",
+          .examples = "# List the masters as JSON\ntriarch master list -o json",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "master remove",
+          .summary = "remove another master from the cluster",
+          .usage = "NODE [OPTIONS]",
+          .description = "Removes another master from etcd, the VIP's member list and Kubernetes, and "
+                         "rotates the VIP key. NODE is a name, node IP or ID from `triarch master list`. To "
+                         "forget a machine that a recovery removed, add `--old-machine-destroyed`.",
+          .examples = "# Check that the cluster keeps its quorum without cp3\ntriarch master remove cp3 "
+                      "--dry-run\n# Remove cp3\ntriarch master remove cp3",
+          .options = OPTIONS(FLAG("dry-run", "check the quorum without changing anything"), DESTROYED) },
+        { .path = "master replace",
+          .summary = "print the join command for a machine that replaces a master",
+          .usage = "NODE [OPTIONS]",
+          .description =
+                  "Prints the join command for a new machine. NODE is not removed until the new machine runs "
+                  "that command. NODE is a name, node IP or ID from `triarch master list`.",
+          .examples = "# Replace cp3 with a reinstalled machine that has the same name and node IP\ntriarch "
+                      "master replace cp3 --old-machine-destroyed",
+          .options = OPTIONS(VALUE("ttl", "DURATION", "how long the join command is valid; default: 30m"),
+                             DESTROYED) },
+        { .path = "vip",
+          .run = cmd_vip,
+          .summary = "show and manage the virtual IP (VIP)",
+          .description =
+                  "Shows and manages the virtual IP (VIP). All subcommands except `status` require root.",
+          .examples = "# Show which node holds the VIP\ntriarch vip status" },
+        { .path = "vip status",
+          .summary = "show the owner of each VIP and all members",
+          .usage = "[OPTIONS]",
+          .description = "Shows the owner of each VIP and the state of all members, as this machine's agent "
+                         "sees them.",
+          .examples = "# Show which node holds the VIP\ntriarch vip status",
+          .options = OPTIONS(SOCKET, OUTPUT) },
+        { .path = "vip move",
+          .summary = "move the VIP to another node",
+          .usage = "[NODE] [OPTIONS]",
+          .description = "Transfers the VIP to NODE, or to the best other node. On a node that does not hold "
+                         "the VIP, the agent sends the request to the owner. Without `--force`, the command "
+                         "refuses to leave the VIP without an owner.",
+          .examples = "# Move the VIP to cp2\ntriarch vip move cp2",
+          .options = OPTIONS(
+                  VALUE("group", "N", "virtualRouterID of the group; required if there are several groups"),
+                  VIP_FORCE, SOCKET) },
+        { .path = "vip standby",
+          .summary = "keep the VIP away from this node, or allow it again",
+          .usage = "on|off [OPTIONS]",
+          .description =
+                  "With `on`, this node releases its VIPs and acquires none until you run `triarch vip "
+                  "standby off`. Without `--force`, the command refuses to leave a VIP without an owner.",
+          .examples = "# Keep the VIP away from this node\ntriarch vip standby on\n# Allow this node to hold "
+                      "the VIP again\ntriarch vip standby off",
+          .options = OPTIONS(VALUE("group", "N", "virtualRouterID of the group; default: all groups"),
+                             VIP_FORCE, SOCKET),
+          .choices = "on|off" },
+        { .path = "vip flush",
+          .summary = "remove the VIPs from this machine's interfaces",
+          .usage = "[OPTIONS]",
+          .description = "Removes the VIPs from this machine's interfaces, and succeeds if there are none. "
+                         "It does not need the agent. A running agent adds the VIPs that it holds again.",
+          .examples = "# Remove a VIP that a stopped agent left behind\ntriarch vip flush",
+          .options = OPTIONS(CONFIG, ROOT) },
+        { .path = "vip reload",
+          .summary = "make the agent reload its VIP keys",
+          .usage = "[OPTIONS]",
+          .description = "Makes the agent reload its VIP keys, and waits for the result. If the keys are "
+                         "invalid, the command fails and the agent keeps its current keys.",
+          .examples = "# Load a key file that was copied from another member\ntriarch vip reload",
+          .options = OPTIONS(CONFIG, SOCKET) },
+        { .path = "vip rotate-key",
+          .summary = "replace the key that authenticates VIP messages",
+          .usage = "[--new | --send | --drop-old] [OPTIONS]",
+          .description = "Replaces the VIP key of the `sealed` transport while all members stay reachable. "
+                         "In a cluster, run it once on any master, without options.\n"
+                         "If the members are listed in the configuration file, the rotation has three steps. "
+                         "Run it with `--new` on one member, copy the key file to the others, and run "
+                         "`triarch vip reload` there. Then run it with `--send` on each member, and finally "
+                         "with `--drop-old` on each. A step that would make a member unreachable is refused.",
+          .examples = "# Rotate the key on all masters of a cluster\ntriarch vip rotate-key\n# Start a "
+                      "manual rotation, or create the first key\ntriarch vip rotate-key --new",
+          .options = OPTIONS(FLAG("new", "generate a new key and accept it"),
+                             FLAG("send", "start sending with the newest key"),
+                             FLAG("drop-old", "remove all keys except the newest"), CONFIG, SOCKET, ROOT) },
+        { .path = "maintenance",
+          .run = cmd_maintenance,
+          .summary = "reboot or patch the masters, one at a time",
+          .description = "Runs disruptive work, such as a reboot or a package upgrade, on one master at a "
+                         "time. The masters coordinate through the maintenance lock in etcd.",
+          .examples =
+                  "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl reboot" },
+        { .path = "maintenance run",
+          .summary = "run a command while holding the maintenance lock",
+          .usage = "[OPTIONS] -- COMMAND [ARGUMENT...]",
+          .description = "Waits until the maintenance lock is free, the other etcd members form a quorum, "
+                         "and another API server responds. It then moves the VIP and the CoreDNS pods to "
+                         "other nodes, runs COMMAND, and exits with its status. The wait for CoreDNS is "
+                         "limited to three minutes.\n"
+                         "The lock is released when this master has been healthy for two minutes, also after "
+                         "a reboot. If the command is interrupted before COMMAND starts, it releases the "
+                         "lock. Without `--disable-eviction`, a drain waits for PodDisruptionBudgets and for "
+                         "pods that have no controller.",
+          .examples = "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl "
+                      "reboot\n# Drain this node, then upgrade its packages\ntriarch maintenance run --drain "
+                      "-- apt-get -y upgrade",
+          .options = OPTIONS(BEGIN_OPTIONS) },
+        { .path = "maintenance begin",
+          .summary = "acquire the maintenance lock for this master",
+          .usage = "[OPTIONS]",
+          .description = "Prepares this master like `triarch maintenance run`, and then exits while the "
+                         "master keeps the lock. Use it with tools that need two separate calls. Run "
+                         "`triarch maintenance end` after the work.",
+          .examples = "# Acquire the lock and drain this node\ntriarch maintenance begin --drain",
+          .options = OPTIONS(BEGIN_OPTIONS) },
+        { .path = "maintenance end",
+          .summary = "finish maintenance and release the lock",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Finishes the maintenance that `triarch maintenance begin` started. The lock is released "
+                  "when this master is healthy again. A master that fails while it holds the lock keeps the "
+                  "lock until it recovers, or until you run this command with `--node` on another master.",
+          .examples = "# Finish maintenance on this master\ntriarch maintenance end\n# Release the lock of "
+                      "cp3, which will not come back\ntriarch maintenance end --node cp3",
+          .options =
+                  OPTIONS(VALUE("node", "NAME",
+                                "release the lock of this master, if it is down or you have inspected it")) },
+        { .path = "maintenance status",
+          .summary = "show which master holds the maintenance lock",
+          .usage = "[OPTIONS]",
+          .description = LOCK_STATUS " The output is the same as that of `triarch upkeep status`.",
+          .examples = "# Find out why maintenance is waiting\ntriarch maintenance status",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "upkeep",
+          .run = cmd_upkeep,
+          .summary = "manage automatic maintenance: required restarts and etcd defragmentation",
+          .description =
+                  "Manages automatic maintenance, which runs on one master at a time under the maintenance "
+                  "lock. triarch restarts the controller manager and the scheduler after their kubeconfig is "
+                  "renewed, and any server that does not reload its new certificate. It restarts the API "
+                  "server once a year, because its loopback certificate exists only in memory. It also "
+                  "defragments an etcd member when much of its database file is unused.",
+          .examples = "# Show the upcoming and completed steps\ntriarch upkeep status" },
+        { .path = "upkeep status",
+          .summary = "show the maintenance lock and the upcoming and completed steps",
+          .usage = "[OPTIONS]",
+          .description = LOCK_STATUS,
+          .examples = "# Show the state of automatic maintenance as JSON\ntriarch upkeep status -o json",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "upkeep pause",
+          .summary = "pause automatic maintenance on all masters",
+          .usage = "",
+          .description = "Pauses automatic maintenance on all masters until you run `triarch upkeep resume`. "
+                         "Certificates are still renewed, and manual commands still run.",
+          .examples = "# Prevent automatic restarts during a change freeze\ntriarch upkeep pause" },
+        { .path = "upkeep resume",
+          .summary = "resume automatic maintenance",
+          .usage = "",
+          .description =
+                  "Resumes automatic maintenance on all masters, after `triarch upkeep pause` or a recovery.",
+          .examples = "# Allow automatic restarts again\ntriarch upkeep resume" },
+        { .path = "upkeep defragment",
+          .summary = "defragment the local etcd member now",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Shrinks the local etcd member's database file now, under the maintenance lock. An "
+                  "external etcd is not changed.\n"
+                  "When etcd raises the NOSPACE alarm, the masters automatically compact etcd, defragment "
+                  "one member at a time, and clear the alarm. They wait for unreachable members. To continue "
+                  "without such a member, run this command with `--force` on each other master.",
+          .examples = "# Reclaim disk space after deleting many objects\ntriarch upkeep defragment",
+          .options = OPTIONS(FLAG("force", "if etcd is full, do not wait for members that are down")) },
+        { .path = "upkeep run",
+          .internal = true,
+          .summary = "perform the unfinished and due steps on this machine",
+          .usage = "",
+          .description = "Performs the unfinished and due maintenance steps on this machine, and exits. "
+                         "triarch-upkeep.service runs it after each boot, after each certificate renewal, "
+                         "and every hour.",
+          .examples = "# Perform the due steps now\ntriarch upkeep run" },
+        { .path = "upkeep watch",
+          .internal = true,
+          .summary = "wait for a change that affects this machine",
+          .usage = "",
+          .description = "Starts triarch-upkeep.service when a configuration change or an upgrade needs this "
+                         "master. It also sends the kubelet's probes to the API server; the master is "
+                         "degraded while they are rejected. triarch-watch.service runs it.",
+          .examples = "# Run the watcher in the foreground\ntriarch upkeep watch" },
+        { .path = "upkeep dns",
+          .internal = true,
+          .summary = "keep CoreDNS available when a node fails",
+          .usage = "",
+          .description = "Keeps ready CoreDNS pods on at least two nodes, and removes the pods of a failed "
+                         "node from the kube-dns Service. It does nothing if `dns.disabled` is set. "
+                         "triarch-dns.service runs it on every master.",
+          .examples = "# Run the CoreDNS failover in the foreground\ntriarch upkeep dns" },
+        { 0 },
+};

@@ -1,0 +1,120 @@
+/* The troubleshooting commands, the commands about triarch itself, and the internal commands. */
+#include "agent/cli/tree_priv.h"
+
+const struct command tree_diagnose[] = {
+        { .path = "drill",
+          .run = cmd_drill,
+          .summary = "test failover: move the VIP to each master and measure the downtime",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Tests failover by moving the VIP to each master and back to its original owner. "
+                  "Meanwhile, this machine sends an API request to the VIP every 10 ms, each on a new TLS "
+                  "connection. The command prints the longest gap between responses for each move.\n"
+                  "After each move, the API must respond and the cluster must become healthy again. "
+                  "Otherwise, the VIP is moved back and the exit status is 1. The drill refuses to start "
+                  "(exit status 2) unless the API responds, every master is healthy, reachable and not in "
+                  "standby, and every etcd member is a started voter.",
+          .examples = "# Move the VIP through all masters three times\ntriarch drill --rounds 3\n# Test a "
+                      "VIP for a service other than Kubernetes\ntriarch drill --url "
+                      "https://192.0.2.10/healthz --ca-file ca.crt",
+          .options = OPTIONS(VALUE("group", "N", "test the VIP that has this virtualRouterID"),
+                             VALUE("rounds", "N", "number of rounds through all masters; default: 1"),
+                             VALUE("url", "URL", "URL to probe; default: https://VIP:PORT/livez"),
+                             VALUE("ca-file", "FILE", "CA certificate for the URL; default: the cluster CA"),
+                             CONFIG, SOCKET, OUTPUT) },
+        { .path = "report",
+          .run = cmd_report,
+          .summary = "collect a support archive that contains no secrets",
+          .usage = "[OPTIONS]",
+          .description = "Creates a support archive (tar, gzip, mode 0600). It contains the agent's status "
+                         "and history, the etcd members, the configuration, the static pods, the logs of "
+                         "triarch, the kubelet, containerd and chrony, the network and kernel state, and a "
+                         "list of files. errors.txt lists the items that could not be collected.\n"
+                         "Private keys and tokens are not read, and any text that looks like a secret is "
+                         "replaced with `[removed]`. Review the archive before you share it: it contains "
+                         "host names, IP addresses and log lines.",
+          .examples = "# Collect a support archive with longer logs\ntriarch report --output report.tar.gz "
+                      "--journal-lines 10000",
+          .options = OPTIONS(
+                  VALUE("output", "FILE", "archive to write; default: ./triarch-report-HOST-TIME.tar.gz"),
+                  VALUE("journal-lines", "N", "number of recent log lines per unit; default: 2000"), CONFIG,
+                  SOCKET, ROOT) },
+        { 0 },
+};
+
+const struct command tree_other[] = {
+        { .path = "completion",
+          .run = cmd_completion,
+          .summary = "print the completion script for bash, zsh or fish",
+          .usage = "bash|zsh|fish",
+          .description = "Prints the script that completes triarch's commands, options and arguments in a "
+                         "shell. The .deb and .rpm packages already install these scripts; bash loads its "
+                         "script if the bash-completion package is installed.",
+          .examples =
+                  "# Enable completion in the current bash session\nsource <(triarch completion bash)\n# "
+                  "Enable completion in the current zsh session, after compinit\nsource <(triarch completion "
+                  "zsh)\n# Enable completion in the current fish session\ntriarch completion fish | source",
+          .choices = "bash|zsh|fish" },
+        { .path = "help",
+          .run = cmd_help,
+          .summary = "show the help of a command",
+          .usage = "[COMMAND [SUBCOMMAND...]]",
+          .description = "Shows a command's description, examples and options. Without a COMMAND, it lists "
+                         "all commands.",
+          .examples = "# Show the help of a subcommand\ntriarch help snapshot save",
+          .args = ARGS_COMMAND },
+        { .path = "version",
+          .run = cmd_version,
+          .summary = "print the version",
+          .usage = "[OPTIONS]",
+          .description = "Prints the version of triarch.",
+          .examples = "# Print the version as JSON\ntriarch version -o json",
+          .options = OPTIONS(OUTPUT) },
+        { 0 },
+};
+
+const struct command tree_internal[] = {
+        { .path = "agent",
+          .run = cmd_agent,
+          .summary = "run the node agent, which manages the VIP and checks health",
+          .usage = "[OPTIONS]",
+          .description = "Runs the node agent until it receives SIGTERM. The agent takes part in the VIP "
+                         "election, checks this machine's health, responds to `triarch status` and serves "
+                         "metrics. triarch-agent.service runs it. It can also provide a VIP for a service "
+                         "other than Kubernetes.\n"
+                         "The agent waits, and logs why, if an interface, address, key or member list does "
+                         "not exist yet. It exits with status 3 if the configuration is invalid. SIGHUP "
+                         "makes it reload its keys.",
+          .examples = "# Run a standalone agent in the foreground\ntriarch agent --config vip.yaml",
+          .options = OPTIONS(CONFIG, FLAG("keep-address",
+                                          "keep a VIP that another program assigned to this machine, and "
+                                          "take it over when the machine is healthy (used by adopt)")) },
+        { .path = "enroll",
+          .run = cmd_enroll,
+          .summary = "run the enrollment server for joining machines",
+          .usage = "[OPTIONS]",
+          .description = "Runs the enrollment server, which sends the cluster's keys to joining machines "
+                         "that authenticate with a token. triarch-enroll.socket starts it on demand, and it "
+                         "exits when it is idle.",
+          .examples = "# Run the server without socket activation\ntriarch enroll --listen 192.0.2.11:7644",
+          .options = OPTIONS(
+                  VALUE("listen", "ADDRESS:PORT",
+                        "listen on this address (IPv6 in brackets) instead of systemd's socket"),
+                  VALUE("idle-timeout", "SECONDS", "exit after this long without a client; default: 60"),
+                  ROOT) },
+        { .path = "reconcile",
+          .run = cmd_reconcile,
+          .summary = "keep the VIP member list in sync with etcd's members",
+          .usage = "[--follow | --time | --retire] [OPTIONS]",
+          .description = "Synchronizes the VIP's member list with the voting members of etcd, one change at "
+                         "a time. Without options, it runs once.",
+          .examples = "# Synchronize the member list once\ntriarch reconcile",
+          .options = OPTIONS(
+                  FLAG("follow", "keep running and reconcile after every change (triarch-reconcile.service)"),
+                  FLAG("time",
+                       "only update chrony's peers from the local member list (triarch-time.service)"),
+                  FLAG("retire", "only stop the control plane on a master that was removed; other machines "
+                                 "refuse (triarch-retire.service)"),
+                  ROOT) },
+        { 0 },
+};

@@ -1,0 +1,42 @@
+/* Notation for the tables of the command tree, and the options that several groups share. */
+#ifndef AGENT_CLI_TREE_PRIV_H
+#define AGENT_CLI_TREE_PRIV_H
+
+#include "agent/base/paths.h"
+#include "agent/cli/command.h"
+#include "agent/cli/tree.h"
+
+// clang-format off
+#define OPTIONS(...)           ((const struct command_option[]){ __VA_ARGS__, { 0 } })
+#define FLAG(name, help)       { name, 0, OPT_FLAG, NULL, help }
+#define VALUE(name, arg, help) { name, 0, OPT_STRING, arg, help }
+#define LIST(name, arg, help)  { name, 0, OPT_LIST, arg, help }
+
+#define OUTPUT        { "output", 'o', OPT_STRING, "text|json", "output format; default: text" }
+#define VERBOSE(help)                                                                                        \
+        { "v", 'v', OPT_LEVEL, "[N]", help "; N is the level, 0 to 99 (default: 1)" },                       \
+        FLAG("verbose", "same as -v")
+// clang-format on
+
+#define ROOT               VALUE("root", "DIR", "operate on the directory tree under DIR and do not start services")
+#define CONFIG             VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE)
+#define SOCKET             VALUE("socket", "PATH", "the agent's control socket; default: " TRIARCH_SOCKET)
+#define CERT_DIR           VALUE("cert-dir", "DIR", "certificate directory; default: /etc/kubernetes/pki")
+#define CRI_SOCKET         VALUE("cri-socket", "URI", "the container runtime's socket")
+#define NODE_NAME          VALUE("node-name", "NAME", "node name; default: the host name")
+#define KUBERNETES_VERSION VALUE("kubernetes-version", "VERSION", "Kubernetes version of the control plane")
+#define IMAGE_REPOSITORY   VALUE("image-repository", "NAME", "registry to pull the images from")
+/* The options that determine the names in a master's certificates. */
+#define ADDRESS_OPTIONS                                                                                      \
+        VALUE("vip", "ADDR/PREFIX",                                                                          \
+              "virtual IP (VIP); the prefix length defaults to that of the node's network"),                 \
+                NODE_NAME,                                                                                   \
+                VALUE("apiserver-advertise-address", "ADDR",                                                 \
+                      "node IP; default: the address of the VIP's interface"),                               \
+                VALUE("control-plane-endpoint", "HOST[:PORT]",                                               \
+                      "endpoint that clients use to reach the API; default: the VIP")
+
+extern const struct command tree_setup[], tree_operate[], tree_config[], tree_backup[], tree_diagnose[],
+        tree_other[], tree_internal[];
+
+#endif

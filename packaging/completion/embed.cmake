@@ -1,0 +1,10 @@
+# Generates completion_scripts.h, so that `triarch completion SHELL` prints the same script that the packages install.
+set(header "")
+foreach(shell bash zsh fish)
+  set(script ${CMAKE_CURRENT_LIST_DIR}/triarch.${shell})
+  file(READ ${script} hex HEX)
+  string(REGEX REPLACE "(..)" "\\\\x\\1" escaped ${hex})
+  string(APPEND header "#define COMPLETION_${shell} \"${escaped}\"\n")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
+endforeach()
+file(CONFIGURE OUTPUT completion_scripts.h @ONLY CONTENT "@header@")

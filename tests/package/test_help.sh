@@ -1,0 +1,87 @@
+#!/bin/bash
+# Every command has its own help, and accepts every option that its help lists. The commands really run, because most refusals
+# come after parsing. They run as nobody, without a network and with an empty /run, so they cannot reach or change anything.
+# shellcheck source=tests/package/lib.sh
+source "$(dirname "$0")/lib.sh"
+[ "$(id -u)" = 0 ] || { echo "needs root"; exit 77; }
+[ "${1:-}" = isolated ] || { trap - EXIT; rm -r "$dir"; exec unshare --mount --net --propagation private "$0" isolated; }
+
+mount -t tmpfs none /run
+[ ! -d /etc/triarch ] || mount -t tmpfs none /etc/triarch
+cp "$build/triarch" "$dir"
+chmod 755 "$dir" "$dir/triarch"
+mkdir -m 755 "$dir/empty"
+cd "$dir"
+
+# The messages with which the commands refuse an option.
+refusal='unknown option|does not (accept|support)|its own options|only the (arguments and )?options|only [a-z]+ accepts'
+refusal+='|can only be used with|takes no|missing argument or option|requires a value|unexpected argument|too many arguments'
+
+declare -A arguments=(
+	["token delete"]=abcdef ["master remove"]=cp3 ["master replace"]=cp3 ["vip standby"]=on ["upgrade apply"]=v1.34.3
+	["config apply"]="-f absent" ["config validate"]=absent ["config images save"]=absent ["config images load"]=absent
+	["snapshot save"]=absent ["snapshot check"]=absent ["snapshot unseal"]="absent new --key absent"
+)
+
+refuses() { # COMMAND OPTION [VALUE]
+	local words output
+	read -ra words <<<"$1 ${arguments[$1]:-}"
+	case "$1 $2" in
+	"snapshot save --daily") words=(snapshot save) ;;
+	"recover --output" | "recover -o") words+=(--check) ;;
+	"join "*) words+=(--help) ;; # join cannot be confined with --root, so only its parser is tested
+	"init "* | "reset "*) words+=(--root empty) ;;
+	esac
+	output=$(setpriv --reuid nobody --regid nogroup --clear-groups ./triarch "${words[@]}" "${@:2}" 2>&1 >/dev/null </dev/null) &&
+		return 1
+	[ $? -lt 128 ] || { echo "triarch $* crashed: $output"; return 0; }
+	grep -E "$refusal" <<<"$output"
+}
+
+sample() { # the name of a value in the help
+	case $1 in
+	"text|json") echo json ;;
+	DIR) echo empty ;;
+	DURATION) echo 5m ;;
+	N | "[N]" | SECONDS) echo 1 ;;
+	*) echo absent ;;
+	esac
+}
+
+checked=0
+check_command() { # COMMAND
+	local words help short long value option sub
+	read -ra words <<<"$1"
+	help=$(./triarch "${words[@]}" --help)
+	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
+	help=$(./triarch help "${words[@]}")
+	grep -q "^  triarch $1\b" <<<"$help" && grep -qx Examples: <<<"$help" || holds "$1 has its own help with examples" false
+	while IFS=';' read -r short long value; do
+		for option in $short $long; do
+			checked=$((checked + 1))
+			! refuses "$1" "$option" ${value:+"$(sample "$value")"} || holds "$1 accepts $option" false
+		done
+	done < <(sed -En '/^Options:/,$ { /--help/d; s/^  ((-.), |    )(--[a-z-]+)( ([^ ]+))?(  .*)?$/\2;\3;\5/p }' <<<"$help")
+	while read -r sub; do
+		check_command "$1 $sub"
+	done < <(sed -En '/^(Commands|Internal commands.*):$/,/^$/ s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help")
+}
+
+while read -r command; do
+	check_command "$command"
+done < <(./triarch --help | sed -En 's/^  ([a-z]+)  .*/\1/p')
+holds "$checked options were checked" test "$checked" -gt 200
+
+# Controls: each style of refusal is recognized.
+holds "vip" refuses "vip status" --force
+holds "token" refuses "token list" --worker
+holds "master" refuses "master list" --dry-run
+holds "maintenance" refuses "maintenance end" --drain
+holds "upkeep" refuses "upkeep pause" --force
+holds "upgrade" refuses "upgrade plan" --hold
+holds "snapshot" refuses "snapshot list" --force
+holds "config show" refuses "config show" --file absent
+holds "config validate" refuses "config validate" --old-config absent
+holds "config migrate" refuses "config migrate" --output json
+holds "--root" refuses status --root empty
+exit "$failed"

@@ -1,0 +1,166 @@
+/* Renders the command tree as docs/reference/commands.md and as the generated part of packaging/triarch.8. */
+#ifndef TESTS_UNIT_CLI_REFERENCE_H
+#define TESTS_UNIT_CLI_REFERENCE_H
+
+#include "agent/cli/help.h"
+#include "agent/init/phase.h"
+
+/* Writes prose or a table cell. Outside backticks, characters that Markdown interprets are escaped. */
+static void markdown_text(FILE *f, const char *text) {
+        bool code = false;
+
+        for (; *text; text++) {
+                if (*text == '`')
+                        code = !code;
+                if (*text == '|' || (!code && strchr("<*_", *text)))
+                        fputc('\\', f);
+                if (*text == '\n')
+                        fputc('\n', f);
+                fputc(*text, f);
+        }
+}
+
+static void markdown_row(FILE *f, const char *code, const char *text) {
+        char cell[HELP_LABEL_SIZE + 2];
+
+        snprintf(cell, sizeof cell, "`%s`", code);
+        fputs("| ", f);
+        markdown_text(f, cell);
+        fputs(" | ", f);
+        markdown_text(f, text);
+        fputs(" |\n", f);
+}
+
+static void markdown_link_row(FILE *f, const struct command *c) {
+        fprintf(f, "| [`%s`](#triarch-", c->path);
+        for (const char *p = c->path; *p; p++)
+                fputc(*p == ' ' ? '-' : *p, f);
+        fprintf(f, ") | %s%s |\n", c->internal ? "internal: " : "", c->summary);
+}
+
+static void markdown_phases(FILE *f) {
+        const struct phase *p;
+        char sub[64];
+
+        fputs("\n| Phase | Description | Sub-phases |\n| --- | --- | --- |\n", f);
+        for (size_t i = 0; (p = phase_at(i)); i++) {
+                fprintf(f, "| `%s` | %s |", p->name, p->help);
+                for (size_t k = 0; phase_sub(p, k, sub); k++)
+                        fprintf(f, "%s `%s`", k ? "," : "", sub);
+                fputs(" |\n", f);
+        }
+}
+
+static void markdown_command(FILE *f, const struct command *c) {
+        char label[HELP_LABEL_SIZE];
+
+        fprintf(f, "\n%s triarch %s\n\n", tree_is_child(&tree_root, c) ? "##" : "###", c->path);
+        markdown_text(f, c->description);
+        fputs("\n\n```text\n", f);
+        help_print_usage(f, "", c);
+        fputs("```\n", f);
+        if (!c->usage)
+                fputs("\n| Subcommand | Description |\n| --- | --- |\n", f);
+        for (const struct command *sub = c; !c->usage && sub; sub = tree_next(sub))
+                if (tree_is_child(c, sub))
+                        markdown_link_row(f, sub);
+        if (c->args == ARGS_PHASE)
+                markdown_phases(f);
+        if (c->options)
+                fputs("\n| Option | Description |\n| --- | --- |\n", f);
+        for (const struct command_option *o = c->options; o && o->name; o++)
+                markdown_row(f, help_option_label(o, label), o->help);
+        fprintf(f, "\nExamples:\n\n```sh\n%s\n```\n", c->examples);
+}
+
+static void reference_markdown(FILE *f) {
+        fputs("<!-- Generated from agent/cli/tree_*.c; tests/unit/cli/test_manual.c explains how to update "
+              "it. -->\n"
+              "# Command reference\n\n"
+              "`triarch help COMMAND` prints the same information as this page. Every command accepts `-h` "
+              "and\n"
+              "`--help`. The options `--root` (alias `--rootfs`), `-o` and `-v` may also precede the "
+              "command.\n\n"
+              "The exit status is 0 for success, 1 for a failure, 2 for a failed preflight check, and 3 for\n"
+              "invalid options or an invalid configuration.\n",
+              f);
+        for (const struct command_group *g = tree_groups; g->title; g++) {
+                fprintf(f, "\n| %s | |\n| --- | --- |\n", g->title);
+                for (const struct command *c = g->commands; c->path; c++)
+                        if (tree_is_child(&tree_root, c))
+                                markdown_link_row(f, c);
+        }
+        for (const struct command *c = tree_next(&tree_root); c; c = tree_next(c))
+                markdown_command(f, c);
+}
+
+/* Writes `text` and a line break. Text in backticks becomes bold, and each "\n" becomes `separator`. */
+static void roff_text(FILE *f, const char *text, const char *separator) {
+        bool bold = false;
+
+        for (const char *p = text; *p; p++) {
+                if ((*p == '.' || *p == '\'') && (p == text || p[-1] == '\n'))
+                        fputs("\\&", f);
+                if (*p == '`') {
+                        bold = !bold;
+                        fputs(bold ? "\\fB" : "\\fR", f);
+                } else if (*p == '\n')
+                        fputs(separator, f);
+                else
+                        fprintf(f, "%s%c", *p == '-' ? "\\" : "", *p);
+        }
+        fputc('\n', f);
+}
+
+static void roff_item(FILE *f, const char *label, const char *text) {
+        char bold[HELP_LABEL_SIZE + 2];
+
+        snprintf(bold, sizeof bold, "`%s`", label);
+        fputs(".TP\n", f);
+        roff_text(f, bold, "");
+        roff_text(f, text, "");
+}
+
+static void roff_usage(FILE *f, const struct command *c) {
+        char text[1024] = "";
+        FILE *usage = fmemopen(text, sizeof text, "w");
+
+        if (!usage)
+                abort();
+        help_print_usage(usage, "", c);
+        fclose(usage);
+        text[strlen(text) - 1] = '\0';
+        roff_text(f, text, "\n.br\n");
+        fputs(".PP\n", f);
+}
+
+static void roff_command(FILE *f, const struct command *c) {
+        char label[HELP_LABEL_SIZE];
+        const struct phase *p;
+
+        fputs(".SS triarch ", f);
+        roff_text(f, c->path, "");
+        roff_usage(f, c);
+        roff_text(f, c->description, "\n.PP\n");
+        for (size_t i = 0; c->args == ARGS_PHASE && (p = phase_at(i)); i++)
+                roff_item(f, p->name, p->help);
+        for (const struct command_option *o = c->options; o && o->name; o++)
+                roff_item(f, help_option_label(o, label), o->help);
+        fputs(".PP\nExamples:\n.RS 4\n", f);
+        roff_text(f, c->examples, "\n.br\n");
+        fputs(".RE\n", f);
+}
+
+static void reference_roff(FILE *f) {
+        fputs(".ad l\n.nh\n", f); /* hyphenation and justification would distort the command lines */
+        for (const struct command_group *g = tree_groups; g->title; g++) {
+                fputs(".SH ", f);
+                for (const char *p = g->title; *p; p++)
+                        fputc(*p >= 'a' && *p <= 'z' ? *p - 'a' + 'A' : *p, f);
+                fputc('\n', f);
+                for (const struct command *c = g->commands; c->path; c++)
+                        roff_command(f, c);
+        }
+}
+
+#endif

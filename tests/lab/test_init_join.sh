@@ -1,7 +1,7 @@
 #!/bin/bash
 # init, join, join, while a client asks at the address: three voting etcd members, one machine with the address.
 # Before the third master joins it is refused for all that it must be refused for, and nothing is left on its disk or in etcd.
-source "$(dirname "$0")/cluster.sh"
+source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
 # refused WHAT PATTERN OPTION...: join on host3.
@@ -26,6 +26,36 @@ token_of() {
         grep -o -- '--token [^ ]*' <<<"$1" | cut -d' ' -f2
 }
 
+# After 30 s a wait prints its reason on purpose, and on a busy machine that reason can be an HTTP 403.
+has_no_noise() {
+        ! awk '!/\(([3-9][0-9]|[0-9][0-9][0-9]+) s elapsed/' "$log" | grep -E 'HTTP 403|enabled triarch-'
+}
+
+expect_no_noise() { # WHAT
+        expect "$1 prints no HTTP 403 and no list of units" has_no_noise
+        has_no_noise || true # shows the lines
+}
+
+verdict_is() { # MASTER LINE
+        timed on "$1" triarch status
+        [ "$status $(head -n 1 "$log")" = "0 $2" ]
+}
+
+# Without a version, init uses the version of an installed kubelet that is too old for the default one.
+dry_run_with_old_kubelet() { # MACHINE
+        local old pod
+
+        old=$(kube_version_of "$kube_old_minor")
+        package "$1" "$old"
+        timed on "$1" triarch init --dry-run --vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --config /root/lab/cluster.yaml
+        package "$1" "$kube_version"
+        [ "$status" = 0 ] || tail -n 20 "$log"
+        expect "a dry run without a version uses the kubelet's" exited 0 "using Kubernetes $old, the version of the installed kubelet"
+        for pod in kube-apiserver kube-controller-manager kube-scheduler kube-proxy; do
+                expect "and renders $pod:$old" said "image: registry.k8s.io/$pod:$old\$"
+        done
+}
+
 # join_watched MACHINE WORD...: the address answers all the time.
 join_watched() {
         local name=$1
@@ -33,6 +63,7 @@ join_watched() {
         mark
         timed on "$name" triarch join "${@:2}" "${join_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; fail "join of $name"; finish; }
+        expect_no_noise "join of $name"
         cluster_settle 120 $masters "$name"
         measure
         masters+=" $name"
@@ -43,19 +74,23 @@ join_watched() {
 machines_fresh
 disk_list host3 >"$lab_out/before"
 bend host3 3600 # followed while the others make their cluster
+if [ "$kube_minor" = "$kube_packaged" ]; then # with KUBE_BIN_DIR, the older kubelet may be missing or recent enough
+        dry_run_with_old_kubelet host2
+fi
 capture_start
 mark
 timed on host1 triarch init "${init_options[@]}"
 say "  init on host1: $seconds s, status $status"
 [ "$status" = 0 ] || { cat "$log"; fail "init"; finish; }
 expect "init prints the join command" grep -q 'triarch join 172.18.0.154:7644 --token ' "$log"
+expect_no_noise init
 masters=host1
 cluster_settle 120 host1
 probe_start 50 # for as long as all of this takes
 once=$(join_words host1 --uses 1)
 # shellcheck disable=SC2086 # words
 join_watched host2 $once
-expect "join of the second says what a death does" grep -q "warning: two members: the death of either" "$log"
+expect "join of the second says what a death does" grep -q "two members and cannot tolerate a failure yet" "$log"
 
 # ---- what is refused ----
 line=$(join_line host2)
@@ -78,7 +113,7 @@ last=${token: -1}
 if [ "$last" = a ]; then other=b; else other=a; fi
 refused "a wrong token" 'token' "$to" --token "${token%?}$other" --discovery-token-ca-cert-hash "$hash"
 refused "an unknown token" 'token' "$to" --token "zzzzz9.${token#*.}" --discovery-token-ca-cert-hash "$hash"
-refused "a used-up token" 'used' "$to" --token "$(token_of "$once")" --discovery-token-ca-cert-hash "$hash"
+refused "a used-up token" 'no uses left' "$to" --token "$(token_of "$once")" --discovery-token-ca-cert-hash "$hash"
 refused "an expired token" 'expired' "$to" --token "$(grep -Eo '[a-z0-9]{6}\.[a-z0-9]{16}' <<<"$short" | head -1)" \
         --discovery-token-ca-cert-hash "$hash"
 refused "a wrong CA hash" 'hash|CA' "$to" --token "$token" \
@@ -90,6 +125,9 @@ join_watched host3 "$to" --token "$token" --discovery-token-ca-cert-hash "$hash"
 say "  voting members, started, as etcd says: $(voters)"
 expect "they are three" [ "$(voters)" = "host1 host2 host3" ]
 expect "https://$vip:6443/livez from the client, verified against the cluster CA" livez
+expect "status begins with the verdict" poll 60 verdict_is host1 \
+        "Control plane is healthy and can tolerate the failure of 1 master. No action is needed."
+sed 's/^/    /' "$log"
 for name in "${machines[@]}"; do
         expect "$name: the agent runs as its own user" on "$name" bash -c \
                 '[ "$(ps -o user= -p "$(systemctl show -p MainPID --value triarch-agent)")" = triarch ]'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # etcd with a quota of 16 MiB is filled until it raises NOSPACE. While live data fills it, triarch says what to do. Once keys are deleted
-# it heals with nobody's help, one member at a time. With TEST_LONG=1 also in the ordinary turn, with a dead master,
-# by a higher quota, and beside CORRUPT.
+# it heals with nobody's help, one member at a time. A defragmentation waits for a snapshot. With TEST_LONG=1 also in the ordinary turn,
+# with a dead master, by a higher quota, and beside CORRUPT.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner
@@ -32,7 +32,8 @@ for n in range(int(sys.argv[1]), int(sys.argv[2]) + 1):
 alarm() { etcd host1 alarm list | grep "$1"; }
 fill_up() { ! fill 200 600 && wait_until 30 alarm NOSPACE; }
 says() { on "$1" triarch status | grep -E "$2"; }
-show() { on "$1" triarch status | sed -n '/^space/,+4s/^/    /p'; }
+says_verbose() { on "$1" triarch status -v | grep -E "$2"; }
+show() { on "$1" triarch status -v | sed -n '/^space/,+4s/^/    /p'; }
 healed() { ! alarm NOSPACE && etcd host1 put /kept 1; }
 is_small() { [ "$(metric "$1" triarch_etcd_size_bytes)" -lt $((quota / 4)) ]; }
 leads() { [ "$(etcd "$1" endpoint status | awk -F ', ' '{ print $5 }')" = true ]; }
@@ -48,7 +49,35 @@ defragmented() {
         done | sort -sn | cut -d ' ' -f 2 | xargs
 }
 
+defragmented_is() { [ "$(defragmented)" = "$1" ]; }
 one_at_a_time() { defragmented | grep -E '^((host.)\( \2\) ?)+$'; }
+
+# A defragmentation would wait for the snapshot's read transaction, and block every request to the member meanwhile.
+defragment_during_snapshot() { # MASTER
+        local output=$lab_out/$test_name.defragment before snapshot defragment
+
+        before=$(defragmented)
+        # Random data does not compress, so the snapshot cannot finish while its reader pauses.
+        head -c 300000 /dev/urandom | base64 -w0 | etcd "$1" put /ballast >/dev/null
+        on "$1" timeout 400 bash -c 'set -o pipefail; triarch snapshot save - |
+                { dd bs=1 count=1 status=none; until [ -e /root/resume ]; do sleep 0.1; done; cat; } >/root/slow.snapshot' </dev/null &
+        snapshot=$!
+        expect "a slow snapshot begins on $1" wait_until 60 on "$1" test -s /root/slow.snapshot
+        on "$1" timeout 400 triarch upkeep defragment >"$output" 2>&1 </dev/null &
+        defragment=$!
+        # The reason comes from etcd's metrics, or from the lock if the socket buffers hold the rest of the database.
+        expect "upkeep defragment says that it waits for the snapshot" wait_until 180 \
+                grep -E 'defragmentation is waiting .* sending a snapshot|snapshot .* the defragmentation waits' "$output"
+        expect "the member serves a read" wait_until 30 etcd "$1" get /before
+        expect "and a write" wait_until 30 etcd "$1" del /ballast
+        expect "the defragmentation has not started" [ "$(defragmented)" = "$before" ]
+        on "$1" touch /root/resume
+        expect "the snapshot finishes" wait "$snapshot"
+        expect "and is complete" on "$1" triarch snapshot check /root/slow.snapshot
+        expect "then the command succeeds" wait "$defragment"
+        sed 's/^/    /' "$output"
+        expect "and has defragmented $1 once" wait_until 30 defragmented_is "$before $1( $1)"
+}
 
 machines_fresh
 on host1 tee /root/small.yaml >/dev/null <<EOF
@@ -65,9 +94,9 @@ masters=
 member=$(container host2 etcd)
 
 expect "13 MiB are written" fill 1 136
-expect "status warns before etcd is full" wait_until 60 says host3 '^warning .*near its quota.*quota-backend-bytes'
+expect "status warns before etcd is full" wait_until 60 says host3 '^warning .*close to the quota.*quota-backend-bytes'
 for name in "${machines[@]}"; do
-        expect "host3 shows the size of $name" wait_until 60 says host3 "$name .* in use, [89].% of the quota of 16.0 MiB"
+        expect "host3 shows the size of $name" wait_until 60 says host3 "$name .* in use, [89].% of the 16.0 MiB quota"
 done
 expect "the metrics have the quota" [ "$(metric host2 triarch_etcd_quota_bytes)" = $quota ]
 show host3
@@ -75,7 +104,7 @@ show host3
 etcd host1 put /before 1 >/dev/null
 expect "etcd is filled until NOSPACE" fill_up
 expect "live data fills it, and host1 says what to do" wait_until 180 says host1 '^alarm .*live data.*quota-backend-bytes'
-expect "host3 points to host1" wait_until 60 told '"host1 makes room" in s["etcdFull"]["why"]'
+expect "host3 points to host1" wait_until 60 told '"host1 is next to free space" in s["etcdFull"]["why"]'
 expect "the alarm stays" alarm NOSPACE
 expect "only host1 has tried, once" [ "$(defragmented)" = "host1( host1)" ]
 expect "and not as the leader" eval 'leads host2 || leads host3'
@@ -94,10 +123,15 @@ for name in "${machines[@]}"; do
         on "$name" journalctl -q -u triarch-upkeep -t triarch | sed 's/^/    /'
 done
 expect "etcd was not restarted" [ "$(container host2 etcd)" = "$member" ]
-expect "nobody stands by" wait_until 30 eval '! says host1 ", standing by"'
+expect "nobody stands by" wait_until 30 eval '! says_verbose host1 "^(vip|  host).*, in standby"'
 show host1
+cluster_settle 240
+defragment_during_snapshot host3
 [[ ${TEST_LONG:-0} = 1 && $failures = 0 ]] || finish
 
+expect "host3 releases the maintenance lock" poll 300 told 'not s["turn"]'
+# The next fill leaves no room for the ballast.
+etcd host1 compact --physical "$(etcd host1 get /kept -w fields | awk '/"Revision"/ { print $3 }')" >/dev/null || true
 cluster_settle 240
 fill 1 136
 etcd host1 del --prefix /fill/ >/dev/null
@@ -107,12 +141,12 @@ on host2 rm /var/lib/triarch/upkeep/defragment.json # as if a day had passed
 on host2 systemctl start triarch-upkeep
 expect "host2 is defragmented by itself" wait_until 90 is_small host2
 expect "in its turn" told 's["turn"]["node"] == "host2" and s["turn"]["step"] == "defragment"'
-expect "on standby" says host2 '^vip .*standing by'
+expect "on standby" says_verbose host2 '^vip .*, in standby'
 
 timed on host1 unshare -m sh -c 'mount -t tmpfs -o size=1m none /var/lib/etcd && timeout 400 triarch upkeep defragment'
 sed 's/^/    /' "$log"
-expect "a command on host1 waits for that turn" grep 'host2 has the turn' "$log"
-expect "and is refused on a full disk" grep 'free some space.*has 1 MiB left' "$log"
+expect "a command on host1 waits for that turn" grep 'host2 holds the maintenance lock' "$log"
+expect "and is refused on a full disk" grep 'Free some space.*has 1 MiB free' "$log"
 expect "which changes nothing" eval '[ $status = 1 ] && ! is_small host1 && told "not s[\"turn\"] or s[\"turn\"][\"node\"] != \"host1\""'
 timed on host1 timeout 400 triarch upkeep defragment
 sed 's/^/    /' "$log"
@@ -123,7 +157,7 @@ machine_kill host3
 wait_until 60 etcd host1 put /kept 1
 expect "etcd fills up in the turn of host1, and host3 is dead" fill_up
 etcd host1 del --prefix /fill/ >/dev/null
-expect "it waits, and says what to do" wait_until 120 says host1 '^alarm .*host3 does not answer.*--force'
+expect "it waits, and says what to do" wait_until 120 says host1 '^alarm .*host3 is not responding.*--force'
 for name in host1 host2; do
         on "$name" timeout 240 triarch upkeep defragment --force 2>&1 | sed 's/^/    /' || fail "--force on $name"
 done
@@ -134,11 +168,11 @@ expect "host3 comes back, and takes writes" wait_until 240 eval 'etcd host3 put 
 expect "live data fills etcd again" wait_until 400 eval 'fill 200 600; says host1 "^alarm .*live data"'
 for name in "${machines[@]}"; do
         on "$name" sed -i "s/=$quota/=$((2 * quota))/" /etc/kubernetes/manifests/etcd.yaml
-        expect "$name gets a higher quota" wait_until 120 says "$name" "$name .* quota of 32.0 MiB"
+        expect "$name gets a higher quota" wait_until 120 says_verbose "$name" "$name .* of the 32.0 MiB quota"
 done
 expect "which ends the alarm" wait_until 120 healed
 
 printf '{"action": "ACTIVATE", "memberID": "7", "alarm": "%s"}\n' CORRUPT NOSPACE | post maintenance/alarm
-expect "beside CORRUPT it does nothing, and says so" wait_until 120 says host2 '^alarm .*CORRUPT, too'
+expect "beside CORRUPT it does nothing, and says so" wait_until 120 says host2 '^alarm .*also has a CORRUPT alarm'
 expect "both alarms stay" eval 'alarm CORRUPT && alarm NOSPACE'
 finish

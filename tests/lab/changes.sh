@@ -79,7 +79,7 @@ attend() {
         while IFS= read -r line; do
                 echo "$line"
                 name=${line%%[: ]*}
-                [[ ! $line =~ "waits for the package kubelet "(v[0-9.]+), ]] || package "$name" "${BASH_REMATCH[1]}"
+                [[ ! $line =~ "waiting for kubelet package "(v[0-9.]+)" (installed" ]] || package "$name" "${BASH_REMATCH[1]}"
         done
 }
 

@@ -44,7 +44,7 @@ killed_at() {
 }
 
 undo() {
-        ends 0 'The join is taken back' "$1" triarch join --undo
+        ends 0 'The join was undone' "$1" triarch join --undo
         ! grep warning "$log" || fail "--undo warns"
 }
 

@@ -62,7 +62,7 @@ api PATCH "$deployment?fieldManager=operator" '{"spec": {"replicas": 3}}' >/dev/
 addon all
 expect "the next run ends well" [ "$status" = 0 ]
 expect "and warns of the Corefile, naming field and manager" \
-        grep -q 'warning: ConfigMap kube-system/coredns is left as it is.*Corefile.*operator' "$log"
+        grep -q 'warning: ConfigMap kube-system/coredns was not updated.*Corefile.*operator' "$log"
 expect "the Corefile is the operator's" [ "$(field $corefile 'o["data"]["Corefile"]')" = ".:53 {
     errors
 }" ]

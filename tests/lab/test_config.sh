@@ -19,12 +19,12 @@ files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
 
 edit host1 'cluster["networking"]["serviceSubnet"] = "10.97.0.0/16"'
 shown=1 run host1 config apply -f /root/F --yes
-expect "what cannot change is refused by name, line and reason" eval '[ $status = 3 ] && said "F:[0-9]+:.*serviceSubnet .*10.97.* each Service"'
+expect "what cannot change is refused by name, line and reason" eval '[ $status = 3 ] && said "F:[0-9]+:.*serviceSubnet .*10.97.* every Service"'
 
 edit host1 'argument("apiServer", "no-such-flag", "1")'
 shown=30 run host1 config diff -f /root/F
 expect "each master tells its difference" [ "$(grep -Ec '^ .*\+ .*--no-such-flag=1' "$log")" = 3 ]
-expect "and what restarts, and the way back" said '^host3: restarts kube-apiserver$' '^way back: '
+expect "and what restarts, and the way back" said '^host3: restarts kube-apiserver$' '^rollback: '
 shown=1 run host1 config apply -f /root/F
 expect "nothing begins unasked" eval '[ $status = 3 ] && [ "$(files_of "${machines[@]}")" = "$files" ]'
 
@@ -32,11 +32,11 @@ capture_start
 probe_start 20
 mark
 shown=12 run host1 config apply -f /root/F "${quickly[@]}"
-expect "a flag that does not exist is refuted, in the API server's words" eval '[ $status = 1 ] && said "refuted on host1: .*unknown flag.* --no-such-flag"'
+expect "a flag that does not exist is refuted, in the API server's words" eval '[ $status = 1 ] && said "failed on host1: .*unknown flag.* --no-such-flag"'
 expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
 expect "the old API server answers again" livez "${machine_address[host1]}"
 expect "nothing was restarted elsewhere" [ "$(processes_of host2 host3)" = "$processes" ]
-expect "status has the reason" grep -E '^config .*refuted on host1.*no-such-flag' <(on host3 triarch status)
+expect "status has the reason" grep -E '^config .*failed on host1.*no-such-flag' <(on host3 triarch status)
 
 edit host1 "agent['vip']['address'] = '$new/$prefix'; cluster.setdefault('apiServer', {})['certSANs'] = ['api.example.org']"
 shown=6 run host1 config apply -f /root/F "${quickly[@]}"

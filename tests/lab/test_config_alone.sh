@@ -20,7 +20,7 @@ edits_in() { # PART FILE OLD NEW
         on host1 sed -i "s/$3/$4/" "$2"
         expect "$1 waits for that person" wait_until 30 declared '"maintenance end" in c["why"]'
         run host1 maintenance end
-        expect "who ends the step" wait_until 60 declared "'$2: was changed by somebody' in c['why']"
+        expect "who ends the step" wait_until 60 declared "'$2: the file was changed externally' in c['why']"
         expect "and keeps the edit" on host1 grep -q -- "$4" "$2"
 }
 
@@ -37,13 +37,13 @@ expect "before the first change it keeps a flag of file and manifest" eval '[ $s
 files=$(files_of host1)
 replace_in kubeadm-config /var/lib/etcd /srv/etcd
 shown=3 run host1 config adopt "${quickly[@]}"
-expect "it moves no etcd away from its data" eval '[ $status = 2 ] && said "etcd.local.dataDir cannot change"'
+expect "it moves no etcd away from its data" eval '[ $status = 2 ] && said "etcd.local.dataDir cannot be changed"'
 replace_in kubeadm-config /srv/etcd /var/lib/etcd
 
 say "  a flag that etcd does not know"
 edit host1 "cluster['etcd']['local']['extraArgs'] = [{'name': 'no-such-flag', 'value': '1'}]"
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "refuted, and each file is as it was" eval '[ $status = 1 ] && said "etcd ends.*no-such-flag" && [ "$(files_of host1)" = "$files" ]'
+expect "refuted, and each file is as it was" eval '[ $status = 1 ] && said "etcd exited with status.*no-such-flag" && [ "$(files_of host1)" = "$files" ]'
 
 say "  a person restarts the kubelet, and repeats a command"
 edit host1 "docs.append({'apiVersion': 'kubelet.config.k8s.io/v1beta1', 'kind': 'KubeletConfiguration', 'maxPods': 99})"
@@ -55,7 +55,7 @@ expect "that refutes nothing" eval '[ $status = 0 ] && on host1 grep -q "maxPods
 edit host1 pass
 run host1 config undo --yes --settle 8s --no-wait
 run host1 config apply -f /root/F --settle 1s
-expect "the file of now calls an undo off" eval '[ $status = 0 ] && said "^undone" && on host1 grep -q "maxPods: 99" /var/lib/kubelet/config.yaml'
+expect "the file of now calls an undo off" eval '[ $status = 0 ] && said "^rolled back: " && on host1 grep -q "maxPods: 99" /var/lib/kubelet/config.yaml'
 run host1 config undo "${quickly[@]}" --no-wait
 run host1 config undo
 expect "a second undo follows the first" eval '[ $status = 0 ] && [ "$(files_of host1)" = "$files" ]'

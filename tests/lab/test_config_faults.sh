@@ -38,7 +38,7 @@ shown=12 run host2 config apply -f /root/F "${quickly[@]}"
 expect "it is on all masters" eval '[ $status = 0 ] && has_flag kube-apiserver --event-ttl=2h'
 expect "and in kubeadm-config" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
 shown=1 run host2 config apply -f /root/F --yes
-expect "a file of an earlier generation is refused" eval '[ $status = 3 ] && said "made from generation 2"'
+expect "a file of an earlier generation is refused" eval '[ $status = 3 ] && said "based on generation 2"'
 
 say "  settings of all kinds, and back"
 files=$(files_of "${machines[@]}")
@@ -57,7 +57,7 @@ expect "chrony's is gone" on host2 test ! -e /etc/chrony/conf.d/triarch.conf
 say "  a flag that etcd does not know: that master can ask nobody, and takes it back all the same"
 edit host1 "cluster['etcd']['local']['extraArgs'] = [{'name': 'no-such-flag', 'value': '1'}]"
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "refuted" eval '[ $status = 1 ] && said "host1 has refuted it: etcd ends.*no-such-flag"'
+expect "refuted" eval '[ $status = 1 ] && said "triarch: rollout failed on host1: etcd exited with status.*no-such-flag"'
 expect "each file is as it was" [ "$(files_of "${machines[@]}")" = "$files" ]
 cluster_settle
 
@@ -72,14 +72,14 @@ machine_boot host4
 wait_clocks host4
 # shellcheck disable=SC2046 # words
 timed on host4 timeout 8 stdbuf -oL triarch join $(join_words host1 --worker) "${join_options[@]}"
-expect "nobody joins meanwhile" said 'no machine joins meanwhile'
+expect "nobody joins meanwhile" said 'no machine can join until the rollout has finished'
 run host1 config undo --settle 1s
 expect "undo takes it from host1, too" eval '[ $status = 0 ] && [ "$(files_of "${machines[@]}")" = "$files" ]'
 run host1 config apply -f /root/F "${quickly[@]}"
 on host2 touch /root/config-of-host1
 on host3 touch /root/config-of-host1
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "it does not go on by the same command" eval '[ $status = 1 ] && said "give --again"'
+expect "it does not go on by the same command" eval '[ $status = 1 ] && said "retry with --again"'
 run host1 config apply -f /root/F "${quickly[@]}" --again
 expect "but with --again" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3'
 
@@ -88,12 +88,12 @@ on host2 sed -i 's/^\( *\)- --leader-elect=true/&\n\1- --v=4/' $manifests/kube-c
 edited=$(files_of host2)
 edit host1 "argument('controllerManager', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "a manifest that was edited is named, and stays" eval '[ $status = 2 ] && said "error: host2: .*kube-controller-manager.yaml is from no generation" "--v=4" && [ "$(files_of host2)" = "$edited" ]'
+expect "a manifest that was edited is named, and stays" eval '[ $status = 2 ] && said "error: host2: .*kube-controller-manager.yaml matches no generation" "--v=4" && [ "$(files_of host2)" = "$edited" ]'
 run host2 config adopt "${quickly[@]}"
-expect "adopt gives it to all" eval '[ $status = 0 ] && said "^host2: nothing restarts" && has_flag kube-controller-manager --v=4'
+expect "adopt gives it to all" eval '[ $status = 0 ] && said "^host2: no restarts" && has_flag kube-controller-manager --v=4'
 on host3 mv $manifests/kube-scheduler.yaml /root/
 run host1 config diff
-expect "a manifest that is gone is told" said 'note: host3: .*kube-scheduler.yaml .* it is not there'
+expect "a manifest that is gone is told" said 'note: host3: .*kube-scheduler.yaml .* the file is missing'
 edit host1 pass
 run host1 config apply -f /root/F "${quickly[@]}" --overwrite
 expect "and comes back by a command" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3 host3'
@@ -110,7 +110,7 @@ for name in "${machines[@]}"; do
 done
 edit host1 "argument('apiServer', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}" --overwrite
-expect "no version falls, whatever is said" eval '[ $status = 2 ] && said "would fall to v1.36.2"'
+expect "no version falls, whatever is said" eval '[ $status = 2 ] && said "would be downgraded to v1.36.2"'
 processes=$(processes_of "${machines[@]}")
 run host1 config adopt "${quickly[@]}"
 expect "adopt takes the version in, and restarts nothing" eval '[ $status = 0 ] && [ "$(processes_of "${machines[@]}")" = "$processes" ]'
@@ -122,7 +122,7 @@ timed on host4 triarch join $(join_words host1 --worker) "${join_options[@]}"
 [ $status = 0 ] || { cat "$log"; die "the worker does not join"; }
 edit host1 "agent['vip']['address'] = '$client_address/$prefix'"
 run host1 config diff -f /root/F
-expect "one that a machine has is refused" eval '[ $status = 2 ] && said "has $client_address already"'
+expect "one that a machine has is refused" eval '[ $status = 2 ] && said "$client_address is already in use"'
 edit host1 "agent['vip']['address'] = '$new'"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "the worker's line works" on host4 sh -c "$(sed -n 's/^  host4 ([^)]*): //p' "$log" | tail -n 1)"
@@ -141,6 +141,6 @@ expect "no certificate has it" eval '! on host2 openssl x509 -in /etc/kubernetes
 machine_kill host3
 edit host1 "argument('apiServer', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "nothing begins while a master is off" eval '[ $status = 2 ] && said "error: host3: does not answer"'
+expect "nothing begins while a master is off" eval '[ $status = 2 ] && said "error: host3: the master did not respond"'
 masters=
 finish

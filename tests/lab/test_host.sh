@@ -90,9 +90,9 @@ expect "changes nothing" cmp "$lab_out/etc.before" "$lab_out/etc.dry"
 say "the first run"
 phase_run host all
 say "  init phase host: $seconds s"
-grep -E 'warning|ip_forward is|swap on' "$log" | sed 's/^/  /' || true
+grep -E 'warning|ip_forward to|swap on' "$log" | sed 's/^/  /' || true
 expect "names the host's own sysctl" grep -q '/etc/sysctl.d/50-hardening.conf:1 sets net.ipv4.ip_forward to 0' "$log"
-expect "names the host's own time server" grep -q '/etc/chrony/chrony.conf:2, a "server"' "$log"
+expect "names the host's own time server" grep -q '/etc/chrony/chrony.conf:2: the existing "server"' "$log"
 expect "routes now" [ "$(on host1 sysctl -n net.ipv4.ip_forward)" = 1 ]
 expect "the swap of fstab is masked" on host1 test "$(on host1 readlink '/etc/systemd/system/dev-disk-by\x2duuid-1\x2d2.swap')" = /dev/null
 expect "the name that does not resolve is in /etc/hosts" on host1 getent hosts api.nowhere.invalid
@@ -153,7 +153,7 @@ say "a wrong CA"
 on host1 sh -c 'cp /root/registry-ca.crt /root/ca.keep; echo no certificate >/root/registry-ca.crt'
 timed on host1 triarch init phase runtime "${phases[@]}"
 say "  $(tail -n 1 "$log")"
-expect "is refused before anything is changed" grep -q 'the CA of registry mirror.lan:5000 is no certificate' "$log"
+expect "is refused before anything is changed" grep -q 'the CA of registry mirror.lan:5000 is not a valid PEM certificate' "$log"
 on host1 mv /root/ca.keep /root/registry-ca.crt
 
 say "reset"

@@ -5,8 +5,8 @@ lab_enter "$@"
 use_podrunner
 
 # What init says last before it is killed.
-moments=('made .*/etcd/ca\.crt' 'starting kubelet' 'made ClusterRole ')
-[ "${TEST_LONG:-0}" != 1 ] || moments+=('made /etc/modules-load' 'made .*/kubelet\.conf' 'made .*/etcd\.yaml' 'starting triarch-agent' 'made .*kube-flannel-cfg')
+moments=('created .*/etcd/ca\.crt' 'starting kubelet' 'created ClusterRole ')
+[ "${TEST_LONG:-0}" != 1 ] || moments+=('created /etc/modules-load' 'created .*/kubelet\.conf' 'created .*/etcd\.yaml' 'starting triarch-agent' 'created .*kube-flannel-cfg')
 
 # Mode and kind of everything, but for what the units' absence leaves in directories of systemd.
 before_init() {
@@ -16,7 +16,7 @@ before_init() {
 bare_ensure
 before_init >"$lab_out/before"
 for moment in "${moments[@]}"; do
-        interrupt "$moment" triarch_kill host1 init "${init_options[@]}" || fail "init ended before it said $moment"
+        interrupt "$moment" triarch_kill host1 init "${init_options[@]}" -v || fail "init ended before it said $moment"
         timed on host1 triarch init "${init_options[@]}"
         say "  killed after \"$reached\"; repeated: $seconds s, status $status"
         [ "$status" = 0 ] || { cat "$log"; fail "the repeated init"; finish; }

@@ -29,34 +29,34 @@ compared() {
 
 cluster_ensure host1 host2
 note_traces host3
-ends 0 'No join is under way' host3 triarch join --undo
+ends 0 'No join is in progress' host3 triarch join --undo
 
 new_line
 killed_at added host3
-ends 0 'etcd member .* removed' host3 triarch reset --force
+ends 0 'removed etcd member ' host3 triarch reset --force
 nothing_left host3 "reset removes a learner that has no manifest yet"
 
 new_line
 killed_at noted:etcd-started host3
 etcd host1 member remove "$(etcd host1 member list | grep host3 | cut -d, -f1)" >/dev/null
 killed_at "done:$(steps | tail -n 1)" host3
-expect "a learner that was removed begins anew" grep 'it begins anew' "$log"
+expect "a learner that was removed begins anew" grep 'learner was removed from the cluster; adding it again' "$log"
 kills=0
 while timed on host3 "$joinkill" change join --undo && [ "$status" = 137 ] && [ $((++kills)) -lt 300 ]; do
-        [ $kills != 1 ] || ends 1 'half taken back' host3 triarch join
+        [ $kills != 1 ] || ends 1 'only partly undone' host3 triarch join
 done
 [ "$status" = 0 ] && [ $kills -gt 30 ] || fail "--undo: status $status after $kills kills: $(cat "$log")"
 nothing_left host3 "--undo at the last step, itself killed after each of $kills changes, leaves nothing"
 
 new_line
-interrupt 'asking .* to join' triarch_kill host3 join "${line[@]}" || fail "join ended before it asked"
+interrupt 'sending a request to .* to join' triarch_kill host3 join "${line[@]}" || fail "join ended before it asked"
 for word in $(steps); do
         [ "$word" != etcd-add ] || on host3 test -e /var/lib/triarch/join/member || killed_at added host3
         killed_at "done:$word" host3
         killed_at "noted:$word" host3
 done
-ends 0 'has joined already' host3 triarch join "${line[@]}"
-ends 1 'has finished its join.*nothing was changed' host3 triarch join --undo
+ends 0 'has already joined' host3 triarch join "${line[@]}"
+ends 1 'has already finished joining.*nothing was changed' host3 triarch join --undo
 cluster_settle
 say "  ok: killed before and after the journal had each of $(steps | wc -l) steps: voters $(voters)"
 for name in "${machines[@]}"; do compared "$name"; done

@@ -15,9 +15,9 @@ together() { # MACHINE MASTER MACHINE MASTER
         killed_at "noted:$before" "$3"
         on "$1" triarch join >"$lab_out/other.log" 2>&1 &
         first=$!
-        ends 0 'is a master now' "$3" triarch join
+        ends 0 'is now a master' "$3" triarch join
         wait $first || fail "$(cat "$lab_out/other.log")"
-        ! grep 'removed the learner' "$log" "$lab_out/other.log" || fail "one removed the other"
+        ! grep 'removed learner' "$log" "$lab_out/other.log" || fail "one removed the other"
 }
 
 leave() {
@@ -45,11 +45,11 @@ machine_wipe host4
 new_line
 killed_at noted:etcd-started host2
 hasty_line host3 4m
-ends 0 'removed the learner .*155' host3 triarch join "${line[@]}"
-say "  ok: $(grep 'removed the learner' "$log")"
+ends 0 'removed learner .*155' host3 triarch join "${line[@]}"
+say "  ok: $(grep 'removed learner' "$log")"
 line=() # it needs no token
 killed_at added host2
-ends 0 'is a master now' host2 triarch join
+ends 0 'is now a master' host2 triarch join
 cluster_settle
 say "  ok: the removed one is repeated: voters $(voters)"
 leave host3 host2
@@ -64,7 +64,7 @@ wake() {
         on host2 kill -CONT "$(sed -n 's/^stopped as //p' "$lab_out/other.log")"
 }
 hasty_line host3 4m
-interrupt 'has asked for its vote' wake host3 join "${line[@]}" || { fail "no removal was announced: $reached"; finish; }
+interrupt 'has requested promotion' wake host3 join "${line[@]}" || { fail "no removal was announced: $reached"; finish; }
 wait $first || fail "$(cat "$lab_out/other.log")"
 cluster_settle
 expect "a learner that is promoted while its removal is announced stays" grep -q "^$id, started" <(etcd host1 member list)

@@ -5,7 +5,7 @@ lab_enter "$@"
 use_podrunner
 
 told() { # PATTERN
-        ends 1 "gave up.*$1" host2 triarch join
+        ends 1 "timed out after.*$1" host2 triarch join
         say "  ok: $(tail -n 1 "$log")"
         [ "$(voters)" = host1 ] || fail "voters: $(voters)"
 }
@@ -28,34 +28,34 @@ image() {
 cluster_ensure host1
 begin
 block add host2 host1
-told 'no connection goes out to the member https://172.18.0.154:2380'
+told 'cannot connect to the member https://172.18.0.154:2380'
 block del host2 host1
 block add host1 host2
-told 'no connection comes in'
+told 'the other members cannot connect to the learner'
 undo host2
 block del host1 host2
 
 begin
 image 'exec /usr/bin/etcd --no-such-flag'
-told 'etcd starts and ends.*not defined: -no-such-flag'
+told 'etcd keeps exiting.*not defined: -no-such-flag'
 on host2 sh -c 'sed -i "s/hostNetwork: true/hostNetwork: false/" /etc/kubernetes/manifests/etcd.yaml && systemctl restart kubelet && rm -r /var/log/pods'
-told 'has not started etcd.s pod.*without hostNetwork'
+told 'has not started the etcd pod.*without hostNetwork'
 on host2 systemctl stop kubelet
-told 'the kubelet does not run'
+told 'the kubelet is not running'
 image "$(cat "$lab_dir/files/etcd")"
 undo host2
 
 begin
 on host2 sh -c 'cd /etc/kubernetes/pki && cp apiserver.crt etcd/peer.crt && cp apiserver.key etcd/peer.key'
-told 'a peer certificate is not accepted'
+told 'a peer certificate was rejected'
 undo host2
 
 begin
 on host2 sh -c 'mkdir -p /var/lib/etcd && mount -t tmpfs -o size=8m,mode=700 small /var/lib/etcd'
-told 'the disk of /var/lib/etcd is full'
+told 'the disk that holds /var/lib/etcd is full'
 hasty_line host3 4m
 killed_at added host3
-expect "the next machine is told the cause, and takes the place" grep 'removed the learner.*disk of /var/lib/etcd is full' "$log"
+expect "the next machine is told the cause, and takes the place" grep 'removed learner.*disk that holds /var/lib/etcd is full' "$log"
 undo host3
 on host2 mount -o remount,size=1g /var/lib/etcd
 killed_at noted:etcd-promote host2

@@ -37,10 +37,10 @@ new_line
 killed_at added host2
 on host2 ip route add prohibit "${machine_address[host1]}"
 before=$(disk_list host2)
-ends 1 'cluster cannot be told.*nothing was changed' host2 triarch join --undo
+ends 1 'failed to remove this machine from the cluster.*nothing was changed' host2 triarch join --undo
 expect "cut off from the cluster, it refuses and changes nothing" test "$(disk_list host2)" = "$before"
 on host2 ip route del prohibit "${machine_address[host1]}"
-ends 0 'taken back' host2 triarch join "${line[@]}" --undo
+ends 0 'The join was undone' host2 triarch join "${line[@]}" --undo
 nothing_left host2 "and goes on later"
 
 new_line
@@ -48,7 +48,7 @@ for word in $(steps | sed '$d'); do
         killed_at "half:$word" host2
         case $word in etcd-started | etcd-promote) machine_kill host2 && machine_boot host2 && wait_clocks host2 ;; esac
 done
-ends 0 'is a master now' host2 triarch join
+ends 0 'is now a master' host2 triarch join
 cluster_settle 120 host1 host2
 say "  ok: killed within each write of the journal, and switched off as a learner and as a voter: voters $(voters)"
 masters=

@@ -21,7 +21,7 @@ in_standby() {
 
 advises_recovery() {
         timed on "$survivor" triarch status
-        said '^quorum +lost' "triarch recover --lost ($first,$second|$second,$first)"
+        said '^Control plane is unavailable .*: quorum is lost' "triarch recover --lost ($first,$second|$second,$first)"
 }
 
 workload_ensure

@@ -14,7 +14,7 @@ run host3 reset --force
 expect "it is reset" exited 0
 read -ra words <<<"$(join_words)"
 run host3 join --witness "${words[@]}"
-expect "it joins as a witness" exited 0 'is a witness now'
+expect "it joins as a witness" exited 0 'is now a witness'
 cluster_settle
 expect "etcd is its only static pod" [ "$(on host3 ls /etc/kubernetes/manifests)" = etcd.yaml ]
 expect "all nodes are Ready" poll 60 nodes_ready "${machines[@]}" "$worker"

@@ -36,7 +36,7 @@ mark
 timed on host2 triarch vip rotate-key
 measure
 say "  rotate-key on host2: $seconds s, status $status, longest gap $gap_ms ms; keys on host3: $before before, now $(key_ids host3)"
-expect "it says each step" grep -q "the old key is dropped" "$log"
+expect "it says each step" grep -q "dropped the old VIP key" "$log"
 expect "one new key on all three" one_key
 expect "it is the next" [ "$(key_ids host3)" = "send $((${before//[^0-9]/} + 1));" ]
 expect "the address stayed" holder_is host1
@@ -64,7 +64,7 @@ machine_kill host3
 before=$(key_ids host1)
 wait_until 60 on host1 triarch master remove host3 --dry-run || fail "host3 cannot be removed"
 expect "a dry run leaves it" [ "$(members)" = "host1 host2 host3" ]
-interrupt 'on its way out' triarch_kill host1 master remove host3 || fail "the removal: $reached"
+interrupt 'removing host3; maintenance' triarch_kill host1 master remove host3 || fail "the removal: $reached"
 timed on host2 triarch master list
 expect "the list tells what is unfinished" grep -q 'triarch master remove host3' "$log"
 timed on host2 triarch master remove HOST3

@@ -61,13 +61,13 @@ api POST /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations '
 on host2 sh -c 'echo "KUBELET_EXTRA_ARGS=--feature-gates=PodDisruptionConditions=true" >/etc/default/kubelet
         printf "\nPackage: kubelet\nStatus: hold ok installed\n" >>/var/lib/dpkg/status'
 shown=16 run host1 upgrade plan
-expect "next patch and minor, and the bridge" said 'Next patch release: v1.33.[0-9]+. Next minor: v1.34' 'etcd 3.4.23-0 -> 3.5.32-0: etcd.s bridge'
-expect "the log of 3.4" said 'warning: etcd 3.6 does not start on the recent log of 3.4'
+expect "next patch and minor, and the bridge" said 'Next patch release: v1.33.[0-9]+. Next minor version: v1.34' 'etcd 3.4.23-0 -> 3.5.32-0: intermediate etcd version'
+expect "the log of 3.4" said 'warning: etcd 3.6 does not start while its log has recent entries from 3.4'
 expect "a gate that is gone, on each master" [ "$status $(grep -c 'error: host.: kube-apiserver: .*ElasticIndexedJob was removed' "$log")" = "2 3" ]
 expect "one in /etc/default/kubelet, a held package" said 'error: host2: /etc/default/kubelet: .*PodDisruptionConditions' 'warning: host2: .*held.*--allow-change-held'
-expect "a worker that is too old, a webhook" said 'error: .*the kubelet v1.30.2 of w1' 'warning: the webhook pods.example.org'
+expect "a worker that is too old, a webhook" said 'error: .*kubelet v1.30.2 on node w1' 'warning: webhook pods.example.org'
 run host1 upgrade apply v1.35.0 --yes
-expect "no minor is skipped" eval '[ $status = 3 ] && said "no minor version is skipped"'
+expect "no minor is skipped" eval '[ $status = 3 ] && said "minor versions cannot be skipped"'
 on host2 rm /etc/default/kubelet
 worker $old
 edit host1 'del cluster["apiServer"]'
@@ -94,8 +94,8 @@ capture_start
 probe_start 20
 mark
 timed on host1 triarch upgrade apply $next "${quickly[@]}" --hold --no-wait
-expect "the point is said before it begins, and the worker's command" said 'gets 3.6, on host3. That is the point of no return' "w1 \($old\): kubectl drain w1"
-expect "a budget is waited for, by name" wait_until 300 declared 'c["master"] == "host1" and "default/web may not go" in c["why"] and "web-budget" in c["why"]'
+expect "the point is said before it begins, and the worker's command" said 'is upgraded to 3.6, on host3. That is the point of no return' "w1 \($old\): kubectl drain w1"
+expect "a budget is waited for, by name" wait_until 300 declared 'c["master"] == "host1" and "cannot evict pod default/web" in c["why"] and "web-budget" in c["why"]'
 expect "all members have the bridge by then" eval 'all_run etcd 3.5.32-0 && [[ $(etcd_cluster) == 3.5.* ]]'
 expect "host1 is cordoned, and has its API server still" eval 'cordoned host1 && all_run kube-apiserver $old'
 expect "there is a snapshot" on host1 sh -c 'triarch snapshot check /var/lib/triarch/snapshots/*.zst'
@@ -106,7 +106,7 @@ expect "it holds before the last member" eval '[ "$status $(image host2 kube-sch
 expect "the pod is evicted, the cordons are gone" eval '! api GET $default/pods/web && ! cordoned host1 && ! cordoned host2'
 timed follow host2 upgrade undo
 expect "undo: all have $old, and keep the bridge" eval '[ $status = 0 ] && all_run kube-apiserver $old && all_run kube-scheduler $old && all_run etcd 3.5.32-0'
-expect "it has asked for the old package" said "waits for the package kubelet $old.*--allow-downgrades"
+expect "it has asked for the old package" said "waiting for kubelet package $old.*--allow-downgrades"
 no_gap
 
 say "  all the way, killed at every step"
@@ -127,11 +127,11 @@ kill_at_each_step host2 >>"$lab_out/$test_name.killed.host2" 2>&1 &
 asked=host1 wait_until 600 declared 'c["passed"]' || fail "the last member does not begin"
 mark
 run host1 upgrade undo
-expect "past that point there is no undo" eval '[ $status = 1 ] && said "etcd does not go back"'
+expect "past that point there is no undo" eval '[ $status = 1 ] && said "etcd cannot be downgraded"'
 expect "it ends well, though host2 lost its power in a step" wait $following
 no_gap
 expect "the command that ends it names the worker, and a snapshot of before that point" \
-        eval 'log=$lab_out/$test_name.follow said "w1 \($old\): kubectl drain" "snapshot of before the point of no return .* on host3"'
+        eval 'log=$lab_out/$test_name.follow said "w1 \($old\): kubectl drain" "snapshot taken before the point of no return .* on host3"'
 tail -n 6 "$lab_out/$test_name.follow" | sed 's/^/    /'
 say "  killed $(cat "$lab_out/$test_name".killed.* | grep -c generation) times, in: $(awk '/generation/ { print $NF }' "$lab_out/$test_name".killed.* | sort -u | xargs)"
 for step in "${pods[@]}" kubelet; do

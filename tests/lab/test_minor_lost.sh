@@ -21,14 +21,14 @@ killed_at noted:images host3
 on host1 touch /root/of-host1
 edit host1 "cluster['scheduler'] = {'extraVolumes': [{'name': 'x', 'hostPath': '/root/of-host1', 'mountPath': '/x', 'pathType': 'File'}]}"
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "it halts" eval '[ $status = 1 ] && said "host2 has refuted it"'
+expect "it halts" eval '[ $status = 1 ] && said "the change failed on host2"'
 run host3 join
-expect "that join does not go on with its old configuration" eval '[ $status = 1 ] && said "has changed since this machine was let in"'
+expect "that join does not go on with its old configuration" eval '[ $status = 1 ] && said "has changed since this machine enrolled"'
 on host2 tee /root/patches/kube-scheduler.yaml <<<'spec: {volumes: [{name: x, hostPath: {path: /etc/hostname}}]}' >/dev/null
 run host1 config apply -f /root/F "${quickly[@]}" --again --overwrite
 expect "--again reads the patch that mends it" eval '[ $status = 0 ] && on host2 grep -q /etc/hostname /etc/kubernetes/manifests/kube-scheduler.yaml'
 run host3 join
-expect "nor does that join go on now" eval '[ $status = 1 ] && said "has changed since this machine was let in"'
+expect "nor does that join go on now" eval '[ $status = 1 ] && said "has changed since this machine enrolled"'
 run host3 reset --force
 on host3 touch /root/of-host1
 cluster_join host3
@@ -39,7 +39,7 @@ say "  the last member with etcd 3.4 is removed"
 run host1 upgrade apply $next --yes --settle 5s --no-wait
 wait_until 120 in_step host1 etcd proving || fail "host1 does not get the bridge"
 on host2 sh -c 'cp /etc/triarch/config.yaml /root/ && echo "# by hand" >>/etc/triarch/config.yaml' # so it stops after its etcd
-wait_until 180 declared 'c["master"] == "host2" and "changed by somebody" in c["why"]' || fail "host2 does not get the bridge"
+wait_until 180 declared 'c["master"] == "host2" and "changed externally" in c["why"]' || fail "host2 does not get the bridge"
 expect "there is a way back so far" declared 'not c["passed"]'
 machine_kill host3
 wait_until 60 on host1 triarch master remove host3 --dry-run || fail "host3 cannot be removed"

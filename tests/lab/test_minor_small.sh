@@ -42,18 +42,18 @@ files=$(files_of host1)
 on host1 sh -c 'nsenter -t "$(systemctl show --value -p MainPID triarch-watch)" -m mount -t tmpfs tmpfs /sys/fs/cgroup'
 timed on host1 triarch upgrade plan $next
 on host1 systemctl restart triarch-watch
-expect "cgroup v1 stands against it" eval '[ $status = 2 ] && said "error: host1: it has cgroup v1"'
+expect "cgroup v1 stands against it" eval '[ $status = 2 ] && said "error: host1: the machine uses cgroup v1"'
 timed on host1 triarch upgrade plan $next
-expect "an own Corefile is told, and that the API will be away" said 'warning: .*Corefile is your own' 'warning: .*API'
+expect "an own Corefile is told, and that the API will be away" said 'warning: .*Corefile was customized' 'warning: .*API'
 goes host1 upgrade apply $next --no-wait
 expect "a pod that nothing makes again is waited for" wait_until 120 declared '"default/bare" in c["why"]'
 goes host1 upgrade apply $next --disable-eviction
 expect "with --disable-eviction it goes" eval '[ $status = 0 ] && ! api GET /api/v1/namespaces/default/pods/bare 2>/dev/null && all_have $next host1'
 expect "the Corefile stays" api_has $coredns 192.0.2.53
 run host1 upgrade undo "${quickly[@]}" --no-wait
-wait_until 60 declared '"waits for the package" in c["why"]' || fail "the undo does not ask for the old package"
+wait_until 60 declared '"waiting for kubelet package" in c["why"]' || fail "the undo does not ask for the old package"
 goes host1 upgrade apply $next
-expect "the newer version calls an undo off" eval '[ $status = 0 ] && said "^undone" && all_have $next host1 &&
+expect "the newer version calls an undo off" eval '[ $status = 0 ] && said "^rolled back: " && all_have $next host1 &&
         api_has /apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy kube-proxy:$next'
 run host1 upgrade undo "${quickly[@]}" --no-wait
 goes host1 upgrade undo

@@ -47,7 +47,7 @@ expect "a reload" [ "$status" = 0 ]
 on host1 sh -c 'cp -p /etc/triarch/vip.key /root && echo nonsense >>/etc/triarch/vip.key'
 timed on host1 systemctl reload triarch-agent
 expect "a reload of a wrong key fails" [ "$status" != 0 ]
-expect "and says so" on host1 sh -c 'journalctl -q -u triarch-agent | grep "triarch: .*vip.key:.*from before stay in use"'
+expect "and says so" on host1 sh -c 'journalctl -q -u triarch-agent | grep "triarch: .*vip.key:.*previous keys remain in use"'
 expect "the agent goes on" holder_is host1
 on host1 sh -c 'cat /root/vip.key >/etc/triarch/vip.key'
 timed on host1 systemctl reload triarch-agent
@@ -62,7 +62,7 @@ expect "the address is back" wait_until 30 holder_is host1
 
 package --purge triarch
 expect "purged: no unit is left" [ -z "$(units)" ]
-expect "what is kept is named" grep -q 'kept: /etc/triarch /var/lib/triarch .*triarch reset' "$log"
+expect "what is kept is named" grep -q 'kept /etc/triarch /var/lib/triarch .*triarch reset' "$log"
 expect "keys and configuration are as they were" [ "$(on host1 sha256sum "${keys[@]}")" = "$sums" ]
 package --install /root/triarch.deb
 timed on host1 triarch reset --force

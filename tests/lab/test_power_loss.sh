@@ -60,7 +60,7 @@ walks() {
 drill_refused() {
         timed on "$(third)" triarch drill
         expect "refused while $active is down" [ "$status" = 2 ]
-        expect "and it says which: $(tail -n 1 "$log")" grep -q "$active is not heard" "$log"
+        expect "and it says which: $(tail -n 1 "$log")" grep -q "$active is unreachable" "$log"
         expect "the address did not move" holder_is "$next"
 }
 
@@ -73,7 +73,7 @@ probe_start
 judged busy walks || true
 sed 's/^/    /' "$log"
 expect "the drill on $asked succeeds" [ "$status" = 0 ]
-expect "three moves" [ "$(grep -c ' -> .*answer' "$log")" = 3 ]
+expect "three moves" [ "$(grep -c ' -> .*responses' "$log")" = 3 ]
 expect "the address is at home at $active" holder_is "$active"
 
 vip_to_dns_master

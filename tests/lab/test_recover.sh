@@ -6,8 +6,8 @@ lab_enter "$@"
 use_podrunner
 
 # What recover says when it begins each step.
-moments=('made the new data' 'giving up' 'stopping the control plane' 'starting etcd' 'writing members' 'starting the control plane'
-        'removing what Kubernetes' 'making a new snapshot')
+moments=('wrote the recovered etcd data' 'marking the lost masters' 'stopping the control plane' 'starting etcd' 'writing the member list'
+        'starting the control plane' 'removing the lost masters' 'taking a new snapshot')
 order=(--from /root/snapshot --lost host1,host2)
 
 # etcd and the agent write their own files all the time.
@@ -78,7 +78,7 @@ machine_kill host1
 if [ "${TEST_LONG:-0}" = 1 ]; then
         on host2 systemctl stop kubelet pod-etcd pod-kube-apiserver
         refused 'host2 is not lost: its agent' "${order[@]}"
-        refused 'name them all: --lost host1,host2' --lost host1
+        refused 'list them all: --lost host1,host2' --lost host1
 else
         on host2 systemctl kill --signal STOP pod-etcd
         refused 'host2 is not lost: its etcd' "${order[@]}"

@@ -69,13 +69,13 @@ on host1 systemctl kill --signal KILL triarch-certs
 expect "killed with the new certificate in the file" [ "$(in_file host1)" != "$old1" ]
 unit_run host1 triarch-certs
 expect "the next run has taken it back" [ "$(in_file host1)" = "$old1" ]
-expect "told in the journal" logged host1 "port 6443 still serves .* back in its place, and is served"
+expect "told in the journal" logged host1 "port 6443 still serves .* previous certificate was restored and is being served"
 expect "by a failed unit" on host1 systemctl is-failed triarch-certs
 expect "and on another master" wait_until 60 told '"still serves" in host1["certificates"]["refused"][0]["why"]'
 
 unit_run host2 triarch-certs
 expect "host2 has begun nothing" [ "$(in_file host2)" = "$old2" ]
-expect "and says why" logged host2 "is due, and waits until .* on host1"
+expect "and says why" logged host2 "is due but postponed until .* on host1"
 expect "also to the others" wait_until 60 told 'host2["certificates"]["held"][0]["by"] == "host1"'
 upkeep_show
 

@@ -95,7 +95,7 @@ another host4
 
 refused "itself" 'triarch reset' host2 master remove host2
 refused "a stranger" 'host1, host2, host3' host2 member remove host9
-refused "a living one as destroyed" 'it answers' host2 master replace host1 --old-machine-destroyed
+refused "a living one as destroyed" 'it responds' host2 master replace host1 --old-machine-destroyed
 
 # ---- the first, by a machine with another name ----
 request host1
@@ -111,7 +111,7 @@ etcd host2 put "$endpoint" '{"apiVersion": "v1", "kind": "Endpoints"}' >/dev/nul
 timed on host2 triarch master list
 sed 's/^/    /' "$log"
 expect "the list counts the quorum" grep -q '2 of 3 up, 2 needed' "$log"
-refused "a second master" 'quorum would be lost.*host1 is down' host2 master remove host3
+refused "a second master" 'would lose quorum.*host1 is down' host2 master remove host3
 offer host1
 refused "the old name" 'old-machine-destroyed' host4 join "${words[@]}" --node-name host1
 refused "a machine that is unfit" 'ERROR CRI' host4 join "${words[@]:0:5}"
@@ -133,7 +133,7 @@ expect "it is no member, and took no address" [ "$(members host2) $takeovers" = 
 destroy host2
 another host2
 offer host2 --old-machine-destroyed
-interrupt 'no member any more' triarch_kill host2 join "${words[@]}" || fail "the join: $reached"
+interrupt 'is no longer a member' triarch_kill host2 join "${words[@]}" || fail "the join: $reached"
 timed on host3 triarch upkeep status
 expect "the replacement has the turn" grep -q 'host2.*remove' "$log"
 replaces host2 host2 host2 host3 host4

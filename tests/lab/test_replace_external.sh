@@ -30,7 +30,7 @@ machine_kill host1
 # shellcheck disable=SC2046 # words
 succeeds host4 $(on host2 triarch master replace host1) "${join_options[@]}"
 expect "host4 replaces host1 in $seconds s" wait_until 60 masters_are host2 host3 host4
-expect "with a new key" grep -q 'has a new key' "$log"
+expect "with a new key" grep -q 'rotated the VIP key' "$log"
 machine_boot host1
 expect "host1 is switched on, and retires" wait_until 120 retired host1
 
@@ -43,5 +43,5 @@ expect "the address serves" livez
 wait_until 120 on host3 systemctl -q is-active triarch-retire
 on host3 sh -ec 'systemctl stop triarch-reconcile; cd /etc/triarch; rm retired.json members.json; sed -i s/host3/host2/ config.yaml'
 succeeds host3 triarch reset --force
-expect "reset leaves a successor of its name alone" grep -q 'host2 .* is another machine' "$log"
+expect "reset leaves a successor of its name alone" grep -q 'host2 .* is a different machine' "$log"
 finish

@@ -22,7 +22,7 @@ no_node() {
 }
 
 says_so() {
-        [[ $(on host1 triarch "$@" 2>&1 || true) = *"is retired: it was removed"* ]]
+        [[ $(on host1 triarch "$@" 2>&1 || true) = *"is retired"*": it was removed"* ]]
 }
 
 cluster_ensure
@@ -76,6 +76,6 @@ on host3 sh -ec 'systemctl stop triarch-reconcile; rm /etc/triarch/retired.json 
 wait_clocks host1
 cluster_join host1 host2
 timed on host3 triarch reset --force
-expect "reset leaves a successor of its name alone: $(grep 'another machine' "$log")" [ "$status $(voters host1)" = "0 host1 host2" ]
+expect "reset leaves a successor of its name alone: $(grep 'a different machine' "$log")" [ "$status $(voters host1)" = "0 host1 host2" ]
 masters=
 finish

@@ -82,7 +82,7 @@ told_by_kernel() { # good or not synchronised, as the test's machine is; "unknow
 import json, sys
 clock = json.load(sys.stdin)["clock"]
 print(clock["verdict"] + ": " + clock["reason"])
-sys.exit("chronyd does not answer" not in clock["reason"] or clock["verdict"] == "unknown")'
+sys.exit("chronyd is unreachable" not in clock["reason"] or clock["verdict"] == "unknown")'
 }
 expect "without chronyd the kernel is asked" wait_until 30 told_by_kernel
 say "  $name: $(told_by_kernel)"

@@ -49,7 +49,7 @@ on host2 sh -c "containerd config default | sed 's/systemd_cgroup = false/system
 
 timed on host1 triarch init "${init_options[@]}"
 [ "$status" = 0 ] || { cat "$log"; fail "init"; finish; }
-expect "init names the file that takes config.toml's place" grep -q 'warning: /etc/containerd/conf.d/99-nvidia.toml takes the place' "$log"
+expect "init names the file that takes config.toml's place" grep -q 'warning: /etc/containerd/conf.d/99-nvidia.toml overrides all Kubernetes settings' "$log"
 cluster_join host2
 cluster_join host3
 as_wanted host1 1.6
@@ -68,7 +68,7 @@ on host2 sh -c "mkdir -p /etc/systemd/system/containerd.service.d
 for try in first second; do
         timed on host2 "${phase[@]}"
         say "  $(tail -n 1 "$log")"
-        expect "the $try run fails, and says that the file was put back" grep -q 'was put back as it was, and containerd runs with that' "$log"
+        expect "the $try run fails, and says that the file was put back" grep -q 'was rolled back, and containerd is running with the previous configuration' "$log"
         expect "it is the operator's, to the byte" on host2 cmp /root/mine $config
         expect "with its mode" [ "$(on host2 stat -c %a $config)" = 640 ]
         expect "containerd runs" on host2 systemctl is-active containerd
@@ -83,7 +83,7 @@ say "a key given twice"
 on host3 sh -c "cp $config /root/good; printf 'version = 2\nroot = \"/a\"\nroot = \"/b\"\n' >$config; cp $config /root/twice"
 timed on host3 "${phase[@]}"
 say "  $(tail -n 1 "$log")"
-expect "is named by file and line" grep -q "$config:3:.*root is there twice, first on line 2" "$log"
+expect "is named by file and line" grep -q "$config:3:.*root is defined twice, first on line 2" "$log"
 expect "nothing is changed" on host3 cmp /root/twice $config
 on host3 cp /root/good $config
 finish

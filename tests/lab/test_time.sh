@@ -13,7 +13,7 @@ report() {
 # it up since then for a clock, nor to a better member while it was healthy itself.
 no_needless_move() { # SINCE_NS
         moves $((($(now_ns) - $1) / 1000000)) >"$lab_out/$test_name.moves"
-        ! grep -Eq '^[^:]*: clock|healthy: a better member' "$lab_out/$test_name.moves"
+        ! grep -Eq '^[^:]*: clock|healthy: preempted by a member' "$lab_out/$test_name.moves"
 }
 
 # all_steady SINCE_NS: since then no clock's check has another class, and none has moved the address.
@@ -62,7 +62,7 @@ timed on "$bent" triarch status
 grep -i 'clock\|degraded' "$log" | sed 's/^/    status: /'
 expect "status says degraded" grep -Eqi 'degraded.*' "$log"
 expect "with clock and offset" grep -Eqi 'clock.*[0-9.]+ ?m?s' "$log"
-expect "as the odd one out" grep -qi 'odd one out' "$log"
+expect "as the odd one out" grep -q "the other masters' clocks (limit" "$log"
 metrics "$bent" | grep -E '^triarch_(clock|class\{)' | sed 's/^/    metrics: /'
 expect "metrics say degraded" [ "$(metric "$bent" 'triarch_class{class="degraded"}')" = 1 ]
 

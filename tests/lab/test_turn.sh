@@ -14,10 +14,10 @@ on host3 systemctl stop triarch-agent
 wait_until 60 eval 'metrics host1 | grep "^triarch_member_session.*host3.* 0$"' || fail "host3 is still heard"
 on host1 timeout 240 triarch maintenance begin &
 begin=$!
-expect "no maintenance while the address needs host1" wait_until 60 told '"no majority: host3" in host1["why"]'
+expect "no maintenance while the address needs host1" wait_until 60 told '"VIP would lose its majority without this master, because host3" in host1["why"]'
 on host3 systemctl start triarch-agent
 expect "then a command goes before the pause" wait $begin
-expect "host1 has the turn" grep '^turn: host1 .* maintenance' <(on host3 triarch maintenance status)
+expect "host1 has the turn" grep '^lock: host1 .*, for maintenance' <(on host3 triarch maintenance status)
 expect "and another master has the address" wait_until 10 eval '[[ $(vip_holders) =~ ^host[23]$ ]]'
 expect "resumed on host2" on host2 triarch upkeep resume
 expect "now it waits for host1" wait_until 90 told 'not s["paused"] and "host1" in host2["why"]'

@@ -84,7 +84,7 @@ cluster_settle 120 host1 host2
 
 read -ra words <<<"$(join_words) ${join_options[*]}"
 before=$(disk_list host3)
-says 3 'runs no workloads; give one' host3 join --witness --worker "${words[@]}"
+says 3 'cannot be used together: a witness runs no workloads' host3 join --witness --worker "${words[@]}"
 says 0 'manifests/etcd.yaml' host3 join --witness --dry-run "${words[@]}"
 expect "the dry run names nothing of the control plane" no_control_plane
 core=$(awk -F'[\t,-]' '/^Cpus_allowed_list/ { print $2 }' /proc/self/status)
@@ -100,13 +100,13 @@ expect "its node has a witness's label and taint, and not the control plane's" m
 expect "connections are spread over the two masters" wait_until 60 spreads_over_masters
 says 0 'nothing was changed' host3 join --witness "${words[@]}"
 says 3 'as a witness, not as a master' host3 join "${words[@]}"
-says 3 'cannot begin a cluster' host3 init --config /etc/triarch/config.yaml
+says 3 'cannot initialize a cluster' host3 init --config /etc/triarch/config.yaml
 says 0 'host3 .*witness' host1 status
 says 1 'is a witness' host1 vip move host3 --force
-says 3 'no certificate "apiserver"' host3 certs renew apiserver
+says 3 'no renewable certificate is named "apiserver"' host3 certs renew apiserver
 says 0 'etcd-server' host3 certs check-expiration
 expect "it misses no certificate" no_control_plane
-says 0 'is not on a witness' host3 snapshot save /root/witness.snapshot
+says 0 'does not exist on a witness' host3 snapshot save /root/witness.snapshot
 says 0 '^renewed.*etcd-peer' host3 certs renew
 cluster_settle
 
@@ -127,15 +127,15 @@ expect "the witness never announced the address, or answered from it" \
         [ "$(tcpdump -nr "$capture" "ether src $mac and src host $vip" 2>/dev/null | wc -l)" = 0 ]
 [ "${TEST_LONG:-0}" = 1 ] || finish
 
-says 0 ' -> .*answer' host3 drill
-expect "the drill makes two moves" [ "$(grep -c ' -> .*answer' "$log")" = 2 ]
+says 0 ' -> .*responses' host3 drill
+expect "the drill makes two moves" [ "$(grep -c ' -> .*responses' "$log")" = 2 ]
 says 0 '^it ran' host1 maintenance run -- echo it ran
 on host3 sed -i 's/^kubernetesVersion:.*/kubernetesVersion: v1.34.3/' /etc/triarch/config.yaml # the masters have gone on since
-says 0 'the cluster runs Kubernetes' host3 maintenance run -- sh -c "mv $manifest /root/ && triarch init phase etcd local"
+says 0 'the cluster now runs Kubernetes' host3 maintenance run -- sh -c "mv $manifest /root/ && triarch init phase etcd local"
 expect "its etcd is the masters' then" [ "$(on host3 grep image: $manifest)" = "$(on host1 grep image: $manifest)" ]
-says 0 'etcd member host2 removed' host2 reset --force
+says 0 'removed etcd member host2' host2 reset --force
 read -ra words <<<"$(join_words host3) ${join_options[*]}"
-says 0 'is a master now' host2 join "${machine_address[host3]}" "${words[@]:1}"
+says 0 'is now a master' host2 join "${machine_address[host3]}" "${words[@]:1}"
 cluster_settle
 expect "who joins through the witness has an API server" livez "${machine_address[host2]}"
 machine_wipe host3
@@ -143,20 +143,20 @@ machine_boot host3
 wait_clocks host3
 says 0 'triarch join .*--witness' host1 master replace host3 --old-machine-destroyed
 read -ra words <<<"$(grep -o 'triarch join .*--token.*' "$log") ${join_options[*]}"
-says 0 'is a witness now' host3 "${words[@]:1}"
+says 0 'is now a witness' host3 "${words[@]:1}"
 cluster_settle
 
 machine_wipe host1
 machine_wipe host2
-says 0 'a witness: there is no API' host3 recover --lost host1,host2
+says 0 'a witness, so there is no API' host3 recover --lost host1,host2
 machine_boot host4
 wait_clocks host4
 read -ra words <<<"$(join_words host3) ${join_options[*]}"
-says 0 'is a master now' host4 join "${words[@]}"
+says 0 'is now a master' host4 join "${words[@]}"
 cluster_settle 120 host3 host4
 expect "the new master has the address" machine_has_vip host4
 expect "and the data" eval 'etcd host4 get /lab/without-host1 | grep -x yes'
 on host4 systemctl start triarch-snapshot
-says 0 'snapshots stay' host4 reset --force # the witness has none
-says 0 'as it was before' host3 reset --force
+says 0 'snapshots were kept' host4 reset --force # the witness has none
+says 0 'This machine has been reset' host3 reset --force
 finish

@@ -111,7 +111,7 @@ timed on "$worker" triarch reset --force
 say "  reset: status $status: $(tail -n 1 "$log")"
 expect "reset takes it back" [ "$status" = 0 ]
 expect "and names the node to delete" grep -q "kubectl delete node $worker" "$log"
-expect "and that the name is free" grep -q "$worker is not Ready any more" "$log"
+expect "and that the name is free" grep -q "marked Node $worker as not Ready; its name can be used" "$log"
 disk_list "$worker" >"$lab_out/worker.after"
 expect "nothing of triarch's is left on its disk" cmp <(of_triarch "$lab_out/worker.before") <(of_triarch "$lab_out/worker.after")
 # shellcheck disable=SC2046 # words

@@ -168,8 +168,8 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_higher_prio_send_advert", NO_MATTER, NULL, NULL },
         { "lvs_sync_daemon", LEFT, "triarch does not provide IPVS load balancing", NULL },
         { "checker_priority", NO_MATTER, NULL, NULL },
-        { "enable_snmp_vrrp", LEFT, "triarch provides Prometheus metrics instead of SNMP (docs/operating.md)",
-          NULL },
+        { "enable_snmp_vrrp", LEFT,
+          "triarch provides Prometheus metrics instead of SNMP (docs/operations/monitoring.md)", NULL },
 };
 
 /* ---- the whole file ---- */

@@ -1,5 +1,5 @@
 /* Disaster recovery: turns a cluster that has permanently lost its quorum into a cluster of this machine
- * alone (docs/recovery.md).
+ * alone (docs/operations/backup-restore.md).
  *
  * recover_plan() changes nothing, and makes every check that can reject the recovery. recover_run() writes
  * the new data next to the old data, and then marks the lost machines as removed (members/gone.h). If it

@@ -4,16 +4,38 @@
 #include <errno.h>
 #include <stdarg.h>
 
+/* Tells whether one of the first n notes is a refusal with this name. */
+static bool has_refusal(const struct keepalived_conf *c, size_t n, const char *refusal) {
+        for (size_t i = 0; i < n; i++)
+                if (c->notes[i].refusal && !strcmp(c->notes[i].refusal, refusal))
+                        return true;
+        return false;
+}
+
+/* Drops the last note that is informational or repeats an earlier refusal. A full table always has one,
+ * because there are fewer names of refusals than notes. */
+static void drop_note(struct keepalived_conf *c) {
+        size_t i = c->n_notes - 1;
+
+        while (i > 0 && c->notes[i].refusal && !has_refusal(c, i, c->notes[i].refusal))
+                i--;
+        c->n_notes--;
+        memmove(&c->notes[i], &c->notes[i + 1], (c->n_notes - i) * sizeof c->notes[0]);
+}
+
+/* Adds a note. A full table keeps at least one refusal of each name, because each one blocks the adoption. */
 PRINTF_LIKE(5, 0)
 static void put_note(struct keepalived_conf *c, const struct kstatement *s, const char *refusal, bool read_as,
                      const char *fmt, va_list ap) {
-        struct keepalived_note *n = &c->notes[c->n_notes];
+        struct keepalived_note *n;
 
         if (c->n_notes == KEEPALIVED_NOTES) {
                 c->n_notes_more++;
-                return;
+                if (!refusal || has_refusal(c, c->n_notes, refusal))
+                        return;
+                drop_note(c);
         }
-        c->n_notes++;
+        n = &c->notes[c->n_notes++];
         n->file = s->file;
         n->line = s->line;
         n->refusal = refusal;

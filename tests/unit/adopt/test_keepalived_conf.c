@@ -103,7 +103,7 @@ static void what_is_left_is_said(void **state) {
         assert_int_equal(c->n_notes, 2);
         assert_int_equal(find_note(c, "notify_master")->line, 5);
         assert_null(find_note(c, "notify_master")->refusal);
-        assert_int_equal(find_note(c, "frobnicate: not known")->line, 6);
+        assert_int_equal(find_note(c, "frobnicate: unknown")->line, 6);
 }
 
 static void what_cannot_be_left_is_refused(void **state) {
@@ -214,7 +214,7 @@ static void authentication_that_keepalived_does_not_do(void **state) {
 
                 snprintf(text, sizeof text, MINIMAL "%s}\n", none[i]);
                 CLEANUP(keepalived_conf_freep) struct keepalived_conf *c = parse(text);
-                const struct keepalived_note *n = find_note(c, "keepalived does none either");
+                const struct keepalived_note *n = find_note(c, "keepalived does not authenticate either");
 
                 assert_non_null(n);
                 assert_true(n->read_as && !n->refusal);
@@ -237,14 +237,15 @@ static void what_keepalived_passes_over(void **state) {
         assert_int_equal(i->addresses[1].prefix, 32);
         assert_int_equal(i->addresses[2].prefix, 24);
         assert_int_equal(i->n_peers, 0);
-        assert_int_equal(find_note(c, "10.0.0.300 is not an address")->line, 6);
-        assert_int_equal(find_note(c, "10.0.0.10/33: keepalived takes it for /32")->line, 7);
-        assert_int_equal(find_note(c, "of another family")->line, 8);
-        assert_int_equal(find_note(c, "10.0.0.12 stands behind another")->line, 9);
-        assert_int_equal(find_note(c, "there is no such vrrp_script")->line, 12);
+        assert_int_equal(find_note(c, "10.0.0.300 is not a valid IP address")->line, 6);
+        assert_int_equal(
+                find_note(c, "10.0.0.10/33 has an invalid prefix length, so keepalived uses /32")->line, 7);
+        assert_int_equal(find_note(c, "not in the same address family")->line, 8);
+        assert_int_equal(find_note(c, "10.0.0.12 follows another")->line, 9);
+        assert_int_equal(find_note(c, "no such vrrp_script is defined")->line, 12);
         assert_int_equal(find_note(c, "uses multicast")->line, 1);
-        assert_int_equal(find_note(c, "unicast_peer me is not an address")->line, 15);
-        assert_int_equal(find_note(c, "a second vrrp_instance a")->line, 18);
+        assert_int_equal(find_note(c, "unicast_peer me is not a valid IP address")->line, 15);
+        assert_int_equal(find_note(c, "vrrp_instance a is a duplicate")->line, 18);
         assert_int_equal(find_note(c, "empty has no virtual_ipaddress")->line, 21);
         expect_refusal(MINIMAL " virtual_ipaddress {\n 10.0.0.9/24\n }\n}\n", 6, "RepeatedAddress");
         expect_refusal(MINIMAL " advert_int 41\n}\n", 5, "AdvertisementInterval");
@@ -282,21 +283,21 @@ static void mistakes_have_their_place(void **state) {
                 unsigned line;
         } bad[] = {
                 { "", "no vrrp_instance", 0 },
-                { "vrrp_instance a {\n\n", "not closed", 1 },
-                { "}\n", "closes nothing", 1 },
-                { "{\n", "belongs to nothing", 1 },
-                { "\n\nvrrp_instance {\n}\n", "needs a name", 3 },
+                { "vrrp_instance a {\n\n", "missing }", 1 },
+                { "}\n", "without a matching {", 1 },
+                { "{\n", "without a keyword", 1 },
+                { "\n\nvrrp_instance {\n}\n", "requires a name", 3 },
                 { "vrrp_instance a {\n virtual_router_id 256\n}", "1 to 255", 2 },
                 { "vrrp_instance a {\n virtual_router_id 1\n}", "no virtual_ipaddress", 1 },
                 { "vrrp_instance a {\n virtual_ipaddress { 10.0.0.1 }\n}", "no virtual_router_id", 1 },
                 { "vrrp_instance a {\n virtual_router_id 1\n virtual_ipaddress {\n 10.0.0.300\n }\n}",
-                  "not an address", 4 },
+                  "not a valid IP address", 4 },
                 { MINIMAL " track_interface { a weight much }\n}", "weight", 5 },
                 { "x \"y\n", "quote", 1 },
-                { "x\ny ${_RANDOM 1 2}\n", "known to keepalived alone", 2 },
-                { "x\n~SEQ(N, 1, 3) y $N\n", "known to keepalived alone", 2 },
-                { "$A=$B $B \n$B=$A $A \n\n$A\n", "too much", 4 },
-                { "\xef\xbb\xbfvrrp_instance a {\n}\n", "byte-order mark", 1 },
+                { "x\ny ${_RANDOM 1 2}\n", "only keepalived can expand", 2 },
+                { "x\n~SEQ(N, 1, 3) y $N\n", "only keepalived can expand", 2 },
+                { "$A=$B $B \n$B=$A $A \n\n$A\n", "too large", 4 },
+                { "\xef\xbb\xbfvrrp_instance a {\n}\n", "byte order mark", 1 },
                 { "include x\n", "include", 1 },
         };
 
@@ -373,9 +374,31 @@ static void parameters_and_conditions(void **state) {
         assert_true(c->instances[0].nopreempt);
         assert_int_equal(c->instances[0].version, 2);
         assert_string_equal(vrrp_ip_text(&c->instances[0].addresses[0].ip).v, "10.0.0.9");
-        assert_int_equal(find_note(c, "for the id \"host1\"")->line, 7);
+        assert_int_equal(find_note(c, "ID, \"host1\"")->line, 7);
         assert_int_equal(find_note(c, "notify")->line, 11);
         keepalived_conf_free(c);
+}
+
+/* The table of notes fills with informational notes, or with one refusal that the operator may ignore. */
+static void refusals_survive_a_full_table_of_notes(void **state) {
+        static const char *const fillers[] = { " notify x\n", " vrf x\n" };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(fillers); i++) {
+                CLEANUP(keepalived_conf_freep) struct keepalived_conf *c = NULL;
+                char text[2048];
+                int n = snprintf(text, sizeof text, MINIMAL);
+
+                for (size_t k = 0; k < KEEPALIVED_NOTES; k++)
+                        n += snprintf(text + n, sizeof text - (size_t)n, "%s", fillers[i]);
+                snprintf(text + n, sizeof text - (size_t)n, " use_ipvlan\n virtual_routes {\n }\n}\n");
+                expect_refusal(text, 5 + KEEPALIVED_NOTES, "use_ipvlan");
+                expect_refusal(text, 6 + KEEPALIVED_NOTES, "virtual_routes");
+                c = parse(text);
+                assert_int_equal(c->notes[0].line, 5);
+                assert_int_equal(c->n_notes, KEEPALIVED_NOTES);
+                assert_int_equal(c->n_notes_more, 2);
+        }
 }
 
 int main(void) {
@@ -385,6 +408,7 @@ int main(void) {
                 cmocka_unit_test(positive_weights_count),
                 cmocka_unit_test(what_is_left_is_said),
                 cmocka_unit_test(what_cannot_be_left_is_refused),
+                cmocka_unit_test(refusals_survive_a_full_table_of_notes),
                 cmocka_unit_test(strictness_and_default_interface),
                 cmocka_unit_test(the_same_is_in_force_as_with_keepalived),
                 cmocka_unit_test(authentication_that_keepalived_does_not_do),

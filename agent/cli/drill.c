@@ -54,6 +54,11 @@ static int choose_url(struct drill *d, struct error *e) {
                                  "this configuration has no Kubernetes API to probe. Use --url and --ca-file "
                                  "to specify a service at %s",
                                  d->plan.address);
+        if (!d->ca_given && !c->cluster)
+                return error_set(e, EXIT_INPUT,
+                                 "this configuration has no cluster CA to verify %s. Use --ca-file to "
+                                 "specify the service's CA certificate",
+                                 d->url_given);
         if (d->url_given)
                 snprintf(d->url, sizeof d->url, "%s", d->url_given);
         else
@@ -62,7 +67,7 @@ static int choose_url(struct drill *d, struct error *e) {
         if (d->ca_given)
                 snprintf(d->ca_file, sizeof d->ca_file, "%s", d->ca_given);
         else
-                snprintf(d->ca_file, sizeof d->ca_file, "%s/ca.crt", c->cluster ? c->cert_dir : "");
+                snprintf(d->ca_file, sizeof d->ca_file, "%s/ca.crt", c->cert_dir);
         if (access(d->ca_file, R_OK) < 0)
                 return error_at(e, d->ca_file, 0, 0, "failed to read the CA certificate: %s",
                                 strerror(errno));

@@ -73,7 +73,7 @@ fi
 end_service $elsewhere
 drill $home
 status=$?
-[ $status = 1 ] && said | grep -q "does not answer through n$elsewhere" && said | grep -q "back at n$home" && owner_is $home &&
+[ $status = 1 ] && said | grep -q "does not respond while n$elsewhere holds" && said | grep -q "was moved back to n$home" && owner_is $home &&
 	ok "a host that does not answer ends it, and the address is at home" "$(said)" || bad "dead station" "status $status: $(cat "$dir/out")"
 serve $elsewhere
 
@@ -86,21 +86,23 @@ refused() { # WHAT PATTERN
 	[ $status = 2 ] && said | grep -q "$2" && [ "$(owners)" = "$before" ] && ok "refused: $1" "$(said)" || bad "$1" "status $status: $(cat "$dir/out")"
 }
 end_service $home
-refused "the address does not answer" 'does not answer'
+refused "the address does not answer" 'does not respond'
 serve $home
 ctl $elsewhere vip standby on >/dev/null
 standing() { field_is $home '[m["standby"] for m in s["members"]].count(True)' 1; }
 wait_for 5 standing || bad standby "not told"
-refused "one stands by" "n$elsewhere stands by"
+refused "one stands by" "n$elsewhere is in standby"
 ctl $elsewhere vip standby off >/dev/null
 wait_for 5 field_is $home '[m["standby"] for m in s["members"]].count(True)' 0 || bad standby "not told that it is off"
 stop_agent $elsewhere
 sleep 1.2
-refused "one is down" "n$elsewhere is not heard"
+refused "one is down" "n$elsewhere is unreachable"
 start_agent $elsewhere
 wait_for 20 ready
 drill $home && ok "and again when all are well" "$(said)" || bad "again" "$(cat "$dir/out")"
 drill $home --group 7
 [ $? = 3 ] && ok "no such group" "$(said)" || bad "no such group" "$(cat "$dir/out")"
+in_ns $home "$triarch" drill --config "$dir/a$home/config.yaml" --socket "$dir/a$home/agent.sock" --url https://10.77.0.100:6443/ >"$dir/out" 2>&1
+[ $? = 3 ] && said | grep -q 'no cluster CA.*--ca-file' && ok "--url needs --ca-file without Kubernetes" "$(said)" || bad "--url alone" "$(cat "$dir/out")"
 
 exit $failed

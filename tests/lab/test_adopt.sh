@@ -8,7 +8,7 @@ use_podrunner
 kubeadm=/root/kubeadm.yaml
 # What adopt says last before it is killed.
 moments=('starting triarch-agent')
-[ "${TEST_LONG:-0}" != 1 ] || moments+=('made .*/healthcheck-client\.crt' 'made /etc/triarch/config\.yaml' 'the agent is active')
+[ "${TEST_LONG:-0}" != 1 ] || moments+=('created .*/healthcheck-client\.crt' 'created /etc/triarch/config\.yaml' 'the agent is active')
 
 # Nothing of triarch's is left but the program.
 to_keepalived() {
@@ -104,7 +104,7 @@ adopt_measured host1 active
 expect "no stray address of keepalived's is left" on host1 sh -c "! ip -o addr show | grep -q '$vip/$prefix'"
 expect "the drop-in is gone" on host1 test ! -e /run/systemd/system/triarch-agent.service.d
 adopt host1
-expect "a second run changes nothing" grep -q 'adopted before' "$log"
+expect "a second run changes nothing" grep -q 'already adopted' "$log"
 
 # ---- back, and killed on the way ----
 mark

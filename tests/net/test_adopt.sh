@@ -200,7 +200,7 @@ other_masters() {
 	rm -f "$root/etc/kubernetes/super-admin.conf"
 	expect_said "a master that kubeadm has upgraded is taken" 0 "address: $vip/24"
 	sed -i 's/="/="--v=4 /' "$flags"
-	expect_said "a flag that the configuration does not give is shown alone" 2 'is `--v=4`, would not be there'
+	expect_said "a flag that the configuration does not give is shown alone" 2 'is `--v=4`, would be removed'
 	cp "$dir/flags" "$flags"
 
 	mkdir -p "$root/srv"
@@ -225,7 +225,7 @@ other_masters() {
 	rm "$root/srv/keepalived.conf"
 	expect_said "a pod without a configuration is told what to do" 3 "keepalived.yaml runs keepalived without" "--keepalived-conf"
 	sed -i 's,osixia/keepalived,ghcr.io/kube-vip/kube-vip,' "$root/etc/kubernetes/manifests/keepalived.yaml"
-	expect_said "kube-vip is named" 3 "kube-vip's, and adopt takes over from keepalived"
+	expect_said "kube-vip is named" 3 "runs kube-vip, but adopt takes over only from keepalived"
 }
 
 # What is refused, on files alone.

@@ -113,7 +113,7 @@ triarch_adopts_special() {
 	check "the configuration is valid" "$triarch" config validate "$root/etc/triarch/config.yaml"
 	sed -i 's/^\( *\)- name: https_proxy/\1- {name: GOGC, value: "50"}\n&/' "$root/etc/kubernetes/manifests/kube-scheduler.yaml"
 	out=$(adopt --dry-run 2>&1)
-	said "a variable that was added manually is named" 'env\[[0-9]\]: is .GOGC., would not be there'
+	said "a variable that was added manually is named" 'env\[[0-9]\]: is .GOGC., would be removed'
 }
 
 # Prints the static pods as canonical JSON, without the null fields of kubeadm up to 1.33.

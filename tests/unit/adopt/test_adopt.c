@@ -164,7 +164,7 @@ static void another_load_balancer_stays(void **state) {
                 if (r == 0)
                         assert_int_equal(config_vip(c)->balancer_port, 8443);
                 else
-                        assert_non_null(strstr(e.message, "whose port is 6443, not 8443"));
+                        assert_non_null(strstr(e.message, "which listens on port 6443, not 8443"));
         }
 }
 
@@ -196,9 +196,9 @@ static void differences_name_path_and_values(void **state) {
         expect_differences("a: 1\nb: [x, y]\n", "b: [x, y]\na: 1\n", "");
         expect_differences("a: {b: 1}\n", "a: {b: 2}\n", "\n\t\ta.b: is `1`, would be `2`");
         expect_differences("c: [k, --a=1, --b=2]\n", "c: [k, --b=3, --d=4]\n",
-                           "\n\t\tc[1]: is `--a=1`, would not be there"
+                           "\n\t\tc[1]: is `--a=1`, would be removed"
                            "\n\t\tc[2]: is `--b=2`, would be `--b=3`"
-                           "\n\t\tc[2]: not there, would be `--d=4`");
+                           "\n\t\tc[2]: is not set, would be `--d=4`");
         expect_differences("v: [{name: x, p: 1}, {name: y}]\n", "v: [{name: y}, {name: x, p: 2}]\n",
                            "\n\t\tv[0].p: is `1`, would be `2`");
         expect_differences("a: [", "a: 1", "");
@@ -219,9 +219,9 @@ static void what_a_kubelet_s_file_need_not_have(void **state) {
                            "");
         expect_differences(KUBELET "syncFrequency: 1m\n", KUBELET "syncFrequency: 0s\neventRecordQPS: 0\n",
                            "\n\t\tsyncFrequency: is `1m`, would be `0s`"
-                           "\n\t\teventRecordQPS: not there, would be `0`");
+                           "\n\t\teventRecordQPS: is not set, would be `0`");
         expect_differences("v: {emptyDir: {}}\n", "v: {}\n",
-                           "\n\t\tv.emptyDir: is `a map`, would not be there");
+                           "\n\t\tv.emptyDir: is `a map`, would be removed");
         expect_differences("c: [--a=1, --a=2, --b]\n", "c: [--b, --a=2, --a=1]\n", "");
         assert_int_equal(file_differences("a: [", 4, "a: 1", 4, out, sizeof out), -EINVAL);
 }
@@ -258,9 +258,9 @@ static void flags_that_an_upgrade_leaves(void **state) {
         expect_flags(ARGS("--v=2"), ARGS("--node-ip=10.0.0.2 --v=2"), "");
         expect_flags(ARGS("--node-ip=10.0.0.1 --v=2"), ARGS("--node-ip=10.0.0.2"),
                      "\n\t\tKUBELET_KUBEADM_ARGS: is `--node-ip=10.0.0.1`, would be `--node-ip=10.0.0.2`"
-                     "\n\t\tKUBELET_KUBEADM_ARGS: is `--v=2`, would not be there");
-        expect_flags("", ARGS("--v=2"), "\n\t\tKUBELET_KUBEADM_ARGS: not there, would be `--v=2`");
-        expect_flags("PROXY=x\n", "", "\n\t\tKUBELET_KUBEADM_ARGS: is `PROXY=x`, would not be there");
+                     "\n\t\tKUBELET_KUBEADM_ARGS: is `--v=2`, would be removed");
+        expect_flags("", ARGS("--v=2"), "\n\t\tKUBELET_KUBEADM_ARGS: is not set, would be `--v=2`");
+        expect_flags("PROXY=x\n", "", "\n\t\tKUBELET_KUBEADM_ARGS: is `PROXY=x`, would be removed");
 }
 
 /* On standard output; the tree is empty, so that the check itself comes to nothing. */
@@ -299,9 +299,9 @@ static void what_is_not_taken_over_is_told_without_its_controls(void **state) {
         assert_non_null(fgets(line, sizeof line, f));
         fclose(f);
         free(a);
-        assert_string_equal(
-                line, "[keepalived] k.conf:4: not taken over: odd\\x1b[31m\\xe2\\x80\\xae: not known to "
-                      "triarch\n");
+        assert_string_equal(line,
+                            "[keepalived] k.conf:4: not imported: odd\\x1b[31m\\xe2\\x80\\xae: unknown to "
+                            "triarch\n");
 }
 
 static void the_journal_comes_back(void **state) {
@@ -339,7 +339,7 @@ static void the_node_is_known_from_its_pods(void **state) {
         FILE *f;
 
         assert_true(adopt_node_read(*state, &n, &e) < 0);
-        assert_non_null(strstr(e.message, "no master"));
+        assert_non_null(strstr(e.message, "is not a master"));
         assert_int_equal(mkdir(tmp_path(*state, "etc", path), 0700), 0);
         assert_int_equal(mkdir(tmp_path(*state, "etc/kubernetes", path), 0700), 0);
         assert_int_equal(mkdir(tmp_path(*state, "etc/kubernetes/manifests", path), 0700), 0);

@@ -103,7 +103,7 @@ static void a_manifest_goes_and_comes_back(void **state) {
         assert_string_equal(p.keepalived, "k.yaml");
         write_text(*state, "etc/kubernetes/manifests/k.yaml", "another\n");
         assert_int_equal(adopt_pod_restore(*state, "k.yaml", &e), -EEXIST);
-        assert_non_null(strstr(e.message, "/etc/kubernetes/adopted/k.yaml cannot be moved"));
+        assert_non_null(strstr(e.message, "failed to move /etc/kubernetes/adopted/k.yaml"));
         assert_true(is_there(*state, "etc/kubernetes/adopted/k.yaml"));
         assert_int_equal(unlink(tmp_path(*state, "etc/kubernetes/manifests/k.yaml", path)), 0);
         for (int i = 0; i < 2; i++) {

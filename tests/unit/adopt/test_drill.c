@@ -76,7 +76,7 @@ static void test_a_witness_is_no_station(void **state) {
         assert_string_equal(p.to[0], "n1");
         assert_string_equal(p.to[1], "n2");
         json_object_set_new(at(r, "members", 2), "session", json_false()); /* but its vote is needed */
-        assert_refused(r, NULL, "n3 is not heard");
+        assert_refused(r, NULL, "n3 is unreachable");
 }
 
 static void test_which_group(void **state) {
@@ -103,7 +103,7 @@ static void test_unhealthy_members(void **state) {
         } cases[] = {
                 { "class", "degraded", "n3 is degraded" },
                 { "class", "failed", "n3 is failed" },
-                { "class", "", "n3 is of unknown health" },
+                { "class", "", "n3 is in an unknown state" },
         };
         json_t *r;
 
@@ -114,13 +114,13 @@ static void test_unhealthy_members(void **state) {
                 assert_refused(r, NULL, cases[i].why);
         }
         json_object_set_new(at(r = report(), "members", 2), "standby", json_true());
-        assert_refused(r, NULL, "n3 stands by");
+        assert_refused(r, NULL, "n3 is in standby");
         json_object_set_new(at(r = report(), "members", 2), "ageMs", json_integer(DRILL_FRESH_MS));
-        assert_refused(r, NULL, "n3 is not heard");
+        assert_refused(r, NULL, "n3 is unreachable");
         json_object_set_new(at(r = report(), "members", 2), "ageMs", json_null());
-        assert_refused(r, NULL, "n3 is not heard");
+        assert_refused(r, NULL, "n3 is unreachable");
         json_object_set_new(at(r = report(), "members", 2), "generation", json_integer(5));
-        assert_refused(r, NULL, "lists differ");
+        assert_refused(r, NULL, "different member lists");
         json_object_set_new(at(r = report(), "members", 0), "class", json_string("degraded"));
         assert_refused(r, NULL, "n1 is degraded");
 }
@@ -130,7 +130,7 @@ static void test_group_not_ready(void **state) {
 
         (void)state;
         json_object_set_new(at(r, "vips", 0), "ownerName", json_string(""));
-        assert_refused(r, NULL, "nobody is known to have 10.0.0.9");
+        assert_refused(r, NULL, "10.0.0.9 has no known owner");
         json_object_set_new(at(r = report(), "vips", 0), "problem", json_string("no interface"));
         assert_refused(r, NULL, "no interface");
         json_object_set_new(at(r = report(), "vips", 0), "transport", json_string("ip"));
@@ -144,7 +144,7 @@ static void test_etcd(void **state) {
 
         (void)state;
         etcd.v[1].learner = true;
-        assert_refused(report(), &etcd, "n2 is a learner");
+        assert_refused(report(), &etcd, "n2 is still a learner");
         etcd.v[2].name[0] = '\0';
         assert_refused(report(), &etcd, "has not started");
 }
@@ -161,7 +161,7 @@ static void test_all_faults_in_one_message(void **state) {
                 json_object_set_new(m, "session", json_false());
                 json_array_append_new(members, m);
         }
-        assert_refused(r, NULL, "n1 is degraded; a-rather-long-name-of-a-member is not heard; a-rather");
+        assert_refused(r, NULL, "n1 is degraded; a-rather-long-name-of-a-member is unreachable; a-rather");
 }
 
 int main(void) {

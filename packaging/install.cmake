@@ -4,7 +4,7 @@ install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
-             triarch-time.service triarch-certs.service triarch-snapshot.service
+             triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)

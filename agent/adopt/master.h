@@ -22,7 +22,7 @@ struct adopt_input {
         struct config_flags flags;  /* node_name, advertise_address, patches, ignore_preflight_errors */
         const char *kubeadm_config; /* NULL: the cluster's ConfigMaps */
         const char *keepalived_conf, *unit; /* NULL: detect them on this machine */
-        bool dry_run, undo;
+        bool dry_run, undo, finish, service;
 };
 
 /* This master's settings, read from its manifests and kubelet files. A field is "" if they do not contain

@@ -305,7 +305,7 @@ int adopt_run(struct adopt *a, struct error *e) {
         if ((r = hand_over(&h, e)) < 0)
                 return r;
         printf("This machine is now managed by triarch. To return the VIP to %s, run `triarch adopt "
-               "--undo`.\n",
+               "--undo`.\nWhen all masters are adopted, run `triarch adopt --finish` on one of them.\n",
                a->state.unit);
         return 0;
 }
@@ -353,9 +353,11 @@ int adopt_undo(const struct adopt_input *in, struct error *e) {
         if (r < 0 || (r = unit_bus_open(&h.bus, e)) < 0)
                 return r;
         /* An earlier attempt may have removed the configuration. In that case nothing is measured. */
-        if (config_load(TRIARCH_CONFIG_FILE, NULL, &c, &unused) == 0 && (r = measure_begin(&h, c, e)) < 0)
-                return r;
-        if ((r = restore_keepalived(&h, &s, e)) < 0)
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &c, &unused) == 0 && config_by_majority(c))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the adoption cannot be undone after the switch to the lease: keepalived "
+                                 "does not see the lease, so two masters would hold the VIP");
+        if ((c && (r = measure_begin(&h, c, e)) < 0) || (r = restore_keepalived(&h, &s, e)) < 0)
                 return r;
         printf("The adoption is undone, and keepalived is back in its previous role. The files that triarch "
                "created in %s are unused, and are kept for the next attempt.\n",

@@ -1,3 +1,4 @@
+#include "agent/adopt/finish.h"
 #include "agent/adopt/master.h"
 #include "agent/base/clean.h"
 #include "agent/cli/command.h"
@@ -5,6 +6,11 @@
 #include "agent/clients/curl.h"
 #include "agent/init/phase_kube.h"
 #include <errno.h>
+
+static bool describes_master(const struct adopt_input *in) {
+        return in->kubeadm_config || in->keepalived_conf || in->unit || in->flags.node_name ||
+               in->flags.advertise_address || in->flags.patches || in->flags.ignore_preflight_errors;
+}
 
 static int parse(int argc, char **argv, struct adopt_input *in, struct error *e) {
         const struct binding table[] = {
@@ -17,6 +23,8 @@ static int parse(int argc, char **argv, struct adopt_input *in, struct error *e)
                 { "ignore-preflight-errors", &in->flags.ignore_preflight_errors },
                 { "dry-run", &in->dry_run },
                 { "undo", &in->undo },
+                { "finish", &in->finish },
+                { "service", &in->service },
                 { 0 },
         };
         int r = command_parse(argc, argv, "adopt", table, &in->common, e);
@@ -27,6 +35,10 @@ static int parse(int argc, char **argv, struct adopt_input *in, struct error *e)
                 return error_set(e, EXIT_INPUT, "adopt: unexpected argument \"%s\"", in->common.args[0]);
         if (in->common.json)
                 return error_set(e, EXIT_INPUT, "adopt does not support JSON output");
+        if (in->service && argc > 2)
+                return error_set(e, EXIT_INPUT, "adopt --service does not accept other options");
+        if (in->finish && (in->undo || *in->common.root || describes_master(in)))
+                return error_set(e, EXIT_INPUT, "adopt --finish can be combined only with --dry-run");
         if (in->undo && in->dry_run)
                 return error_set(e, EXIT_INPUT, "adopt: --undo and --dry-run cannot be used together");
         if (in->undo && *in->common.root)
@@ -84,6 +96,14 @@ static int undo(const struct adopt_input *in, struct error *e) {
         return r < 0 ? r : adopt_undo(in, e);
 }
 
+static int run(const struct adopt_input *in, struct error *e) {
+        if (in->service)
+                return finish_serve(e);
+        if (in->finish)
+                return finish_run(in->dry_run, e);
+        return in->undo ? undo(in, e) : adopt(in, e);
+}
+
 int cmd_adopt(int argc, char **argv) {
         struct adopt_input in = { 0 };
         struct error e = { .status = EXIT_FAILED };
@@ -96,8 +116,9 @@ int cmd_adopt(int argc, char **argv) {
                               "adopt changes this machine's services. Run the command as root");
         if (r == 0) {
                 curl_global_init(CURL_GLOBAL_DEFAULT);
-                r = (in.undo ? undo : adopt)(&in, &e);
+                r = run(&in, &e);
                 curl_global_cleanup();
         }
+        fflush(stdout); /* an error refers to the lines before it */
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -39,11 +39,11 @@ static int rest(const struct session *s, unsigned rest_ms, struct probing *p, st
         return r;
 }
 
-static void wake_upkeep(void) {
+static void wake(const char *unit) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, UNIT_UPKEEP, START_S, NULL);
+                (void)unit_start(b, unit, START_S, NULL);
 }
 
 /* A joining master needs the patches, and after a recovery only this master has them. A rollback
@@ -75,7 +75,11 @@ static int watch_once(struct session *s, struct probing *probing, struct error *
                 rest_ms = progress_concerns(d, s->listed, s->own->node_name) ? OWN_MS : OTHERS_MS;
         }
         if (rest_ms == OWN_MS)
-                wake_upkeep();
+                wake(UNIT_UPKEEP);
+        if (etcd_any(&s->etcd.client, WATCH_ADOPTION_KEY, e) > 0) {
+                wake(UNIT_ADOPT);
+                rest_ms = OWN_MS;
+        }
         return rest(s, rest_ms, probing, e);
 }
 

@@ -3,7 +3,11 @@
 #ifndef AGENT_ROLLOUT_WATCH_H
 #define AGENT_ROLLOUT_WATCH_H
 
-#include "agent/base/error.h"
+#include "agent/generation/record.h"
+
+/* While this key exists, the watcher keeps this unit running (agent/adopt/finish_record.h). */
+#define WATCH_ADOPTION_KEY DECLARED_PREFIX "adoption"
+#define UNIT_ADOPT         "triarch-adopt.service"
 
 /* Runs the service. Returns only if there is no cluster (0), or if the configuration cannot be read. */
 int watch_run(struct error *e);

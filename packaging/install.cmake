@@ -36,6 +36,10 @@ install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTER
 install(FILES packaging/triarch.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
 
 # Packages: run `cpack -G DEB` or `cpack -G RPM` in the build directory. Format-specific files are in the components deb and rpm.
+# Debian's zsh searches vendor-completions in /usr. Other distributions, and all of them in /usr/local, search site-functions.
+install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _triarch
+  COMPONENT deb EXCLUDE_FROM_ALL)
+install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _triarch COMPONENT rpm)
 install(FILES packaging/deb/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT deb EXCLUDE_FROM_ALL)
 install(FILES packaging/deb/lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME triarch
   COMPONENT deb EXCLUDE_FROM_ALL)
@@ -43,10 +47,6 @@ install(CODE "set(doc ${CMAKE_INSTALL_DOCDIR})\nset(man ${CMAKE_INSTALL_MANDIR})
   COMPONENT deb EXCLUDE_FROM_ALL)
 install(SCRIPT packaging/deb/finish.cmake COMPONENT deb EXCLUDE_FROM_ALL)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/licenses/triarch COMPONENT rpm) # Debian has it in common-licenses
-# Debian's zsh searches vendor-completions in /usr. Other distributions, and all of them in /usr/local, search site-functions.
-install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _triarch
-  COMPONENT deb EXCLUDE_FROM_ALL)
-install(FILES packaging/completion/triarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _triarch COMPONENT rpm)
 
 set(scripts ${CMAKE_BINARY_DIR}/scripts)
 file(READ packaging/scripts/common common)

@@ -47,9 +47,10 @@ const struct command tree_backup[] = {
           .options = OPTIONS(
                   FLAG("due", "renew only certificates that have passed two thirds of their lifetime"),
                   CONFIG, OUTPUT, ROOT),
-          .choices = "all|admin.conf|apiserver|apiserver-etcd-client|apiserver-kubelet-client|controller-"
-                     "manager.conf|etcd-healthcheck-client|etcd-peer|etcd-server|front-proxy-client|"
-                     "scheduler.conf|super-admin.conf" },
+          .choices = "all|admin.conf|apiserver|apiserver-etcd-client|apiserver-kubelet-client|"
+                     "controller-manager.conf|enroll|etcd-healthcheck-client|etcd-peer|etcd-server|"
+                     "front-proxy-client|healthcheck-client|kubelet-server|kubelet.conf|scheduler.conf|"
+                     "super-admin.conf" },
         { .path = "certs generate-csr",
           .summary = "generate keys and certificate signing requests for an external CA",
           .usage = "[OPTIONS]",

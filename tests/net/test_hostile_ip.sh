@@ -1,7 +1,7 @@
 #!/bin/bash
 # What a host that is no member can do to a group over protocol 112, which authenticates nobody: three agents, a
 # stranger beside them. What is malformed must change nothing; what is well-formed is believed, as the RFC wants, and
-# must cost no more than docs/vrrp.md says (section "What a stranger can do"). A is the interval, L = max(2 A, 1 s) what a
+# must cost no more than docs/vrrp.md says (section "Forged packets"). A is the interval, L = max(2 A, 1 s) what a
 # learned interval is cut to.
 #
 # Each attack has a group of its own in each version and family, so that all of them are made at once. Who has the

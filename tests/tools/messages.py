@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""Prints each message under "By message" in PAGE that no string in the C files contains.
+
+usage: messages.py PAGE C-FILE...
+
+A message is the first cell of a table row. <name> in it stands for one printf conversion.
+"""
+import re
+import sys
+from pathlib import Path
+
+STRING = r'"(?:[^"\\\n]|\\.)*"'
+# Comments and character constants are matched too, so that quotes inside them start no string.
+TOKEN = re.compile(rf"/\*.*?\*/|//[^\n]*|'(?:[^'\\\n]|\\.)+'|((?:{STRING}\s*)+)", re.DOTALL)
+CONVERSION = re.compile(r"%[-+#0-9.*]*[hlzj]*[cdfgisux]")
+VALUE = "\0"
+
+
+def strings(source):
+    """Yields the strings of a C file, with adjacent literals joined."""
+    for literals in filter(None, TOKEN.findall(source)):
+        joined = "".join(literal[1:-1] for literal in re.findall(STRING, literals))
+        yield CONVERSION.sub(VALUE, joined.replace('\\"', '"'))
+
+
+def messages(page):
+    section = page.partition("\n## By message\n")[2].partition("\n## ")[0]
+    cells = re.findall(r"^\| (.*?) \|", section, re.MULTILINE)
+    return [cell.strip("`") for cell in cells if cell not in ("message", "---")]
+
+
+def main(page, *files):
+    quoted = messages(Path(page).read_text())
+    if not quoted:
+        sys.exit(f'{page}: no messages under "By message"')
+    product = "\n".join(text for file in files for text in strings(Path(file).read_text()))
+    missing = [message for message in quoted if re.sub(r"<\w+>", VALUE, message) not in product]
+    for message in missing:
+        print(message)
+    return 1 if missing else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,37 @@
+#!/bin/bash
+# Every message that docs/troubleshooting.md quotes under "By message" exists in the product's source.
+# shellcheck source=tests/package/lib.sh
+source "$(dirname "$0")/../package/lib.sh"
+
+# Prints the messages that are missing, and the exit status.
+missing() { # PAGE C-FILE...
+	local status=0
+	"$top/tests/tools/messages.py" "$@" 2>&1 || status=$?
+	echo "status $status"
+}
+
+mapfile -t sources < <(find "$top"/{agent,pki,vrrp,templates} -name '*.c')
+is "the product has every quoted message" "status 0" "$(missing "$top/docs/troubleshooting.md" "${sources[@]}")"
+
+cd "$dir"
+cat >source.c <<'END'
+/* "only in a comment" */
+char quote = '"';
+void f(void) { printf("port %u of %.20s is "
+                      "in use"); }
+END
+cat >page.md <<'END'
+
+## By message
+
+| message | action |
+| --- | --- |
+| `port <port> of <node> is in use` | found across two literals |
+| `port <port> is in use` | reworded |
+| `only in a comment` | not a message |
+END
+is "stale messages are reported" $'port <port> is in use\nonly in a comment\nstatus 1' "$(missing page.md source.c)"
+echo '## Messages' >page.md
+is "a page without the section fails" $'page.md: no messages under "By message"\nstatus 1' "$(missing page.md source.c)"
+
+exit "$failed"

@@ -5,7 +5,7 @@
  * (triarch.dev/v1alpha1); ClusterConfiguration, InitConfiguration and JoinConfiguration (kubeadm.k8s.io
  * v1beta3 and v1beta4); and KubeletConfiguration and KubeProxyConfiguration, which are passed through.
  * Unknown keys are rejected, and known but unsupported keys are rejected with the reason. Each error has a
- * file, line and column. Parsing has no side effects. docs/configuration.md lists the fields. */
+ * file, line and column. Parsing has no side effects. See docs/reference/configuration.md. */
 #ifndef AGENT_CONFIG_SETTINGS_H
 #define AGENT_CONFIG_SETTINGS_H
 

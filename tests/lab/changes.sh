@@ -47,6 +47,12 @@ package() {
         echo "$2" >"$lab_state/$1/root/etc/triarch-lab/kubelet"
 }
 
+install_triarch() { # MACHINE PACKAGE COMMAND...
+        cp "$2" "$lab_state/$1/root/root/triarch.deb"
+        timed on "$1" env DEBIAN_FRONTEND=noninteractive "${@:3}" /root/triarch.deb
+        [ "$status" = 0 ] || { cat "$log"; die "$1: the package does not install"; }
+}
+
 image() { # MACHINE POD
         on "$1" sed -n 's/^ *image: .*://p' "/etc/kubernetes/manifests/$2.yaml"
 }

@@ -6,12 +6,6 @@ source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_old_version
 
-install() { # MACHINE PACKAGE COMMAND...
-        cp "$2" "$lab_state/$1/root/root/triarch.deb"
-        timed on "$1" env DEBIAN_FRONTEND=noninteractive "${@:3}" /root/triarch.deb
-        [ "$status" = 0 ] || { cat "$log"; die "$1: the package does not install"; }
-}
-
 # Each hears of each of the others its class, not older than 3 s.
 all_tell() {
         local name
@@ -32,7 +26,7 @@ keys_sealed() {
 released=$("$lab_dir/released") || exit $?
 machines_fresh
 for name in "${machines[@]}"; do
-        install "$name" "$released" dpkg -i
+        install_triarch "$name" "$released" dpkg -i
 done
 timed on host1 triarch init "${init_options[@]}"
 [ "$status" = 0 ] || { cat "$log"; die "init of the last release ended with $status"; }
@@ -49,7 +43,7 @@ owner=$(vip_holders)
 order=$(printf '%s\n' "${machines[@]}" | grep -v "$owner" | sed "1a$owner")
 for name in $order; do
         mark
-        install "$name" "$TRIARCH_DEB" apt-get install -y # which takes nothing that is not newer
+        install_triarch "$name" "$TRIARCH_DEB" apt-get install -y # which takes nothing that is not newer
         expect "$name has this version" [ "$(on "$name" dpkg-query -W -f '${Version}' triarch)" = "$(dpkg-deb -f "$TRIARCH_DEB" Version)" ]
         cluster_settle
         measure

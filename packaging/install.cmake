@@ -31,7 +31,7 @@ install(FILES packaging/triarch-vmac.nm.conf DESTINATION lib/NetworkManager/conf
 install(FILES packaging/triarch.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES packaging/completion/triarch.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME triarch)
 install(FILES packaging/completion/triarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md README.zh-CN.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml")
 install(FILES packaging/triarch.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
 

@@ -1,7 +1,7 @@
 /* The command tree is complete and consistent, and the documents that are generated from it are up to date.
  * To regenerate packaging/triarch.8 and docs/reference/commands.md, run this in the source root:
  *
- *     UPDATE_REFERENCE=1 build/dev/tests/test_manual
+ *     TRIARCH_WRITE_DOCS=1 build/dev/tests/test_manual
  *
  * tests/package/test_help.sh checks that the program accepts every listed option. */
 #include "tests/unit/cli/reference.h"
@@ -29,14 +29,14 @@ static char *read_file(const char *path) {
 static void expect_file(const char *path, const char *expected) {
         CLEANUP(freep) char *found = NULL;
 
-        if (getenv("UPDATE_REFERENCE")) {
+        if (getenv("TRIARCH_WRITE_DOCS")) {
                 CLEANUP(fclosep) FILE *f = fopen(path, "we");
 
                 assert_true(f && fputs(expected, f) >= 0);
         }
         found = read_file(path);
         if (strcmp(found, expected) != 0)
-                fail_msg("%s is out of date. Run this test with UPDATE_REFERENCE=1", path);
+                fail_msg("%s is out of date. Run this test with TRIARCH_WRITE_DOCS=1", path);
 }
 
 static void test_reference_is_current(void **state) {

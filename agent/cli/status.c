@@ -51,7 +51,7 @@ static json_t *etcd_members(const char *config_file, const json_t *listed) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct etcd_members members;
         struct error e = { 0 };
-        json_t *list;
+        json_t *list, *differ = NULL;
         int r;
 
         if (config_load(config_file, NULL, &c, &e) < 0 || !c->cluster)
@@ -61,8 +61,10 @@ static json_t *etcd_members(const char *config_file, const json_t *listed) {
         list = json_array();
         for (size_t i = 0; i < members.n; i++)
                 json_array_append_new(list, member_json(&members.v[i]));
-        return json_pack("{s:o, s:o?}", "members", list, "differ",
-                         json_array_size(listed) ? status_voters_json(&members, listed) : NULL);
+        /* The members of an external etcd are not the masters, so there is nothing to compare. */
+        if (json_array_size(listed) > 0 && c->etcd_external.endpoints.n == 0)
+                differ = status_voters_json(&members, listed);
+        return json_pack("{s:o, s:o?}", "members", list, "differ", differ);
 }
 
 /* Updates the report's Kubernetes version from the configuration file. The agent reads that file only at

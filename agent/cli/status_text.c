@@ -166,9 +166,6 @@ void status_text(FILE *f, const json_t *report, const struct status_options *opt
         struct status_cluster cluster = { .no_agent = true };
         struct status_verdict verdict;
 
-        /* The members of an external etcd are not the masters, so a difference is expected. */
-        if (options->external_etcd)
-                json_object_del(json_object_get(clean, "etcdMembers"), "differ");
         if (report)
                 status_masters_read(clean, options->external_etcd, &cluster);
         cluster.retired = options->retired;

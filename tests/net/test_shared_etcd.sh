@@ -1,10 +1,10 @@
 #!/bin/bash
 # Three clusters share one external etcd. Each keeps its own masters and VIP key, the first keeps the keys where earlier
-# releases put them, and resetting one cluster leaves the others alone.
+# releases put them, and resetting one cluster leaves the others alone. `status` does not expect the masters in etcd.
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"
-needs etcd etcdctl
+needs etcd etcdctl python3
 alone "$@"
 ip link add uplink type veth peer name far && ip link set uplink up && ip link set far up || exit 1
 "${ETCD:-etcd}" --data-dir "$dir/etcd" >"$dir/etcd.log" 2>&1 &
@@ -83,4 +83,15 @@ out=$("$client" reset "$dir/6" 2>&1)
 expect "reset names the objects of its own cluster" 'del /adopted/ --prefix$'
 ctl get /triarch/ --prefix --keys-only
 [ "$(xargs <<<"$out")" = "$others" ] || bad "reset removes the keys of its own cluster and no others" "$out"
+
+# The agent has no --root, so the second cluster's files are laid over /etc.
+mount -t overlay -o "lowerdir=$dir/2/etc:/etc" over /etc && mount --bind "$dir/2/var/lib" /var/lib && mkdir -p /run/triarch || exit 1
+"$triarch" agent >"$dir/agent.log" 2>&1 &
+until_ok 60 "$triarch" status >/dev/null 2>&1 || { cat "$dir/agent.log"; exit 1; }
+out=$("$triarch" status -o json | python3 -c 'import json, sys
+report = json.load(sys.stdin)
+print(len(report["members"]), len(report["etcdMembers"]["members"]), report["etcdMembers"]["differ"])')
+expect "status does not compare the masters with an external etcd's members" '^1 1 None$'
+out=$("$triarch" status | grep -c "VIP's member list")
+expect "... nor does its text" '^0$'
 exit "$failed"

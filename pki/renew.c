@@ -256,6 +256,27 @@ int pki_update_sans(const struct pki_params *p, const char *name, const char *co
         return dry ? PKI_RENEW_DONE : renew_pair(&r, e);
 }
 
+bool pki_missing_san(const struct pki_params *p, const char *name, char *out, size_t size) {
+        struct pki_params of_running = *p;
+        CLEANUP(renewal_done) struct renewal r = { .x = { .p = &of_running, .agent_gid = (gid_t)-1 } };
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
+        struct pki_error unused = { 0 };
+
+        of_running.runs = true;
+        if (load(&r, name, &unused) < 0)
+                return false;
+        has = sans_of(r.pair.crt);
+        for (int i = 0; i < sk_GENERAL_NAME_num(r.want.sans); i++) {
+                const GENERAL_NAME *wanted = sk_GENERAL_NAME_value(r.want.sans, i);
+
+                if (!pki_san_has(has, wanted)) {
+                        pki_san_text(wanted, out, size);
+                        return true;
+                }
+        }
+        return false;
+}
+
 static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                  struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };

@@ -43,6 +43,10 @@ int pki_renew_watched(const struct pki_params *p, const char *name, const struct
 int pki_update_sans(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
                     struct pki_error *e);
 
+/* Looks for a SAN that p requires and that the certificate lacks. Returns true and writes the first one, as
+ * in "DNS:host1". Returns false if there is none, or if the certificate cannot be read. */
+bool pki_missing_san(const struct pki_params *p, const char *name, char *out, size_t size);
+
 /* Writes the path of the certificate's CSR, without the root. Returns 0, -ENOENT or -ENAMETOOLONG. */
 int pki_renew_request(const struct pki_params *p, const char *name, char out[PATH_MAX]);
 

@@ -162,6 +162,22 @@ static void report_missing(struct run *r, const struct pki_leaf *leaf) {
         add(r, leaf, "failed", text);
 }
 
+/* Warns about a SAN that was added to the configuration file manually. An unattended run does not issue the
+ * certificate, because it could interfere with a rollout that is changing the SANs. */
+static void report_missing_san(struct run *r, const struct pki_leaf *leaf) {
+        char san[300], text[PATH_MAX + sizeof san + 200];
+        bool configurable = !strcmp(leaf->name, "apiserver") || !strcmp(leaf->name, "etcd-server") ||
+                            !strcmp(leaf->name, "etcd-peer");
+
+        if (!configurable || !pki_missing_san(&r->p, leaf->name, san, sizeof san))
+                return;
+        snprintf(text, sizeof text,
+                 "%s: the certificate is missing the SAN %s, which the configuration requires. Run `triarch "
+                 "certs renew %s` to add it",
+                 leaf->path, san, leaf->name);
+        add(r, leaf, "outdated", text);
+}
+
 static void report_postponed(struct run *r, const struct pki_leaf *leaf, const struct peer_status_due *due) {
         char text[PATH_MAX + 600], until[TIME_TEXT_SIZE];
 
@@ -246,7 +262,11 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
                 add(r, leaf, "renewed", NULL);
                 return false;
         }
-        return !r->o->due || leaf->unfit || leaf->outdated_ca || (due && !(x && is_held(r, x)));
+        if (!r->o->due || leaf->unfit || leaf->outdated_ca)
+                return true;
+        if (!due)
+                report_missing_san(r, leaf);
+        return due && !(x && is_held(r, x));
 }
 
 /* Examines one certificate. Returns true if it must be renewed. */

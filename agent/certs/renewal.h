@@ -24,11 +24,12 @@ struct renewal_order {
  * - "requested": the CA is external, and FILE.csr was written
  * - "kept": selected by name or `all`, but a new certificate would not expire later
  * - "held": due, but another master's server has rejected its new certificate
+ * - "outdated": not due, but it lacks a SAN that the configuration requires
  * - "failed"
  * - "ending": it expires soon, and triarch cannot renew it
  *
- * "requested" and "ending" have "overdue": true in the last two weeks. Certificates that are not due, and
- * missing optional ones, are omitted.
+ * "requested" and "ending" have "overdue": true in the last two weeks. Other certificates that are not due,
+ * and missing optional ones, are omitted.
  *
  * Returns 0, or -EINVAL if there is no certificate with that name. Other errors mean that nothing was
  * attempted, for example because the clock is wrong. */

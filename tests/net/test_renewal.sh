@@ -55,7 +55,10 @@ openssl x509 -in $pki/apiserver.crt -x509toreq -signkey $pki/apiserver.key -copy
 	openssl x509 -req -in long.csr -copy_extensions copy -CA $pki/ca.crt -CAkey $pki/ca.key -days 2000 -out $pki/apiserver.crt 2>log || exit 1
 renew 0 '^kept apiserver' apiserver
 sed -i s/first.example/second.example/ root/etc/triarch/config.yaml
+renew 0 'apiserver.crt: .*missing the SAN DNS:second.example.*certs renew apiserver' --due
+renew 0 '"result": ?"outdated"' --due -o json
 renew 0 '^renewed apiserver' apiserver
+renew 0 '^no certificates are due' --due
 check "the certificate has it" openssl verify -CAfile $pki/ca.crt -verify_hostname second.example $pki/apiserver.crt
 check "the long validity stays" lasts $((1999 * 86400)) $pki/apiserver.crt
 
@@ -63,6 +66,7 @@ begin "new SAN, external CA"
 rm $pki/ca.key && touch -d yesterday $pki/apiserver.crt
 renew 0 '^requested apiserver' apiserver
 sed -i s/first.example/second.example/ root/etc/triarch/config.yaml
+renew 0 'missing the SAN DNS:second.example' --due
 renew 0 '^requested apiserver' apiserver
 check "the pending request has it" grep second.example <(openssl req -noout -text -in $pki/apiserver.csr)
 

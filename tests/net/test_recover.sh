@@ -1,9 +1,10 @@
 #!/bin/bash
 # triarch recover --root with a real etcd: it serves what was made, and a member that joins gets the same; refusals.
 # ETCD names another etcd than Debian's, ETCD_BEFORE the one that wrote the data.
+# TEST_LONG=1: also a database of 1 GiB, which needs 5 GiB in /tmp.
 set -u
 . "$(dirname "$0")/alone.sh"
-needs etcd etcdctl zstd gzip setpriv
+needs etcd etcdctl zstd gzip setpriv prlimit
 alone "$@"
 root=$dir/m pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
 ip address add $self/32 dev lo
@@ -230,4 +231,32 @@ subprocess.run(sys.argv[1:])
 print("small" if resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss < 96 * 1024 else "large")' "$triarch" recover --root "$root" --check 2>&1)
 expect "107 MiB are restored" 'pods 2525,'
 expect "... in less than 96 MiB of memory" '^small$'
+[ -n "${TEST_LONG:-}" ] || exit $failed
+
+# A database of 1 GiB, in an address space of 512 MiB. Most keys are as small as pods, because the index grows with their number.
+in_512_mib() { # OPTION...
+	out=$(python3 -c 'import resource, subprocess, sys
+status = subprocess.run(sys.argv[1:]).returncode
+print(f"status {status}, peak RSS {resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024} MiB")' \
+		"${limit[@]}" "$triarch" recover --root "$root" "$@" 2>&1)
+	expect "1 GiB: recover $*" "pods $pods,|recovered etcd data: $((pods + 3)) keys"
+	out=${out##*$'\n'}
+	expect "... succeeds in less than 512 MiB of memory" '^status 0, peak RSS ([0-9]{1,2}|[1-4][0-9]{2}) MiB$'
+}
+limit=(prlimit --as=$((512 << 20)))
+! grep -q __asan_init "$triarch" || limit=() # AddressSanitizer reserves terabytes of address space
+start host1 "$data" 2379 --max-txn-ops 5000 --heartbeat-interval 100 --election-timeout 1000
+pods=2525 value=$(head -c 5400 /dev/urandom | base64 -w0)
+while [ "$(stat -c %s "$data/member/snap/db")" -lt $(((1024 + 16) << 20)) ]; do # etcd allocates 16 MiB ahead
+	out=$({ echo; printf "put /registry/pods/many%s $value\n" $(seq $pods $((pods + 199))); echo; echo; } | ctl txn) || { bad "filling etcd" "$out"; exit 1; }
+	pods=$((pods + 200))
+done
+saved=$(ctl get "/registry/pods/many$((pods - 1))")
+stop
+in_512_mib --check
+in_512_mib
+start host1 "$data" 2379
+is "etcd serves all keys of the large database" "$(ctl get /registry/pods/ --prefix --limit 1 -w fields | sed -n 's/^"Count" : //p')" $pods
+is "... with their values" "$(ctl get "/registry/pods/many$((pods - 1))" | cmp - <(echo "$saved") && echo same)" same
+stop
 exit $failed

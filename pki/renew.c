@@ -75,7 +75,7 @@ static time_t remaining_s(const struct renewal *r) {
 }
 
 int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
-        struct pki_spec spec;
+        struct pki_spec spec = { 0 };
         int k = renewal_specify(r, &spec, e);
 
         if (k < 0)

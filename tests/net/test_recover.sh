@@ -233,7 +233,7 @@ expect "107 MiB are restored" 'pods 2525,'
 expect "... in less than 96 MiB of memory" '^small$'
 [ -n "${TEST_LONG:-}" ] || exit $failed
 
-# A database of 1 GiB, in an address space of 512 MiB. Most keys are as small as pods, because the index grows with their number.
+# A database of 1 GiB, in an address space of 512 MiB. Its keys are the size of pods, so there are over 100,000.
 in_512_mib() { # OPTION...
 	out=$(python3 -c 'import resource, subprocess, sys
 status = subprocess.run(sys.argv[1:]).returncode

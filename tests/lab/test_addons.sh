@@ -28,11 +28,14 @@ objects=(
         apis/apps/v1/namespaces/kube-flannel/daemonsets/kube-flannel-ds
         apis/rbac.authorization.k8s.io/v1/{clusterroles,clusterrolebindings}/flannel
 )
+# Controllers keep writing the status of workloads, so those are compared by generation and by the time of the last apply.
 versions() {
         { api GET "${objects[@]/#//}" || true; } | python3 -c '
 import json, sys
 for path, reply in zip(sys.argv[1:], sys.stdin):
-    print(path, json.loads(reply)["metadata"].get("resourceVersion"))' "${objects[@]}"
+    meta = json.loads(reply)["metadata"]
+    writes = [f["time"] for f in meta.get("managedFields", []) if f["operation"] == "Apply"]
+    print(path, meta.get("generation") or meta.get("resourceVersion"), *writes)' "${objects[@]}"
 }
 
 cluster_ensure
@@ -46,7 +49,7 @@ addon all -v 1
 expect "once more: status 0" [ "$status" = 0 ]
 expect "and everything is kept" [ "$(grep -c '^\[addon\] kept ' "$log")" = "${#objects[@]}" ]
 versions >"$lab_out/addons.after"
-expect "no resourceVersion changed" cmp "$lab_out/addons.before" "$lab_out/addons.after"
+expect "no object was written" cmp "$lab_out/addons.before" "$lab_out/addons.after"
 
 corefile=/api/v1/namespaces/kube-system/configmaps/coredns
 proxy=/api/v1/namespaces/kube-system/configmaps/kube-proxy

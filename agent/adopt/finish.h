@@ -30,6 +30,8 @@ int finish_node_configure(const struct config *c, bool standby, struct error *e)
 bool finish_node_release(const struct config *c);
 /* Restarts the agent unless it already runs the wanted protocol, and waits until its groups are running. */
 int finish_node_restart(const struct config *c, bool lease, struct error *e);
+/* Starts triarch-reconcile.service, without which no master can be removed from the member list. */
+int finish_node_start_reconcile(struct error *e);
 /* Ends the standby, starts the lease's services, and updates the generations in etcd. */
 int finish_node_resume(struct reconcile *x, struct error *e);
 /* Returns to VRRP, and removes the member list and the VIP key. */

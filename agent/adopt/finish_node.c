@@ -53,7 +53,7 @@ static int lease_text(bool standby, char **ret, struct error *e) {
         if (r < 0)
                 return r;
         if (finish_convert(c, standby) < 0 || config_render(c, false, ret, &size) < 0)
-                return error_memory(e);
+                return error_memory(e), -ENOMEM;
         return config_parse(*ret, size, "the configuration for the lease", NULL, &again, e);
 }
 
@@ -269,6 +269,13 @@ int finish_node_restart(const struct config *c, bool lease, struct error *e) {
                         return error_set(e, EXIT_FAILED, "the agent is not ready after %d s: %s", AGENT_S,
                                          problem);
         }
+}
+
+int finish_node_start_reconcile(struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *bus = NULL;
+        int r = unit_bus_open(&bus, e);
+
+        return r < 0 ? r : unit_start(bus, UNIT_RECONCILE, UNIT_S, e);
 }
 
 int finish_node_resume(struct reconcile *x, struct error *e) {

@@ -182,7 +182,8 @@ static int skip_removed(struct service *s, struct error *e) {
 
         if (f->phase < FINISH_COMMIT || !wait_is_over(&s->timeout))
                 return 0;
-        if ((r = masters_list(s->config, &s->x.client, &now, e)) < 0)
+        if ((f->phase == FINISH_COMMIT && (r = finish_node_start_reconcile(e)) < 0) ||
+            (r = masters_list(s->config, &s->x.client, &now, e)) < 0)
                 return r;
         for (size_t i = 0; i < f->list.n; i++)
                 if (f->masters[i].state != FINISH_DONE && !vip_record_voter(&now, &f->list.v[i].address)) {

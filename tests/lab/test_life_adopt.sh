@@ -75,7 +75,7 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
         expect "etcd has generations that use VRRP" exited 0
         poll 60 holder_is host3 || fail "the VIP did not return to host3"
 fi
-before=$(configurations)
+before=$(configurations) processes=$(control_plane)
 mark
 shown=12 run host3 adopt --finish --dry-run
 expect "a dry run finds all masters ready" exited 0 'host1 is ready' 'host2 is ready' 'host3 is ready' 'Nothing was changed'
@@ -108,7 +108,7 @@ expect "--undo is refused" exited 2 'cannot be undone'
 shown=12 run host3 drill
 expect "a drill moves the VIP to each master by name" exited 0 '^3 moves'
 shown=20 run host1 status
-expect "status finds the cluster healthy" exited 0
+expect "status lists the other masters" exited 0 '^host2 +172' '^host3 +172'
 run host1 config diff
 expect "config diff still finds no drift" exited 0
 if [ "${TEST_LONG:-0}" = 1 ]; then

@@ -344,6 +344,7 @@ int adopt_undo(const struct adopt_input *in, struct error *e) {
         CLEANUP(handover_done) struct handover h = { 0 };
         CLEANUP(config_freep) struct config *c = NULL;
         struct adopt_state s;
+        const struct config_flags flags = { .ignore_preflight_errors = in->flags.ignore_preflight_errors };
         struct error unused;
         int r = adopt_state_load(in->common.root, &s, e);
 
@@ -353,10 +354,13 @@ int adopt_undo(const struct adopt_input *in, struct error *e) {
         if (r < 0 || (r = unit_bus_open(&h.bus, e)) < 0)
                 return r;
         /* An earlier attempt may have removed the configuration. In that case nothing is measured. */
-        if (config_load(TRIARCH_CONFIG_FILE, NULL, &c, &unused) == 0 && config_by_majority(c))
-                return error_set(e, EXIT_PREFLIGHT,
-                                 "the adoption cannot be undone after the switch to the lease: keepalived "
-                                 "does not see the lease, so two masters would hold the VIP");
+        if (config_load(TRIARCH_CONFIG_FILE, &flags, &c, &unused) == 0 && config_by_majority(c) &&
+            !phase_ignored(c, "Lease"))
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "the adoption cannot be undone after the switch to the lease: keepalived "
+                        "does not see the lease, so two masters would hold the VIP. To undo it anyway, stop "
+                        "triarch-agent on the other masters, and add --ignore-preflight-errors=Lease");
         if ((c && (r = measure_begin(&h, c, e)) < 0) || (r = restore_keepalived(&h, &s, e)) < 0)
                 return r;
         printf("The adoption is undone, and keepalived is back in its previous role. The files that triarch "

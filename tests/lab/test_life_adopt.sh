@@ -118,4 +118,9 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
         expect "and joins with the lease" all_elect_by majority
         expect "the VIP moves to it" poll 30 on host1 triarch vip move host3
 fi
+on host2 systemctl stop triarch-agent
+on host3 systemctl stop triarch-agent
+run host1 adopt --undo --ignore-preflight-errors=Lease
+expect "--undo can be forced" exited 0
+expect "and keepalived takes the VIP" poll 30 holder_is host1
 finish

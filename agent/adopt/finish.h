@@ -26,7 +26,8 @@ int finish_node_key(struct reconcile *x, bool create, struct error *e);
 int finish_node_save(const struct config *c, struct error *e);
 /* Writes the configuration for the lease. */
 int finish_node_configure(const struct config *c, bool standby, struct error *e);
-/* Makes an agent that runs VRRP release its VIPs. Returns true if it is known to have done so. */
+/* Makes an agent that runs VRRP release its VIPs. Returns true if it is known to have done so, or if it
+ * already runs the lease. */
 bool finish_node_release(const struct config *c);
 /* Restarts the agent unless it already runs the wanted protocol, and waits until its groups are running. */
 int finish_node_restart(const struct config *c, bool lease, struct error *e);

@@ -221,6 +221,8 @@ bool finish_node_release(const struct config *c) {
         struct error unused;
 
         standby_read(c, &before);
+        if (runs(before.report, true)) /* the backups must not wait until this master is healthy again */
+                return true;
         if (!runs(before.report, false) || agent_post(c->socket_path, "/v1/vip/standby",
                                                       "{\"on\": true, \"force\": true}", NULL, &unused) < 0)
                 return false;

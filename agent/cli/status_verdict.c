@@ -112,7 +112,7 @@ static int tolerance(const struct status_cluster *c, bool optimistic) {
                 voters += votes;
                 voters_up += votes && up;
                 members += m->vip_member;
-                members_up += m->vip_member && !is_unreachable(m);
+                members_up += m->vip_member && !is_unreachable(m) && (optimistic || !m->maintenance);
                 servers += up && may_hold_vip(m);
         }
         spare = servers - 1;

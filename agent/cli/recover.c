@@ -37,10 +37,15 @@ static int count_objects(const struct source *s, struct counts *ret, struct erro
         return r < 0 ? source_read_failed(s, r, e) : 0;
 }
 
+/* etcd often stores no name in the database for a member that joined later. */
+static const char *member_label(const struct etcd_member *m) {
+        return *m->name ? m->name : m->peer_url;
+}
+
 static const char *member_name(const struct database *d, uint64_t id) {
         for (size_t i = 0; i < d->members.n; i++)
-                if (d->members.v[i].id == id && *d->members.v[i].name)
-                        return d->members.v[i].name;
+                if (d->members.v[i].id == id)
+                        return member_label(&d->members.v[i]);
         return "an unknown member";
 }
 
@@ -107,7 +112,7 @@ static void print_source(const struct recover *x, const struct counts *counts) {
         fputs("\n  members  ", stdout);
         for (size_t i = 0; i < s->db.members.n; i++) {
                 putchar(' ');
-                clean_print(stdout, s->db.members.v[i].name, false);
+                clean_print(stdout, member_label(&s->db.members.v[i]), false);
         }
         putchar('\n');
         fflush(stdout);

@@ -199,6 +199,8 @@ ctl member add host2 --learner --peer-urls https://$self:2480 >/dev/null
 leader=$pid
 start host2 "$dir/joined" 2479 --initial-cluster-state existing --initial-cluster host1=https://$self:2380,host2=https://$self:2480
 is "a member that joins gets all" "$(port=2479 all)" "$(all)"
+lists_two() { recover --check && grep -Eq '^  members +[^ ]+ [^ ]+$' <<<"$out"; }
+until_ok 30 lists_two && ok "--check lists a member that has no name in the database" || bad "members" "$out"
 stop
 pid=$leader
 is "etcd changes the tree that was written" "$(ctl del /registry/pods --prefix && ctl compact --physical "$(revision)")" 'compacted revision.*'

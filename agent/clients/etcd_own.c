@@ -66,7 +66,9 @@ int etcd_own_client(const struct config *c, const char *root, unsigned timeout_m
         const char *endpoint;
 
         if (etcd_own(c, root, ret_files, &endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the etcd certificates is too long"),
+                return error_set(e, EXIT_FAILED,
+                                 "the path of an etcd certificate is longer than 4095 bytes. Use a shorter "
+                                 "certificatesDir or etcd.external path"),
                        -ENAMETOOLONG;
         *ret = etcd_client_with(ret_files, endpoint, timeout_ms);
         etcd_own_pick(c, ret);
@@ -79,7 +81,9 @@ int etcd_own_members(const struct config *c, unsigned timeout_ms, struct etcd_me
         const char *endpoint;
 
         if (etcd_own(c, "", &files, &endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the etcd certificates is too long"),
+                return error_set(e, EXIT_FAILED,
+                                 "the path of an etcd certificate is longer than 4095 bytes. Use a shorter "
+                                 "certificatesDir or etcd.external path"),
                        -ENAMETOOLONG;
         if (*files.key && access(files.key, R_OK) < 0) {
                 error_at(e, files.key, 0, 0, "failed to read the client key for etcd at %s: %s", endpoint,

@@ -125,7 +125,9 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
                                    .root = root,
                                    .chrony_port = c->health.clock.port ? c->health.clock.port : PORT_CHRONY };
         if (etcd_own(c, root, &h->etcd, &h->etcd_endpoint) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if (root_path(h->admin_conf, root, KUBE_ADMIN_CONF) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
         *ret = (struct enroll_ops){ .clock_ns = host_clock_ns,
@@ -164,7 +166,9 @@ static int open_identity(struct enroll_server *s, struct error *e) {
             root_path_below(s->ca_key, s->root, s->cert_dir, "ca.key") < 0 ||
             root_path(crt, s->root, TRIARCH_ENROLL_CRT) < 0 ||
             root_path(key, s->root, TRIARCH_ENROLL_KEY) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if ((r = pki_cluster_id(ca, s->cluster_id, &pe)) < 0) {
                 error_from_pki(e, EXIT_FAILED, &pe);
                 return r;

@@ -23,7 +23,9 @@ static int find_pin(const char *root, const struct config *c, char out[PKI_PIN_S
                                  "%s does not set advertiseAddress, which the join command needs",
                                  TRIARCH_CONFIG_FILE);
         if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_INPUT,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         return pki_ca_pin(crt, out, &pe) < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
@@ -48,7 +50,9 @@ int token_print_new(const char *root, const struct config *c, const struct token
         int r;
 
         if (root_path_below(key, root, c->cert_dir, "ca.key") < 0)
-                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_INPUT,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if ((whole && (r = find_pin(root, c, pin, e)) < 0) || (r = token_access_open(&a, root, c, e)) < 0 ||
             (r = token_create(&a.store, key, terms, token, e)) < 0)
                 return r;

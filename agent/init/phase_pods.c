@@ -38,8 +38,8 @@ static int store_files(struct phase_ctx *ctx, struct error *e) {
                 return 0;
         if (phase_is_dry(ctx)) {
                 if (!root_has(ctx->root, ctx->files->dir))
-                        phase_would(ctx, "control-plane", "stored %zu shared files in %s", ctx->files->n,
-                                    ctx->files->dir);
+                        phase_would(ctx, "control-plane", "stored %zu shared file%s in %s", ctx->files->n,
+                                    ctx->files->n == 1 ? "" : "s", ctx->files->dir);
                 return 0;
         }
         if ((r = file_set_store(ctx->root, ctx->files, e)) > 0)

@@ -26,7 +26,9 @@ static int check_old_ca(const struct join *j, const struct config *c, struct err
         char path[PATH_MAX], pin[PKI_PIN_SIZE];
 
         if (root_path_below(path, j->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_INPUT,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if (access(path, F_OK) < 0)
                 return 0;
         if (pki_ca_pin(path, pin, &pe) < 0)
@@ -347,7 +349,9 @@ int join_shared_pki(struct join *j, struct error *e) {
         if (r == 0 && (root_path(dirs[0], j->root, j->config->cert_dir) < 0 ||
                        root_path_below(dirs[1], j->root, j->config->cert_dir, "etcd") < 0 ||
                        root_path(dirs[2], j->root, TRIARCH_PKI_DIR) < 0))
-                r = error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
+                r = error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         for (size_t i = 0; i < n_dirs && r == 0; i++)
                 if ((r = file_mkdir_p(dirs[i], 0755)) < 0)
                         error_set(e, EXIT_FAILED, "failed to create %s: %s", dirs[i], strerror(-r));

@@ -23,7 +23,9 @@ int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64
         if (j->state.n_endpoints == 0 && !join_etcd_is_external(j))
                 return error_set(e, EXIT_FAILED, "the master did not list any voting etcd member");
         if (etcd_files_init(&x->files, j->root, j->config->cert_dir) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         return 0;
 }
 

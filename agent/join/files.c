@@ -10,7 +10,8 @@ int join_files(struct join *j, struct error *e) {
         if ((r < 0 && r != -ENOENT) || (r = file_set_store(j->root, &b.files, e)) < 0)
                 return r;
         if (r > 0)
-                printf("[join] stored %zu shared files in %s\n", b.files.n, b.files.dir);
+                printf("[join] stored %zu shared file%s in %s\n", b.files.n, b.files.n == 1 ? "" : "s",
+                       b.files.dir);
         return preflight_run_files(&j->ctx, b.digests, e);
 }
 

@@ -124,7 +124,9 @@ static int find_files(const struct reset *r, const struct reset_etcd *m, struct 
         if (root_path(f->ca, r->root, m->ca_file) < 0 ||
             root_path(f->crt, dir, "/healthcheck-client.crt") < 0 ||
             root_path(f->key, dir, "/healthcheck-client.key") < 0)
-                return error_set(e, EXIT_FAILED, "the path of etcd's certificates is too long");
+                return error_set(e, EXIT_FAILED,
+                                 "the path of an etcd certificate is longer than 4095 bytes. Use a shorter "
+                                 "certificatesDir or etcd.external path");
         return 0;
 }
 

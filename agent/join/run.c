@@ -181,8 +181,7 @@ static void print_closing_text(const struct join *j) {
                 printf("\nThis machine is now a witness: %s at %s. It votes, but runs no API server.\n",
                        s->node_name, s->address);
         else
-                printf("\nThis machine is now a master: %s at %s, number %u in the cluster.\n", s->node_name,
-                       s->address, s->position + 1);
+                printf("\nThis machine is now a master: %s at %s.\n", s->node_name, s->address);
         join_members_print_warning(j);
         puts("To check the control plane, run: triarch status");
 }

@@ -241,7 +241,9 @@ static int find_files(const struct config *c, struct probe_files *ret, const cha
                       struct error *e) {
         if (etcd_own(c, "", &ret->etcd, ret_own_etcd) < 0 ||
             snprintf(ret->ca, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
-                return error_set(e, EXIT_FAILED, "the path of the certificate directory is too long");
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         return 0;
 }
 

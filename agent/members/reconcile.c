@@ -20,7 +20,9 @@ int reconcile_init(struct reconcile *x, const char *root, const struct config *c
         if (!config->advertise_address || vrrp_ip_parse(config->advertise_address, &x->self) < 0)
                 return error_set(e, EXIT_INPUT, "the node IP of this machine is unknown");
         if (etcd_own(config, root, &x->files, &own) < 0)
-                return error_set(e, EXIT_FAILED, "the path of the certificates directory is too long");
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         x->client = etcd_client_with(&x->files, endpoint ? endpoint : own, CALL_TIMEOUT_MS);
         x->client.tenant = etcd_tenant_of(config);
         return 0;

@@ -100,7 +100,8 @@ int reconcile_envelope_read(struct reconcile *x, struct reconcile_envelope *ret,
                 ret->to.n = all ? ret->to.n : 0;
         else if ((r = vip_envelope_read_to(v.data, v.size, &to)) == -EPROTO)
                 error_set(e, EXIT_FAILED,
-                          "etcd key %s was written by a newer version of triarch than this machine runs",
+                          "etcd key %s was written by a newer version of triarch than this machine runs. "
+                          "Upgrade triarch on this machine",
                           VIP_ETCD_KEYS);
         else if (r < 0)
                 r = take_plain(ret, &v, all);

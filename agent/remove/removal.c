@@ -59,8 +59,8 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
 static void print_count(FILE *to, const char *when, const char *name, struct roster_count n) {
         clean_line(to, "Quorum %s%s: %zu of %zu up, %zu needed; %s.", when, name, n.up, n.voters, n.needed,
                    n.up < n.needed    ? "LOST"
-                   : n.up == n.needed ? "cannot tolerate another master failure"
-                                      : "can tolerate another master failure");
+                   : n.up == n.needed ? "cannot tolerate the failure of a master"
+                                      : "can tolerate the failure of a master");
 }
 
 void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to) {

@@ -119,7 +119,9 @@ static int make_prefix(const char *root, const struct config *c, char out[PREFIX
         struct pki_error pe;
 
         if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the path of the certificates directory is too long");
+                return error_set(
+                        e, EXIT_INPUT,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if (pki_cluster_id(crt, id, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         snprintf(out, PREFIX, "%.253s-%.8s", c->node_name, id);

@@ -146,7 +146,9 @@ static int describe(struct save *s, struct error *e) {
         snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
         read_version(s, a->kubernetes, sizeof a->kubernetes);
         if (root_path_below(crt, s->job->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(e, EXIT_INPUT, "the path of the certificates directory is too long");
+                return error_set(
+                        e, EXIT_INPUT,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
         if (pki_cluster_id(crt, a->cluster, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         return query_etcd(s, e);

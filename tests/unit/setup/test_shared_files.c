@@ -55,7 +55,7 @@ static void test_init_stores_and_mounts(void **state) {
         configure(*state, true, "{extraArgs: [" SHARED_KEYS "]}");
         assert_int_equal(file_set_read(tmp_path(*state, "/in", path), &set, &e), 0);
         assert_int_equal(init(*state, "--dry-run"), 0);
-        assert_contains(out, "would have stored 1 shared files");
+        assert_contains(out, "would have stored 1 shared file in");
         assert_null(strstr(out, SECRET));
         assert_int_equal(init(*state, NULL), 0);
         assert_null(strstr(out, "FileRequired"));

@@ -8,7 +8,7 @@ flavor=upgraded
 # Sets `busy` to a master that has not been upgraded and is verifying its restarted API server.
 find_busy() {
         for busy in "${old_masters[@]}"; do
-                ! in_step "$busy" apiserver proving || return 0
+                ! in_step "$busy" kube-apiserver proving || return 0
         done
         return 1
 }

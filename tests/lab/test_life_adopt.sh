@@ -34,6 +34,11 @@ sys.exit(vip["election"] != sys.argv[1] or vip["standby"])' "$1" || return 1
         done
 }
 
+# --finish and drill rightly refuse while a master is degraded, as it is for some seconds after one slow response.
+wait_healthy() {
+        state 90 healthy || fail "a master stays unhealthy"
+}
+
 machines_fresh "${machines[@]}" "$worker"
 kubeadm_cluster host2
 workload_start
@@ -77,11 +82,13 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
 fi
 before=$(configurations) processes=$(control_plane)
 mark
+wait_healthy
 shown=12 run host3 adopt --finish --dry-run
 expect "a dry run finds all masters ready" exited 0 'host1 is ready' 'host2 is ready' 'host3 is ready' 'Nothing was changed'
 expect "and writes no member list" on host1 test ! -e /etc/triarch/members.json
 
 on host3 mkdir /var/lib/triarch/adopt-vrrp.yaml # host3 fails after the others have switched
+wait_healthy
 shown=12 run host2 adopt --finish
 expect "a failure on one master rolls all of them back" exited 1 'host3 aborted the switch: .*adopt-vrrp.yaml' 'rolled back'
 expect "the configurations are unchanged" [ "$(configurations)" = "$before" ]
@@ -89,6 +96,7 @@ expect "all agents run VRRP" all_elect_by priority
 on host3 rmdir /var/lib/triarch/adopt-vrrp.yaml
 no_gap 1000
 
+wait_healthy
 mark
 if [ "${TEST_LONG:-0}" = 1 ]; then
         interrupt 'has switched' triarch_kill host2 adopt --finish || fail "--finish completed before it was killed"
@@ -105,6 +113,7 @@ run host1 adopt --finish
 expect "a second run has nothing to do" exited 0 'nothing to do'
 run host1 adopt --undo
 expect "--undo is refused" exited 2 'cannot be undone'
+wait_healthy
 shown=12 run host3 drill
 expect "a drill moves the VIP to each master by name" exited 0 '^3 moves'
 shown=20 run host1 status

@@ -94,7 +94,7 @@ expect "a failure on one master rolls all of them back" exited 1 'host3 aborted 
 expect "the configurations are unchanged" [ "$(configurations)" = "$before" ]
 expect "all agents run VRRP" all_elect_by priority
 on host3 rmdir /var/lib/triarch/adopt-vrrp.yaml
-no_gap 3000
+no_gap 1000
 
 wait_healthy
 mark

@@ -294,6 +294,23 @@ static void complete_pods(const struct verifying *x) {
                         (void)plan_put_files(x->plan, p, way, &unused);
 }
 
+/* Restores the step's other pods while etcd must wait for its rollback, if no API server is left. They are
+ * down or useless then, so stopping them costs nothing. */
+static void restore_api_server(const struct verifying *x) {
+        const struct lock_facts *f = x->facts;
+        struct error unused;
+
+        if (x->lead != PLAN_ETCD || !(x->step.parts & PACE_PART(PLAN_APISERVER)) || f->n_masters < 2 ||
+            has_drift(x))
+                return;
+        for (size_t i = 0; i < f->n_masters; i++)
+                if (f->masters[i].answers && !f->masters[i].witness)
+                        return;
+        for (enum plan_part p = PLAN_APISERVER; plan_part_is_pod(p); p++)
+                if (x->step.parts & ~parts_at(x, step_rollback_direction(&x->step)) & PACE_PART(p))
+                        (void)plan_put_files(x->plan, p, step_rollback_direction(&x->step), &unused);
+}
+
 /* Returns true if the step or its rollback was performed. For parts other than pods, the plan is marked
  * before the state file. After a power loss, the etcd that grants the lock may not be running, so a part
  * that was begun counts as done, and is then verified or rolled back. */
@@ -345,6 +362,8 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         x.step.parts |= PACE_PART(x.lead);
         if (j->phase == LOCK_BEGUN)
                 complete_pods(&x);
+        if (x.back)
+                restore_api_server(&x);
         record_no_return(&x, etcd);
         way = x.back ? step_rollback_direction(&x.step) : x.step.way;
         done = is_done(&x, way);

@@ -3,7 +3,6 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/bundle/install.h"
-#include "agent/bundle/installed.h"
 #include "agent/host/parts.h"
 #include "agent/join/journal.h"
 #include "agent/members/list.h"
@@ -105,8 +104,8 @@ static void on_warning(void *userdata, const char *text) {
 
 int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
         unsigned n = 0;
-        int k = reset_keeps(r, INSTALLED_FILE) ? 0
-                                               : bundle_uninstall(r->root, r->config, b, on_warning, r, e);
+        /* Also programs from before a join that is undone, because host_undo() removes their units. */
+        int k = bundle_uninstall(r->root, r->config, b, on_warning, r, e);
 
         if (k < 0)
                 return k;

@@ -6,12 +6,13 @@ set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
              triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
+             triarch-workers.service triarch-node-sync.service
              triarch-services.service triarch-bundle@.service triarch-logs@.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)
 endforeach()
 install(FILES packaging/systemd/triarch-enroll.socket packaging/systemd/triarch-time.path packaging/systemd/triarch-retire.path
-  packaging/systemd/triarch-bundle.socket packaging/systemd/triarch-logs.socket
+  packaging/systemd/triarch-bundle.socket packaging/systemd/triarch-logs.socket packaging/systemd/triarch-node-sync.timer
   DESTINATION lib/systemd/system)
 # The maintenance units are wanted by units that every machine has, so that upgrading the package enables them on existing
 # clusters. Without a cluster they do nothing. Use `systemctl mask` to disable one.

@@ -5,6 +5,7 @@
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/upkeep_common.h"
+#include "agent/cli/workers_follow.h"
 #include "agent/clients/curl.h"
 #include "agent/generation/files.h"
 #include "agent/rollout/survey.h"
@@ -43,6 +44,10 @@ static int read_options(const struct change_flags *f, struct declared_options *r
         return 0;
 }
 
+static struct workers_request workers_request_of(const struct change_flags *f) {
+        return (struct workers_request){ f->max_unavailable, f->skip_workers, f->no_eviction, f->again };
+}
+
 /* ---- starting a rollout ---- */
 
 static struct reporter reporter_of(const struct change_flags *f) {
@@ -60,13 +65,20 @@ static int make_preview(const struct session *s, const struct proposal *p, const
         const struct preview_request q = {
                 p->kind, f->overwrite, f->pull, options->archive, s->declared.current_gen, p->route
         };
-        int r = 0;
+        struct workers_options workers = WORKERS_DEFAULTS;
+        int r = f->max_unavailable ? workers_parse_max_unavailable(f->max_unavailable, &workers, e) : 0;
 
         for (size_t i = 0; i < json_array_size(p->route) && r == 0; i++)
                 r = generation_files_attach(json_array_get(p->route, i), p->files, &s->declared, "", s->own,
                                             e);
         if (r < 0 || (r = preview_make(s, &q, p->findings, ret, e)) < 0)
                 return r;
+        json_object_set_new(
+                *ret, "workerBatch",
+                json_integer(f->skip_workers ? 0
+                                             : (json_int_t)workers_batch_size(
+                                                       &workers, survey_count_synced(
+                                                                         json_object_get(*ret, "workers")))));
         return json_object_set_new(*ret, "steps", rollout_steps_of(s, p, options, *ret)) < 0 ? error_memory(e)
                                                                                              : 0;
 }
@@ -119,8 +131,8 @@ static int confirm(const struct change_flags *f, struct error *e) {
         return 0;
 }
 
-/* Follows the rollout unless --no-wait is set, then lists the workers that need action. `shown` is the
- * preview, or NULL if another command started the change. */
+/* Follows the rollout unless --no-wait is set, then lists the workers that need action, and follows the
+ * others. `shown` is the preview, or NULL if another command started the change. */
 static int follow_rollout(struct session *s, const struct change_flags *f, const json_t *shown,
                           struct error *e) {
         CLEANUP(jread_decref) json_t *workers = NULL;
@@ -143,13 +155,14 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
         reporter_event(&reporter, "workers", json_pack("{s:O}", "workers", workers));
         if (!f->json)
                 preview_print_workers(workers, stdout);
-        return 0;
+        return survey_changes_synced(workers) ? workers_follow(s, &reporter, e) : 0;
 }
 
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
         CLEANUP(jread_decref) json_t *shown = NULL;
         struct reporter reporter = reporter_of(f);
         struct declared_options options = { 0 };
+        const struct workers_request workers = workers_request_of(f);
         char reverts[ROLLOUT_REVERTS];
         int r;
 
@@ -161,10 +174,15 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
         reporter_event(&reporter, "preview", json_pack("{s:O}", "preview", shown));
         if (!f->json)
                 preview_print(shown, &(struct preview_style){ .diff = f->diff }, stdout);
-        if ((r = check_preview(shown, e)) < 0 || json_array_size(p->route) == 0)
+        if ((r = check_preview(shown, e)) < 0)
                 return r;
+        if (json_array_size(p->route) == 0)
+                return change_has_workers_left(s, f) ? change_rejoin_workers(s, f, e) : 0;
         report_steps(&reporter, json_object_get(shown, "steps"));
-        if ((r = confirm(f, e)) < 0 || (r = rollout_start(s, p, &options, shown, e)) < 0)
+        if ((r = confirm(f, e)) < 0 ||
+            (r = workers_begin(s, p->route, &workers,
+                               survey_count_synced(json_object_get(shown, "workers")) > 0, e)) < 0 ||
+            (r = rollout_start(s, p, &options, shown, e)) < 0)
                 return r;
         return follow_rollout(s, f, shown, e);
 }
@@ -186,12 +204,32 @@ static int request_retry(struct session *s, const void *userdata, struct error *
 }
 
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e) {
-        int r = rollout_update(s, request_retry, f, e);
+        const struct workers_request workers = workers_request_of(f);
+        int r;
 
-        if (r < 0)
+        if ((r = workers_amend(s, &workers, e)) < 0 || (r = rollout_update(s, request_retry, f, e)) < 0)
                 return r;
         report_steps_left(s, f);
         return follow_rollout(s, f, NULL, e);
+}
+
+/* Workers that were skipped stay so unless the operator asks for them. */
+bool change_has_workers_left(const struct session *s, const struct change_flags *f) {
+        CLEANUP(workers_state_done) struct workers_state w = { 0 };
+        struct error unused;
+
+        return !declared_wanted(&s->declared) &&
+               workers_state_load(&s->etcd.client, &s->declared, &w, &unused) == 0 &&
+               workers_are_behind(&w) && (!w.goal.skipped || f->again);
+}
+
+int change_rejoin_workers(struct session *s, const struct change_flags *f, struct error *e) {
+        const struct workers_request workers = workers_request_of(f);
+        struct reporter reporter = reporter_of(f);
+
+        reporter_say(&reporter, "note", "all masters are at generation %lld; continuing with the workers",
+                     (long long)generation_number(s->declared.current_gen));
+        return workers_continue_and_follow(s, &workers, f->no_wait, &reporter, e);
 }
 
 static int request_rollback(struct session *s, const void *userdata, struct error *e) {

@@ -8,8 +8,8 @@
 
 /* The command-line options. The strings are borrowed. */
 struct change_flags {
-        bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull, diff, verbose;
-        const char *settle, *archive;
+        bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull, diff, verbose, skip_workers;
+        const char *settle, *archive, *max_unavailable;
         const char *next;   /* for `upgrade plan`: the command that starts the upgrade */
         const char *bundle; /* replaces `archive`: a reference of agent/rollout/bundle.h; may be NULL or "" */
 };
@@ -17,7 +17,8 @@ struct change_flags {
 // clang-format off
 #define CHANGE_OPTIONS(f)                                                                                    \
         { "yes", &(f)->yes }, { "settle", &(f)->settle }, { "no-wait", &(f)->no_wait },                      \
-        { "again", &(f)->again }, { "overwrite", &(f)->overwrite }
+        { "again", &(f)->again }, { "overwrite", &(f)->overwrite },                                          \
+        { "max-unavailable", &(f)->max_unavailable }, { "skip-workers", &(f)->skip_workers }
 // clang-format on
 
 /* Opens a session. Requires root on a master. */
@@ -32,6 +33,10 @@ int change_show(const struct session *s, const struct proposal *p, const struct 
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e);
 /* Handles a repeated request for the change in progress: updates its options and follows the rollout. */
 int change_rejoin(struct session *s, const struct change_flags *f, struct error *e);
+/* Tests whether a repeated request for the last change has workers left to update. */
+bool change_has_workers_left(const struct session *s, const struct change_flags *f);
+/* Handles such a request. */
+int change_rejoin_workers(struct session *s, const struct change_flags *f, struct error *e);
 /* Rolls back the change in progress, and follows the rollback. */
 int change_roll_back(struct session *s, const struct change_flags *f, struct error *e);
 /* Handles `undo` during a rollout. It acts like change_roll_back(), except that a rollout started by an

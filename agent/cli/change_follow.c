@@ -22,6 +22,17 @@ static bool is_kind(const json_t *status, enum declared_kind kind) {
         return !strcmp(json_text(status, "kind"), declared_kind_word(kind));
 }
 
+static void print_workers(FILE *f, const char *label, const json_t *workers) {
+        const json_t *failure = json_object_get(workers, "failure");
+
+        if (json_is_object(failure))
+                clean_line(f, "%sthe rollout failed on worker %s: %s", label, json_text(failure, "node"),
+                           json_text(failure, "why"));
+        if (number(workers, "updated") < number(workers, "total"))
+                clean_line(f, "%sworkers (%s): %s. Run `triarch node list` for details", label,
+                           json_text(workers, "phase"), json_text(workers, "text"));
+}
+
 void change_status_text(FILE *f, const char *label, const json_t *status) {
         const json_t *failure = json_object_get(status, "refuted"),
                      *progress = json_object_get(status, "progress");
@@ -45,6 +56,7 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
                 clean_line(f, "%s%s", label, json_text(progress, "text"));
         else if (!strcmp(json_text(status, "stage"), declared_stage_word(DECLARED_HALTED)))
                 clean_line(f, "%s%s", label, rollout_halt_advice(upgrade, flag(status, "passed"), advice));
+        print_workers(f, label, json_object_get(status, "workerRollout"));
 }
 
 /* ---- following a rollout ---- */

@@ -32,6 +32,7 @@ int certs_generate_csr(int argc, char **argv);
 int cmd_enroll(int argc, char **argv);
 int cmd_token(int argc, char **argv);
 int cmd_master(int argc, char **argv);
+int cmd_node(int argc, char **argv);
 int cmd_reset(int argc, char **argv);
 int cmd_agent(int argc, char **argv);
 int cmd_status(int argc, char **argv);

@@ -66,6 +66,9 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
                 return change_roll_back(s, &in->flags, e);
         if (proposal_is_in_progress(s, &file))
                 return change_rejoin(s, &in->flags, e);
+        if (!in->flags.overwrite && change_has_workers_left(s, &in->flags) &&
+            proposal_is_last_change(s, &file))
+                return change_rejoin_workers(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 ||
             (r = proposal_parse(s, s->declared.current_gen, &file, &w, p.findings, e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
@@ -147,6 +150,11 @@ static int run(const struct verb *v, const struct common *common, struct input *
                 return error_set(e, EXIT_INPUT,
                                  "config %s is read-only and does not accept --yes, --no-wait, --again%s",
                                  v->name, v->run == show ? ", --settle or --overwrite" : " or --settle");
+        if (!v->changes && (f->max_unavailable || f->skip_workers))
+                return error_set(
+                        e, EXIT_INPUT,
+                        "config %s is read-only and does not accept --max-unavailable or --skip-workers",
+                        v->name);
         in->flags.json = common->json;
         return (r = change_open(&s, e)) < 0 ? r : v->run(&s, in, e);
 }

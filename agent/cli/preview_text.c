@@ -5,6 +5,7 @@
 #include "agent/cli/preview_diff.h"
 
 enum { COLUMNS = 5, CELL = 64, ROWS = 32 };
+enum { NAMED = 50, NAMED_BRIEFLY = 5 }; /* workers; `-o json` has all */
 
 static bool is_kind(const json_t *preview, enum declared_kind kind) {
         return !strcmp(json_text(preview, "kind"), declared_kind_word(kind));
@@ -101,12 +102,56 @@ void preview_print_workers(const json_t *workers, FILE *f) {
                 if (!*json_text(w, "command"))
                         continue;
                 if (!has_heading)
-                        fputs("\nworkers are not changed automatically. After the rollout, do this on each "
-                              "worker:\n",
+                        fputs("\nthese workers are not changed automatically. Run `triarch node enable` on "
+                              "each, or do this after the rollout:\n",
                               f);
                 has_heading = true;
                 clean_line(f, "  %s (%s): %s", json_text(w, "name"), json_text(w, "kubelet"),
                            json_text(w, "command"));
+        }
+}
+
+static void print_group(const json_t *preview, const char *changes, const json_t *group, size_t named,
+                        FILE *f) {
+        json_int_t batch = json_integer_value(json_object_get(preview, "workerBatch"));
+        size_t n = json_array_size(group);
+        bool drains = false;
+
+        fputs("workers: ", f);
+        for (size_t i = 0; i < n; i++) {
+                drains |= json_is_true(json_object_get(json_array_get(group, i), "drains"));
+                if (i < named)
+                        fprintf(f, "%s%s", i ? ", " : "", json_text(json_array_get(group, i), "name"));
+        }
+        if (n > named)
+                fprintf(f, " and %zu more", n - named);
+        if (batch == 0) {
+                fprintf(f, " will be skipped (%s)\n", changes);
+                return;
+        }
+        fprintf(f, " will be %supdated (%s)", drains ? "drained and " : "", changes);
+        if (n > 1 && batch > 1)
+                fprintf(f, ", first one alone, then %lld at a time", (long long)batch);
+        fputs(n > 1 && batch == 1 ? ", one at a time\n" : "\n", f);
+}
+
+/* Names the workers that will change by themselves, in one line for each kind of change. */
+static void print_synced(const json_t *preview, bool brief, FILE *f) {
+        CLEANUP(jread_decref) json_t *groups = json_object();
+        const char *changes;
+        json_t *w, *group;
+        size_t i;
+
+        json_array_foreach(json_object_get(preview, "workers"), i, w) {
+                changes = json_text(w, "changes");
+                if (*changes && !json_object_get(groups, changes))
+                        json_object_set_new(groups, changes, json_array());
+                json_array_append(json_object_get(groups, changes), w);
+        }
+        if (!goal_of(preview))
+                return;
+        json_object_foreach(groups, changes, group) {
+                print_group(preview, changes, group, brief ? NAMED_BRIEFLY : NAMED, f);
         }
 }
 
@@ -140,6 +185,7 @@ static void print_change(const json_t *preview, FILE *f) {
                 print_restarts(master, f);
         }
         preview_print_diffs(preview, f);
+        print_synced(preview, false, f);
         preview_print_workers(json_object_get(preview, "workers"), f);
         fputc('\n', f);
         print_findings(preview, "note", f);
@@ -249,6 +295,7 @@ static void print_upgrade(const json_t *preview, const struct preview_style *sty
         fputc('\n', f);
         if (json_array_size(json_object_get(preview, "route")) > 1)
                 print_route(preview, f);
+        print_synced(preview, style->brief, f);
         print_findings(preview, "warning", f);
         if (!style->brief)
                 print_findings(preview, "note", f);

@@ -132,7 +132,11 @@ static void print_history(FILE *f, const json_t *history) {
 }
 
 static void print_rollout(FILE *f, const json_t *rollout, bool verbose) {
-        if (verbose || json_is_integer(json_object_get(rollout, "wanted")) ||
+        const json_t *workers = json_object_get(rollout, "workerRollout");
+        bool behind = !json_equal(json_object_get(workers, "updated"), json_object_get(workers, "total"));
+
+        if (verbose || (json_is_object(workers) && behind) ||
+            json_is_integer(json_object_get(rollout, "wanted")) ||
             json_is_object(json_object_get(rollout, "refuted")))
                 change_status_text(f, "config   ", rollout);
 }

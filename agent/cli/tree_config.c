@@ -16,17 +16,19 @@
                 FLAG("overwrite",                                                                            \
                      "overwrite files that were changed outside triarch (drift), and keep backup copies"),   \
                 EVENTS
+#define WORKER_OPTIONS                                                                                       \
+        MAX_UNAVAILABLE,                                                                                     \
+                FLAG("skip-workers", "leave the workers out; `triarch node rollout` updates them later")
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \
                 KUBERNETES_VERSION, IMAGE_REPOSITORY, CRI_SOCKET
 #define ARCHIVE VALUE("images", "FILE", "image archive, which must be at this path on every master")
-#define BUNDLES BUNDLE_OPTIONS("take the kubelet and the images for all masters")
+#define BUNDLES BUNDLE_OPTIONS("take the kubelet and the images for all nodes")
 #define TARGET_OPTIONS                                                                                       \
         ARCHIVE, BUNDLES, FLAG("pull", "pull the images now to check that they are available"),              \
                 VALUE("etcd-bridge", "TAG", "use this later etcd patch release as the intermediate version")
-#define DIFF             FLAG("diff", "also show the changes to files and add-ons")
-#define DISABLE_EVICTION FLAG("disable-eviction", "drain by deleting pods, ignoring PodDisruptionBudgets")
+#define DIFF FLAG("diff", "also show the changes to files and add-ons")
 
 const struct command tree_config[] = {
         { .path = "config",
@@ -54,24 +56,26 @@ const struct command tree_config[] = {
                       "edited manually\ntriarch config diff",
           .options = OPTIONS(FILE_OPTION, PREVIEW_OVERWRITE, OUTPUT) },
         { .path = "config apply",
-          .summary = "roll out a configuration file to all masters",
+          .summary = "roll out a configuration file to the masters, then the workers",
           .usage = "-f FILE [OPTIONS]",
           .description =
                   "Shows the diff, the steps and their expected duration, asks for confirmation, and rolls "
                   "out the change to one master at a time. "
                   "If the change fails on a master, it is rolled back there and does not start on the others "
                   "(exit status 1). The rollout continues if the command is interrupted.\n"
+                  "The workers then get the kubelet's configuration, the endpoint, the registries and the "
+                  "time servers: first one alone, then in batches.\n"
                   "A change to a field that is immutable in a running cluster is refused (exit status 3).",
           .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Retry after you have "
                       "fixed the cause of a failure\ntriarch config apply -f cluster.yaml --again --yes",
-          .options = OPTIONS(FILE_OPTION, ROLLOUT_OPTIONS) },
+          .options = OPTIONS(FILE_OPTION, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config undo",
           .summary = "roll back the last configuration change",
           .usage = "[OPTIONS]",
           .description = "Rolls back the change in progress, or else returns to the previous generation. To "
                          "roll back a version change, use `triarch upgrade undo`.",
           .examples = "# Return to the previous configuration\ntriarch config undo",
-          .options = OPTIONS(ROLLOUT_OPTIONS) },
+          .options = OPTIONS(WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config adopt",
           .summary = "import changes that were made outside triarch",
           .usage = "[OPTIONS]",
@@ -79,7 +83,7 @@ const struct command tree_config[] = {
                          "new generation, and rolls it out to all masters.",
           .examples = "# Keep a flag that was added manually to this master's API server manifest\ntriarch "
                       "config adopt",
-          .options = OPTIONS(ROLLOUT_OPTIONS) },
+          .options = OPTIONS(WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config print-defaults",
           .summary = "print a commented configuration with all default values",
           .usage = "",
@@ -154,9 +158,9 @@ const struct command tree_config[] = {
           .args = ARGS_FILE },
         { .path = "upgrade",
           .run = cmd_upgrade,
-          .summary = "upgrade the masters to another Kubernetes version",
+          .summary = "upgrade the cluster to another Kubernetes version",
           .description = "Upgrades Kubernetes on all masters to a later patch release or to the next minor "
-                         "version. Workers are listed, but not upgraded.",
+                         "version, and then on the workers that follow the cluster (see `triarch node`).",
           .examples = "# Show the available upgrades\ntriarch upgrade plan" },
         { .path = "upgrade plan",
           .summary = "show the next versions and what an upgrade would change",
@@ -166,32 +170,34 @@ const struct command tree_config[] = {
                          "release that triarch knows. The cluster is not changed.",
           .examples = "# Show the available upgrades\ntriarch upgrade plan\n# Check one version, including "
                       "its images\ntriarch upgrade plan v1.34.3 --pull",
-          .options =
-                  OPTIONS(TARGET_OPTIONS, PREVIEW_OVERWRITE, DIFF,
-                          VERBOSE("also show the steps, the notes and the commands for workers"), OUTPUT) },
+          .options = OPTIONS(TARGET_OPTIONS, PREVIEW_OVERWRITE, DIFF,
+                             VERBOSE("also show the steps, the notes and the commands for manual workers"),
+                             OUTPUT) },
         { .path = "upgrade apply",
-          .summary = "upgrade all masters, one at a time",
+          .summary = "upgrade the masters one at a time, then the workers",
           .usage = "VERSION [OPTIONS]\n--bundle FILE [OPTIONS]",
           .description =
                   "Pulls the images, takes a snapshot, and moves etcd to an intermediate version if "
-                  "necessary. It then drains and upgrades one master at a time, and the add-ons last.\n"
-                  "With `--bundle` or `--download`, the other masters get the bundle from this one, and each "
+                  "necessary. It then drains and upgrades one master at a time, and then the add-ons. The "
+                  "workers come last: first one alone, then in batches.\n"
+                  "With `--bundle` or `--download`, the other nodes get the bundle from the masters, and "
+                  "each "
                   "replaces a kubelet that triarch installed. If a package owns the kubelet, the command "
                   "tells you which package to install, and waits until you have installed it.\n"
                   "If an updated add-on does not become ready, the command names the pod and exits with "
                   "status 1.",
-          .examples = "# Upgrade the masters\ntriarch upgrade apply v1.34.3\n# Upgrade an air-gapped "
+          .examples = "# Upgrade the cluster\ntriarch upgrade apply v1.34.3\n# Upgrade an air-gapped "
                       "cluster, and stop while a rollback is still possible\ntriarch upgrade apply v1.34.3 "
                       "--images /root/images.tar --hold",
           .options =
                   OPTIONS(TARGET_OPTIONS, FLAG("hold", "stop at the last point where a rollback is possible"),
-                          DISABLE_EVICTION, DIFF, ROLLOUT_OPTIONS) },
+                          DISABLE_EVICTION, DIFF, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "upgrade undo",
           .summary = "roll back an upgrade",
           .usage = "[OPTIONS]",
           .description = "Rolls back the upgrade in progress, or else the last upgrade. A rollback is "
                          "possible until the last etcd member runs its new minor version.",
           .examples = "# Return to the previous Kubernetes version\ntriarch upgrade undo",
-          .options = OPTIONS(ARCHIVE, BUNDLES, DISABLE_EVICTION, DIFF, ROLLOUT_OPTIONS) },
+          .options = OPTIONS(ARCHIVE, BUNDLES, DISABLE_EVICTION, DIFF, MAX_UNAVAILABLE, ROLLOUT_OPTIONS) },
         { 0 },
 };

@@ -60,6 +60,74 @@ const struct command tree_operate[] = {
                       "master replace cp3 --old-machine-destroyed",
           .options = OPTIONS(VALUE("ttl", "DURATION", "how long the join command is valid; default: 30m"),
                              DESTROYED) },
+        { .path = "node",
+          .run = cmd_node,
+          .summary = "list the nodes, and update or remove workers",
+          .description = "Lists the nodes, and updates or removes workers. A worker follows the cluster's "
+                         "upgrades and settings through a timer that runs `triarch node sync`. `triarch "
+                         "join` enables that timer.",
+          .examples = "# Show the version and the state of every node\ntriarch node list" },
+        { .path = "node list",
+          .summary = "show the role, versions, generation and state of every node",
+          .usage = "[OPTIONS]",
+          .description = "Lists all nodes, with the reason why a worker is behind. A worker in the state "
+                         "`manual` does not follow the cluster. Run it on a master.",
+          .examples = "# List the nodes as JSON\ntriarch node list -o json",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "node remove",
+          .summary = "drain a worker and delete its Node",
+          .usage = "NAME [OPTIONS]",
+          .description = "Drains a worker and deletes its Node. Run it on a master, and then run `triarch "
+                         "reset` on the worker. If the drain times out, the worker is uncordoned and stays "
+                         "in the cluster. A worker that is not Ready is deleted without a drain. Evicted "
+                         "pods lose their emptyDir volumes.",
+          .examples = "# Remove worker7\ntriarch node remove worker7",
+          .options = OPTIONS(DISABLE_EVICTION,
+                             VALUE("timeout", "DURATION", "how long the drain may take; default: 5m")) },
+        { .path = "node rollout",
+          .summary = "continue or follow the rollout over the workers",
+          .usage = "[OPTIONS]",
+          .description = "Updates the workers that do not have the current generation, and follows the "
+                         "progress. Run it on a master after `--skip-workers`, after a failure, or to change "
+                         "the options of a rollout in progress. It exits with status 1 if a worker fails, or "
+                         "is Ready but left behind.",
+          .examples = "# Update the workers that were skipped, five at a time\ntriarch node rollout "
+                      "--max-unavailable 5\n# Retry after you have fixed the cause of a failure\ntriarch "
+                      "node rollout --again",
+          .options = OPTIONS(FLAG("again", "retry a rollout that failed on a worker"), MAX_UNAVAILABLE,
+                             DISABLE_EVICTION, FLAG("no-wait", "do not follow the rollout"), EVENTS) },
+        { .path = "node enable",
+          .summary = "make this worker follow the cluster",
+          .usage = "",
+          .description =
+                  "Enables triarch-node-sync.timer on a worker that kubeadm or an older triarch release "
+                  "joined. If the worker lacks the current generation, the masters then update it.",
+          .examples = "# Let rollouts update this worker\ntriarch node enable" },
+        { .path = "node disable",
+          .summary = "stop this worker from following the cluster",
+          .usage = "",
+          .description = "Disables triarch-node-sync.timer, and tells the masters. Rollouts then leave this "
+                         "worker alone, and print the commands that you must run on it.",
+          .examples = "# Update this worker with other tools from now on\ntriarch node disable" },
+        { .path = "node sync",
+          .summary = "check now whether this worker has to change",
+          .usage = "[OPTIONS]",
+          .description = "Reads what the masters have published, with the kubelet's credentials, and fetches "
+                         "the programs and images for it. When the masters signal this worker, it changes "
+                         "the files and restarts the kubelet. It restores the old files if the node does not "
+                         "become healthy. triarch-node-sync.timer runs it every minute.",
+          .examples = "# Check now, without waiting for the timer\ntriarch node sync",
+          .options =
+                  OPTIONS(FLAG("wait", "during a rollout, keep running until the masters signal this worker"),
+                          ROOT) },
+        { .path = "node coordinate",
+          .internal = true,
+          .summary = "coordinate the rollout over the workers",
+          .usage = "",
+          .description =
+                  "Cordons, drains and signals the workers in batches, or stays in standby while another "
+                  "master does. It exits when nothing is left to do. triarch-workers.service runs it.",
+          .examples = "# Run the coordinator in the foreground\ntriarch node coordinate" },
         { .path = "vip",
           .run = cmd_vip,
           .summary = "show and manage the virtual IP (VIP)",

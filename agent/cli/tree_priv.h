@@ -27,6 +27,9 @@
 #define NODE_NAME          VALUE("node-name", "NAME", "node name; default: the host name")
 #define KUBERNETES_VERSION VALUE("kubernetes-version", "VERSION", "Kubernetes version of the control plane")
 #define IMAGE_REPOSITORY   VALUE("image-repository", "NAME", "registry to pull the images from")
+#define DISABLE_EVICTION   FLAG("disable-eviction", "drain by deleting pods, ignoring PodDisruptionBudgets")
+#define MAX_UNAVAILABLE                                                                                      \
+        VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")
 #define DOWNLOAD_OPTIONS                                                                                     \
         VALUE("mirror", "URL",                                                                               \
               "download from this mirror, or with the value cn from public mirrors in China"),               \

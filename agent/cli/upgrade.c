@@ -138,6 +138,8 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
                 return (r = use_bundle(s, in, d->route, true, e)) < 0 ? r : change_rejoin(s, &in->flags, e);
         if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->current_gen, goal))
                 return change_roll_back(s, &in->flags, e);
+        if (r == 0 && has_version(d->current_gen, goal) && change_has_workers_left(s, &in->flags))
+                return change_rejoin_workers(s, &in->flags, e);
         if (r < 0 || (r = rollout_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0 ||
             (r = use_bundle(s, in, p.route, true, e)) < 0)
                 return r;
@@ -196,6 +198,11 @@ static int run(const struct common *common, struct input *in, struct error *e) {
                 return error_set(e, EXIT_INPUT,
                                  "upgrade plan changes nothing, so it does not accept --yes, --no-wait, "
                                  "--again, --settle, --hold or --disable-eviction");
+        if (!applies && (f->skip_workers || (plans && f->max_unavailable)))
+                return error_set(
+                        e, EXIT_INPUT, "upgrade %s does not accept %s", verb,
+                        plans ? "--max-unavailable or --skip-workers"
+                              : "--skip-workers, because no kubelet may be newer than the API servers");
         if (f->archive && bundle_source_given(&in->bundle))
                 return error_set(
                         e, EXIT_INPUT,

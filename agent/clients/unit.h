@@ -8,17 +8,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define UNIT_AGENT         "triarch-agent.service"
-#define UNIT_RECONCILE     "triarch-reconcile.service"
-#define UNIT_RETIRE        "triarch-retire.service"
-#define UNIT_ENROLL        "triarch-enroll.service"
-#define UNIT_ENROLL_SOCKET "triarch-enroll.socket"
-#define UNIT_BUNDLE_SOCKET "triarch-bundle.socket"
-#define UNIT_LOGS_SOCKET   "triarch-logs.socket"
-#define UNIT_UPKEEP        "triarch-upkeep.service"
-#define UNIT_WATCH         "triarch-watch.service"
-#define UNIT_CERTS         "triarch-certs.service"
-#define UNIT_KUBELET       "kubelet.service"
+#define UNIT_AGENT           "triarch-agent.service"
+#define UNIT_RECONCILE       "triarch-reconcile.service"
+#define UNIT_RETIRE          "triarch-retire.service"
+#define UNIT_ENROLL          "triarch-enroll.service"
+#define UNIT_ENROLL_SOCKET   "triarch-enroll.socket"
+#define UNIT_BUNDLE_SOCKET   "triarch-bundle.socket"
+#define UNIT_LOGS_SOCKET     "triarch-logs.socket"
+#define UNIT_UPKEEP          "triarch-upkeep.service"
+#define UNIT_WATCH           "triarch-watch.service"
+#define UNIT_CERTS           "triarch-certs.service"
+#define UNIT_WORKERS         "triarch-workers.service"
+#define UNIT_NODE_SYNC       "triarch-node-sync.service"
+#define UNIT_NODE_SYNC_TIMER "triarch-node-sync.timer"
+#define UNIT_KUBELET         "kubelet.service"
 
 struct unit_bus;
 int unit_bus_open(struct unit_bus **ret, struct error *e);

@@ -18,9 +18,10 @@ static const struct {
         const char *name;
         bool agent; /* false for the kubelet, which is stopped later */
 } units[] = {
-        { UNIT_UPKEEP, true },        { UNIT_RECONCILE, true },     { UNIT_RETIRE, true },
-        { UNIT_AGENT, true },         { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },
-        { UNIT_BUNDLE_SOCKET, true }, { UNIT_LOGS_SOCKET, true },   { UNIT_KUBELET, false },
+        { UNIT_UPKEEP, true },          { UNIT_RECONCILE, true },     { UNIT_RETIRE, true },
+        { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },
+        { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },   { UNIT_WORKERS, true },
+        { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },     { UNIT_KUBELET, false },
 };
 
 /* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a

@@ -2,13 +2,14 @@
 #include "agent/base/progress.h"
 #include "agent/base/wait.h"
 #include "agent/clients/kube.h"
+#include "agent/host/parts.h"
 #include "agent/init/phase_kube.h"
 #include "agent/join/run.h"
 #include "agent/util/file.h"
 #include "pki/node.h"
 #include <errno.h>
 
-enum { PAUSE_MS = 300, CALL_TIMEOUT_MS = 3000 };
+enum { PAUSE_MS = 300, CALL_TIMEOUT_MS = 3000, START_S = 30 };
 
 /* Loads or generates the kubelet's key. Like the journal's own key it must survive a crash, because the
  * token may already have been used for it. */
@@ -94,6 +95,18 @@ static int mark(struct join *j, struct error *e) {
         return r < 0 ? r : phase_mark_worker(&j->ctx, k, e);
 }
 
+/* The service runs at once, so that the next rollout's preview already knows this worker. */
+static int start_sync(struct join *j, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        bool changed;
+        int r;
+
+        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_link(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0 ||
+            (r = host_unit_start(&j->ctx, "node-sync", b, UNIT_NODE_SYNC_TIMER, false, e)) < 0)
+                return r;
+        return unit_start(b, UNIT_NODE_SYNC, START_S, e);
+}
+
 /* The kubelet registers the Node. Polling with the kubelet's own credentials also verifies that they work. */
 int join_worker_wait(struct join *j, struct error *e) {
         uint32_t limit_us = j->config->timeouts.tls_bootstrap_us;
@@ -121,5 +134,5 @@ int join_worker_wait(struct join *j, struct error *e) {
         }
         progress_print("[kubelet-wait] Node %s was registered after %.1f s", j->state.node_name,
                        wait_seconds(&w));
-        return mark(j, e);
+        return (r = mark(j, e)) < 0 ? r : start_sync(j, e);
 }

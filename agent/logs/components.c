@@ -16,6 +16,8 @@ const struct log_component log_components[] = {
         { .name = "triarch-time" },
         { .name = "triarch-dns" },
         { .name = "triarch-services" },
+        { .name = "triarch-workers" },
+        { .name = "triarch-node-sync" },
         { .name = "triarch-adopt" },
         { .name = "triarch-bundle@" },
         { .name = "triarch-logs@", .on_request = true }, /* every query adds lines to it */

@@ -1,12 +1,8 @@
 #include "agent/rollout/bundle.h"
-#include "agent/base/ports.h"
-#include "agent/base/rootpath.h"
-#include "agent/bundle/fetch.h"
 #include "agent/bundle/install.h"
+#include "agent/bundle/node_fetch.h"
 #include "agent/rollout/kubelet.h"
 #include "agent/runtime/containerd_config.h"
-#include "agent/util/file.h"
-#include "pki/kubelet.h"
 #include <errno.h>
 
 #define PREFIX "bundle:"
@@ -50,27 +46,6 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
         return 0;
 }
 
-/* The kubelet's client certificate is this master's node certificate. */
-static int fetch_from(const struct config *own, const char *host, const char *id, struct bundle *ret,
-                      struct error *e) {
-        struct enroll_pins pins = { .n = 1 };
-        CLEANUP(secret_freep) char *pem = NULL;
-        struct pki_error pe = { 0 };
-        char ca[PATH_MAX];
-        size_t size;
-        int r;
-
-        if (root_path(ca, own->cert_dir, "/ca.crt") < 0 || pki_ca_pin(ca, pins.v[0], &pe) < 0)
-                return error_from_pki(e, EXIT_FAILED, &pe);
-        if ((r = file_read(PKI_KUBELET_CURRENT, ENROLL_TEXT_MAX, &pem, &size)) < 0)
-                return error_errno(e, r, PKI_KUBELET_CURRENT,
-                                   "failed to read the certificate for fetching the bundle");
-        return bundle_fetch(
-                &(struct bundle_peer){
-                        .host = host, .port = PORT_BUNDLE, .pins = &pins, .certificate = pem, .key = pem },
-                id, &store, ret, e);
-}
-
 static int obtain(const struct config *own, const char *reference, char ret_images[PATH_MAX],
                   struct error *e) {
         const char *name = reference + strlen(PREFIX), *at = strchrnul(name, '@');
@@ -85,7 +60,7 @@ static int obtain(const struct config *own, const char *reference, char ret_imag
                 r = store_commit(&store, &b, e); /* another bundle of its version may have replaced it */
         else {
                 bundle_done(&b);
-                r = fetch_from(own, at + 1, id, &b, e);
+                r = bundle_fetch_as_node(own->cert_dir, at + 1, id, &b, e);
         }
         if (r < 0)
                 return r;

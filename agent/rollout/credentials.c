@@ -6,8 +6,7 @@
 #include "agent/clients/served.h"
 #include "agent/generation/fields.h"
 #include "agent/health/expiry.h"
-#include "agent/util/file.h"
-#include "pki/kubeconfig.h"
+#include "agent/render/kubeconfig_server.h"
 #include "pki/renew.h"
 #include <errno.h>
 
@@ -91,44 +90,10 @@ static int put_certificates(const struct plan_work *part, const struct config *c
 
 /* ---- kubeconfigs ---- */
 
-static bool leads_to(const char *path, const char *url) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        CLEANUP(secret_freep) char *text = NULL;
-        struct error unused;
-        char why[200];
-
-        return plan_read_file(path, &text, &unused) == 0 && text &&
-               pki_kubeconfig_parse(text, strlen(text), &k, why) == 0 && !strcmp(k.server, url);
-}
-
 bool credentials_kubelet_is_local(const struct config *c) {
         char url[CONFIG_URL_SIZE];
 
-        return !c->witness && leads_to(KUBE_KUBELET_CONF, config_api_url(c, url));
-}
-
-/* Replaces the server URL and preserves every other byte, because operators add contexts and comments. */
-static int put_server(const char *path, const char *old, const char *new, struct error *e) {
-        CLEANUP(secret_freep) char *text = NULL;
-        size_t n = strlen(old);
-        int r = plan_read_file(path, &text, e);
-
-        if (r < 0 || !text || !leads_to(path, old))
-                return r;
-        for (size_t from = 0; strstr(text + from, old);) {
-                size_t at = (size_t)(strstr(text + from, old) - text);
-                char *next;
-
-                from = at + n;
-                if (text[from] >= '0' && text[from] <= '9') /* a different port */
-                        continue;
-                if (asprintf(&next, "%.*s%s%s", (int)at, text, new, text + from) < 0)
-                        return error_memory(e);
-                secret_free(text);
-                text = next;
-                from = at + strlen(new);
-        }
-        return plan_replace_file(path, 0600, text, e);
+        return !c->witness && kubeconfig_has_server(KUBE_KUBELET_CONF, config_api_url(c, url));
 }
 
 /* ---- both ---- */
@@ -145,7 +110,7 @@ int credentials_plan(const struct hop *l, const struct rendered *before, const s
                         enum plan_part p =
                                 strcmp(kubeconfigs[i], KUBE_KUBELET_CONF) ? PLAN_CREDENTIALS : PLAN_KUBELET;
 
-                        if (leads_to(kubeconfigs[i], old))
+                        if (kubeconfig_has_server(kubeconfigs[i], old))
                                 plan_names_add(&plan_part_add(plan, p)->kubeconfigs, kubeconfigs[i]);
                 }
         }
@@ -177,8 +142,8 @@ int credentials_put(const struct plan *plan, enum plan_part p, enum plan_directi
         r = put_certificates(part, goal.config, other.config, e);
         for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs) && r == 0 && plan->endpoint[w]; i++)
                 if (plan_names_have(&part->kubeconfigs, kubeconfigs[i]))
-                        r = put_server(kubeconfigs[i], plan->endpoint[plan_other_direction(w)],
-                                       plan->endpoint[w], e);
+                        r = kubeconfig_replace_server(kubeconfigs[i], plan->endpoint[plan_other_direction(w)],
+                                                      plan->endpoint[w], e);
         return r;
 }
 

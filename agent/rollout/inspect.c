@@ -141,7 +141,7 @@ static void check_removed(const struct config *now, const struct config *next, j
         for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
                 CLEANUP(freep) char *text = NULL;
 
-                if (plan_read_file(files[i], &text, &unused) == 0 && text)
+                if (text_file_read(files[i], &text, &unused) == 0 && text)
                         inspect_flags(files[i], text, version, findings);
         }
 }

@@ -84,21 +84,12 @@ int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error
 
 /* ---- the plan's files ---- */
 
-int plan_read_file(const char *path, char **ret, struct error *e) {
-        size_t size;
-        int r = file_read(path, YAML_MAX_SIZE, ret, &size);
-
-        if (r < 0)
-                *ret = NULL;
-        return r < 0 && r != -ENOENT ? error_errno(e, r, path, "failed to read") : 0;
-}
-
 static bool file_is_at(const struct plan_file *file, enum plan_direction w) {
         CLEANUP(freep) char *now = NULL;
         const char *text = file->text[w];
         struct error unused;
 
-        if (plan_read_file(file->path, &now, &unused) < 0)
+        if (text_file_read(file->path, &now, &unused) < 0)
                 return false;
         return now && text ? !strcmp(now, text) : now == text;
 }
@@ -122,27 +113,10 @@ const char *plan_drift(const struct plan *plan, enum plan_part p) {
         return NULL;
 }
 
-int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e) {
-        CLEANUP(file_part_done) struct file_part part = FILE_PART;
-        CLEANUP(freep) char *real = realpath(path, NULL); /* preserve a symbolic link */
-        struct stat st = { .st_mode = mode };
-        int r;
-
-        if (real && stat(real, &st) < 0)
-                return error_errno(e, -errno, path, "failed to read");
-        if ((r = file_begin(&part, real ? real : path, 0600, 0)) == 0 &&
-            (dprintf(part.fd, "%s", text) < 0 || fchown(part.fd, st.st_uid, st.st_gid) < 0 ||
-             fchmod(part.fd, st.st_mode & 07777) < 0))
-                r = -errno;
-        if (r == 0)
-                r = file_end(&part);
-        return r < 0 ? error_errno(e, r, path, "failed to write") : 0;
-}
-
 static int keep_overwritten(const struct plan *plan, const char *path, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char copy[PATH_MAX];
-        int r = plan_read_file(path, &text, e);
+        int r = text_file_read(path, &text, e);
 
         if (r < 0 || !text)
                 return r;
@@ -171,7 +145,7 @@ static int put_file(const struct plan *plan, const struct plan_file *file, enum 
         if ((r = plan_keep_drifted(plan, file, w, e)) < 0)
                 return r;
         if (text)
-                return plan_replace_file(path, file->mode, text, e);
+                return text_file_replace(path, file->mode, text, e);
         r = file_remove(path);
         return r < 0 ? error_errno(e, r, path, "failed to remove") : 0;
 }

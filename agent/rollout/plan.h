@@ -5,6 +5,7 @@
 #ifndef AGENT_ROLLOUT_PLAN_H
 #define AGENT_ROLLOUT_PLAN_H
 
+#include "agent/base/text_file.h"
 #include "agent/maintenance/state.h"
 #include "agent/rollout/rendered.h"
 
@@ -121,10 +122,6 @@ int plan_put_files(const struct plan *plan, enum plan_part p, enum plan_directio
 /* Makes that copy of one file that is about to get its content of state `w`, if it needs one. */
 int plan_keep_drifted(const struct plan *plan, const struct plan_file *file, enum plan_direction w,
                       struct error *e);
-/* Replaces a file's content, preserving its owner and mode. A new file gets `mode`. */
-int plan_replace_file(const char *path, mode_t mode, const char *text, struct error *e);
-/* Reads a file. *ret is malloc'ed, or NULL if the file does not exist. */
-int plan_read_file(const char *path, char **ret, struct error *e);
 
 /* Copies the parts that `before` has begun or completed into a newly made plan, so that their rollback
  * stays the same. `before` may be NULL. Returns 0 or -ENOMEM. */

@@ -118,7 +118,7 @@ static int plan_template(const struct making *m, enum plan_part p, const char *n
         t.path = tmpl_path(name, &t.mode);
         if ((r = rendered_file(&m->before, &m->before, name, &t.before, e)) < 0 ||
             (r = rendered_file(m->after->config, &m->before, name, &t.after, e)) < 0 ||
-            (r = plan_read_file(t.path, &t.there, e)) < 0)
+            (r = text_file_read(t.path, &t.there, e)) < 0)
                 return r;
         if ((!t.before && !t.after) || is_same(&t, t.there, t.after))
                 return 0;
@@ -156,7 +156,7 @@ static int plan_settings(const struct making *m, struct error *e) {
         CLEANUP(texts_done) struct texts t = { .path = TRIARCH_CONFIG_FILE, .mode = 0640 };
         CLEANUP(freep) char *now = NULL;
         size_t size;
-        int r = plan_read_file(t.path, &t.there, e);
+        int r = text_file_read(t.path, &t.there, e);
 
         if (r < 0)
                 return r;

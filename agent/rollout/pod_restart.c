@@ -90,7 +90,7 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
             st.st_gid)
                 return plan_put_files(x->plan, p, x->way, e);
         if ((r = plan_keep_drifted(x->plan, file, x->way, e)) < 0 ||
-            (r = plan_replace_file(paths.hidden, st.st_mode, file->text[x->way], e)) < 0)
+            (r = text_file_replace(paths.hidden, st.st_mode, file->text[x->way], e)) < 0)
                 return r;
         r = file_remove(paths.shown);
         return r < 0 ? error_errno(e, r, paths.shown, "failed to replace") : 0;

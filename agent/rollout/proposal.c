@@ -48,22 +48,34 @@ int proposal_route(const struct session *s, bool overwrite, struct desired *w, s
         return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
 }
 
-bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
+static bool leads_to(const struct session *s, json_t *base, const struct proposal_file *file,
+                     const json_t *goal) {
         struct declared before = s->declared; /* a shallow copy: owns nothing */
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(desired_done) struct desired w = { 0 };
-        const json_t *goal = json_array_get(before.route, json_array_size(before.route) - 1), *last;
+        const json_t *last;
         struct error unused;
 
-        if (!goal || before.kind != DECLARED_CONFIG)
-                return false;
-        if (!before.first_hop && before.previous)
-                before.current_gen = before.previous;
-        if (proposal_parse(s, before.current_gen, file, &w, NULL, &unused) < 0 ||
+        before.current_gen = base;
+        if (proposal_parse(s, base, file, &w, NULL, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
                 return false;
         last = json_array_get(route, json_array_size(route) - 1);
-        return generation_same(last ? last : before.current_gen, goal);
+        return generation_same(last ? last : base, goal);
+}
+
+bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
+        const struct declared *d = &s->declared;
+        const json_t *goal = json_array_get(d->route, json_array_size(d->route) - 1);
+
+        return goal && d->kind == DECLARED_CONFIG &&
+               leads_to(s, !d->first_hop && d->previous ? d->previous : d->current_gen, file, goal);
+}
+
+bool proposal_is_last_change(const struct session *s, const struct proposal_file *file) {
+        const struct declared *d = &s->declared;
+
+        return !declared_wanted(d) && d->previous && leads_to(s, d->previous, file, d->current_gen);
 }
 
 bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file) {

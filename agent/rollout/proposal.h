@@ -35,6 +35,8 @@ int proposal_route(const struct session *s, bool overwrite, struct desired *w, s
 /* Returns true if the file describes the change in progress. In a route of two generations, the first may
  * already be current, while the file is still based on the generation before the route. */
 bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file);
+/* Returns true if the file describes the last change, which is complete on the masters. */
+bool proposal_is_last_change(const struct session *s, const struct proposal_file *file);
 /* Returns true if an `undo` is in progress and the file matches the current generation. Applying such a
  * file cancels the `undo`; repeating `undo` would only follow it. */
 bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file);

@@ -10,6 +10,7 @@
 #include "agent/rollout/no_return.h"
 #include "agent/rollout/publish.h"
 #include "agent/rollout/step.h"
+#include "agent/rollout/workers.h"
 #include "agent/snapshot/daily.h"
 
 /* Both prefixes are stored in etcd, and masters with other releases write them too. */
@@ -319,6 +320,8 @@ static enum stage_result publish(struct stage *x) {
         struct declared *d = x->declared;
         const struct stage_memory attempt = { d->id, d->round, generation_number(declared_wanted(d)) };
 
+        if (!d->published && !workers_allow_publish(x->config, x->etcd, d, &x->why))
+                return STAGE_WAIT;
         if (!d->back && progress_touch(d, x->config->node_name))
                 return STAGE_RECORD;
         if (!memcmp(x->memory, &attempt, sizeof attempt))

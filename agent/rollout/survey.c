@@ -5,6 +5,7 @@
 #include "agent/render/addon.h"
 #include "agent/render/live_config.h"
 #include "agent/rollout/addons.h"
+#include "agent/rollout/bundle.h"
 #include "agent/rollout/desired.h"
 #include "agent/rollout/inspect.h"
 #include "agent/rollout/pool.h"
@@ -20,92 +21,11 @@ void survey_done(struct survey *s) {
         json_decref(s->workers);
 }
 
-/* ---- workers ---- */
-
-static bool is_master(const json_t *node) {
-        return kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL) ||
-               kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
-}
-
 static bool same_text(const char *a, const char *b) {
         return a && b ? !strcmp(a, b) : a == b;
 }
 
-/* Returns the first VIP if the endpoint is a host name, or else "". A join pins a name that does not
- * resolve in /etc/hosts. */
-static struct vrrp_ip_text behind_name(const struct config *c) {
-        struct vrrp_ip unused;
-
-        if (!config_vip(c) || vrrp_ip_parse(c->endpoint_host, &unused) == 0)
-                return (struct vrrp_ip_text){ "" };
-        return vrrp_ip_text(&config_vip(c)->addresses[0].ip);
-}
-
-/* Each command ends with " && ". */
-static void write_settings(FILE *f, const struct config *from, const struct config *to) {
-        const struct vrrp_ip_text was = behind_name(from), is = behind_name(to);
-        const char *name = to->endpoint_host;
-        char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
-
-        if (*is.v && strcmp(from->endpoint_host, name) != 0)
-                fprintf(f, "{ getent hosts %s || echo '%s %s' >>/etc/hosts; } && ", name, is.v, name);
-        else if (*is.v && strcmp(was.v, is.v) != 0)
-                fprintf(f, "sed -i 's|^%s %s$|%s %s|' /etc/hosts && ", was.v, name, is.v, name);
-        if (strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
-                fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
-                        strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
-        if (!same_text(from->kubelet_config_text, to->kubelet_config_text))
-                fputs("kubeadm upgrade node phase kubelet-config && ", f);
-}
-
-static json_t *command_for(const char *name, const char *kubelet, const struct config *from,
-                           const struct config *to) {
-        const char *version = to->kubernetes_version;
-        CLEANUP(freep) char *settings = NULL;
-        char upstream[TMPL_VERSION_SIZE];
-        size_t size = 0;
-        FILE *f;
-
-        if (strcmp(from->kubernetes_version, version) != 0 &&
-            live_config_compare(kubelet, tmpl_version_upstream(version, upstream)) < 0)
-                return json_sprintf(
-                        "kubectl drain %s --ignore-daemonsets; on the node, install kubeadm and kubelet %s, "
-                        "then run kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
-                        name, version, name);
-        if (!(f = open_memstream(&settings, &size)))
-                return NULL;
-        write_settings(f, from, to);
-        fclose(f);
-        return size ? json_sprintf("%ssystemctl restart kubelet", settings) : json_string("");
-}
-
-json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,
-                       json_t *findings) {
-        const char *version = to->kubernetes_version;
-        json_t *workers = json_array();
-        const json_t *node;
-        size_t i;
-
-        json_array_foreach(nodes, i, node) {
-                const char *name = json_text(json_object_get(node, "metadata"), "name"), *skew = NULL;
-                const char *kubelet = json_text(json_object_get(json_object_get(node, "status"), "nodeInfo"),
-                                                "kubeletVersion");
-                bool older = rendered_minor(kubelet) < rendered_minor(version);
-
-                if (*kubelet && strcmp(from->kubernetes_version, version) != 0 && (older || !is_master(node)))
-                        skew = preflight_kubelet_skew(rendered_minor(kubelet), version);
-                if (skew)
-                        finding_add(findings, FINDING_ERROR,
-                                    "with Kubernetes %s, kubelet %s on node %s %s. Install kubelet %s there "
-                                    "first, or delete the node",
-                                    version, kubelet, name, skew, older ? from->kubernetes_version : version);
-                if (!is_master(node))
-                        json_array_append_new(workers,
-                                              json_pack("{s:s, s:s, s:o}", "name", name, "kubelet", kubelet,
-                                                        "command", command_for(name, kubelet, from, to)));
-        }
-        return workers;
-}
+/* ---- workers ---- */
 
 static int list_nodes(struct kube *k, json_t **ret, struct error *e) {
         return kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, ret, e);
@@ -140,16 +60,20 @@ static void warn_worker_images(const struct config *to, json_t *findings) {
                                     images.items[i]);
 }
 
+/* Workers that sync get their images from a bundle, but not from an image archive. */
 static void warn_worker_settings(const struct preview_request *q, const struct rendered *from,
-                                 const struct rendered *to, json_t *findings) {
+                                 const struct rendered *to, const struct survey *s) {
         static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
+        bool manual = survey_count_synced(s->workers) < json_array_size(s->workers);
 
-        if (fields_differ_in(from->text, to->text, of_join))
-                finding_add(findings, FINDING_WARNING,
-                            "workers keep their current registries and time servers. Change these on each "
-                            "worker, or join the workers again");
-        if (q->kind == DECLARED_UPGRADE && (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
-                warn_worker_images(to->config, findings);
+        if (manual && fields_differ_in(from->text, to->text, of_join))
+                finding_add(
+                        s->findings, FINDING_WARNING,
+                        "workers that do not follow the cluster keep their registries and time servers. Run "
+                        "`triarch node enable` on each of them");
+        if (q->kind == DECLARED_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
+            (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
+                warn_worker_images(to->config, s->findings);
 }
 
 /* ---- webhooks ---- */
@@ -379,5 +303,5 @@ void survey_make(const struct session *s, const struct preview_request *q, struc
                 finding_add(ret->findings, q->kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
                             "failed to check the cluster's objects: %s", e.message);
         if (json_array_size(ret->workers) > 0)
-                warn_worker_settings(q, &from, &to, ret->findings);
+                warn_worker_settings(q, &from, &to, ret);
 }

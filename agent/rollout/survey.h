@@ -10,7 +10,7 @@
 struct survey {
         json_t *findings; /* borrowed */
         char *addons;     /* their diff for the operator, or NULL */
-        json_t *workers;  /* [{"name", "kubelet", "command"}]; command is "" if nothing is due */
+        json_t *workers;  /* as under "Preview" in docs/reference/json.md */
 };
 void survey_done(struct survey *s);
 
@@ -25,6 +25,10 @@ json_t *survey_workers_due(const struct session *s);
  * one configuration to the other. A kubelet that would violate the version skew policy is an error. Pure. */
 json_t *survey_workers(const json_t *nodes, const struct config *from, const struct config *to,
                        json_t *findings);
+/* Counts the workers in such a list that run `triarch node sync`. Pure. */
+size_t survey_count_synced(const json_t *workers);
+/* Tests whether the rollout changes one of them. Pure. */
+bool survey_changes_synced(const json_t *workers);
 /* Checks a list of Validating- or MutatingWebhookConfigurations. Pure. */
 void survey_webhooks(const json_t *list, const char *kind, json_t *findings);
 

@@ -10,6 +10,7 @@
 #include "agent/rollout/preview.h"
 #include "agent/rollout/session.h"
 #include "agent/rollout/watch_summary.h"
+#include "agent/rollout/workers.h"
 
 /* The state is polled too. Soon after an event, because the service may have been about to exit when it was
  * started, and rarely after that, because the master that the rollout waits for may have been removed. */
@@ -21,6 +22,7 @@ struct probing {
         int64_t due_us;
         unsigned failures;
         struct summary summary;
+        struct waiting workers; /* until the next check for workers that have to catch up */
 };
 
 static void probe_if_due(struct probing *p) {
@@ -89,6 +91,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                 wake(UNIT_ADOPT);
                 rest_ms = SOON_MS;
         }
+        workers_wake_if_due(s, &probing->workers);
         return rest(s, rest_ms, probing, e);
 }
 

@@ -120,6 +120,7 @@ say "  a new address, with a worker; the old one is taken away"
 # shellcheck disable=SC2046 # words
 timed on host4 triarch join $(join_words host1 --worker) "${join_options[@]}"
 [ $status = 0 ] || { cat "$log"; die "the worker does not join"; }
+on host4 triarch node disable >/dev/null # test_workers.sh has the workers that follow the cluster
 edit host1 "agent['vip']['address'] = '$client_address/$prefix'"
 run host1 config diff -f /root/F
 expect "one that a machine has is refused" eval '[ $status = 2 ] && said "$client_address is already in use"'

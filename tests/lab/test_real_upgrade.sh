@@ -19,6 +19,7 @@ END
 real_cluster
 worker_boot
 worker_join
+on host4 triarch node disable >/dev/null # test_workers.sh has the workers that follow the cluster
 proxies_serve "$old" 100 || die "kube-proxy does not serve"
 
 say "  what does not work"

@@ -41,7 +41,7 @@ static int publish(const char *file, int64_t stall_s, struct error *e) {
         struct plan plan = { 0 };
         int r;
 
-        if ((r = plan_read_file(TRIARCH_CONFIG_FILE, &old, e)) < 0 || (r = plan_read_file(file, &new, e)) < 0)
+        if ((r = text_file_read(TRIARCH_CONFIG_FILE, &old, e)) < 0 || (r = text_file_read(file, &new, e)) < 0)
                 return r;
         plan.config[PLAN_OLD] = old;
         plan.config[PLAN_NEW] = new;

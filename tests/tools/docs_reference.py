@@ -16,7 +16,7 @@ JSON_TABLES = {heading: {row[0].strip("`"): row[1:] for row in rows} for heading
 # The files that build JSON output.
 WRITERS = ["agent/cli/*.c", "agent/daemon/*.c", "agent/certs/renewal.c", "agent/clients/etcd_space.c", "agent/generation/document.c",
            "agent/rollout/finding.c", "agent/rollout/inspect.c", "agent/rollout/preview_local.c", "agent/rollout/survey.c",
-           "agent/rollout/status.c", "agent/base/step_progress.c"]
+           "agent/rollout/survey_workers.c", "agent/rollout/workers.c", "agent/rollout/status.c", "agent/base/step_progress.c"]
 TYPES = {dict: "object", list: "list", str: "string", bool: "boolean", int: "number", float: "number", type(None): "null"}
 
 

@@ -37,7 +37,7 @@ static unsigned restored_pods(enum lock_phase phase, bool other_answers) {
 
                 work->files[work->n_files++] =
                         (struct plan_file){ .path = manifests[p], .mode = 0600, .text = { "old", "new" } };
-                assert_int_equal(plan_replace_file(manifests[p], 0600, "new", &e), 0);
+                assert_int_equal(text_file_replace(manifests[p], 0600, "new", &e), 0);
         }
         assert_int_equal(step_store(&step, &e), 0);
         step_verify(&config, &etcd, plan, &journal, &watch, &facts);

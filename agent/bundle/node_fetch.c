@@ -1,0 +1,27 @@
+#include "agent/bundle/node_fetch.h"
+#include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
+#include "agent/enroll/proto.h"
+#include "agent/util/file.h"
+#include "pki/kubelet.h"
+
+int bundle_fetch_as_node(const char *cert_dir, const char *host, const char *version_or_id,
+                         struct bundle *ret, struct error *e) {
+        static const struct store store = { BUNDLE_STORE };
+        struct enroll_pins pins = { .n = 1 };
+        CLEANUP(secret_freep) char *pem = NULL;
+        struct pki_error pe = { 0 };
+        char ca[PATH_MAX];
+        size_t size;
+        int r;
+
+        if (root_path(ca, cert_dir, "/ca.crt") < 0 || pki_ca_pin(ca, pins.v[0], &pe) < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        if ((r = file_read(PKI_KUBELET_CURRENT, ENROLL_TEXT_MAX, &pem, &size)) < 0)
+                return error_errno(e, r, PKI_KUBELET_CURRENT,
+                                   "failed to read the certificate for fetching the bundle");
+        return bundle_fetch(
+                &(struct bundle_peer){
+                        .host = host, .port = PORT_BUNDLE, .pins = &pins, .certificate = pem, .key = pem },
+                version_or_id, &store, ret, e);
+}

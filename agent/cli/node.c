@@ -1,0 +1,174 @@
+/* `triarch node`. */
+#include "agent/base/clean.h"
+#include "agent/base/duration.h"
+#include "agent/base/paths.h"
+#include "agent/cli/change.h"
+#include "agent/cli/command.h"
+#include "agent/cli/node_list.h"
+#include "agent/cli/parse.h"
+#include "agent/cli/print_json.h"
+#include "agent/cli/tree.h"
+#include "agent/cli/upkeep_common.h"
+#include "agent/cli/workers_follow.h"
+#include "agent/clients/curl.h"
+#include "agent/node/sync.h"
+#include "agent/rollout/workers_run.h"
+
+struct input {
+        struct common common;
+        struct workers_request request;
+        const char *timeout;
+        bool wait, no_wait;
+};
+
+/* ---- on a master ---- */
+
+static int list(const struct input *in, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        CLEANUP(node_list_done) struct node_list l = { 0 };
+        int r;
+
+        if ((r = change_open(&s, e)) < 0 || (r = node_list_load(&s, &l, e)) < 0)
+                return r;
+        if (in->common.json)
+                return print_json(node_list_json(&l), e);
+        node_list_text(&l, stdout);
+        return 0;
+}
+
+static int remove_worker(const struct input *in, struct error *e) {
+        struct node_removal q = { .name = in->common.args[1], .no_eviction = in->request.no_eviction };
+        CLEANUP(config_freep) struct config *own = NULL;
+        int r;
+
+        if (duration_parse(in->timeout ? in->timeout : "5m", &q.timeout_us) < 0 || q.timeout_us == 0 ||
+            q.timeout_us > INT64_MAX / 2)
+                return error_set(e, EXIT_INPUT,
+                                 "--timeout: invalid duration \"%s\": expected a value such as 10m",
+                                 in->timeout);
+        if ((r = upkeep_config(&own, e)) < 0 || (r = node_remove(own, &q, e)) < 0)
+                return r;
+        clean_line(stdout,
+                   "%s was removed. Run `triarch reset` on it, or its kubelet registers it again when it "
+                   "restarts.",
+                   q.name);
+        return 0;
+}
+
+static int rollout(const struct input *in, struct error *e) {
+        struct reporter reporter = { .out = stdout, .json = in->common.json };
+        struct workers_options unused = WORKERS_DEFAULTS;
+        CLEANUP(session_done) struct session s = { 0 };
+        int r;
+
+        if ((in->request.max_unavailable &&
+             (r = workers_parse_max_unavailable(in->request.max_unavailable, &unused, e)) < 0) ||
+            (r = change_open(&s, e)) < 0)
+                return r;
+        /* A downgrade waits for the workers, so their rollout must be open to a retry. */
+        if (!workers_goal_of(&s.declared, &unused).applies && (r = rollout_check_idle(&s, e)) < 0)
+                return r;
+        return workers_continue_and_follow(&s, &in->request, in->no_wait, &reporter, e);
+}
+
+static int coordinate(const struct input *in, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        int r = upkeep_config(&s.own, e);
+
+        (void)in;
+        return r < 0 ? r : workers_run(&s, e);
+}
+
+/* ---- on a worker ---- */
+
+static int run_sync(const struct input *in, struct error *e) {
+        return node_sync(in->common.root, in->wait ? SYNC_WAIT : SYNC_ONCE, e);
+}
+
+static int enable(const struct input *in, struct error *e) {
+        int r = node_sync_enable(e);
+
+        (void)in;
+        if (r == 0)
+                puts("This worker now follows the cluster's upgrades and settings. To check it, run `triarch "
+                     "node list` on a master.");
+        return r;
+}
+
+static int disable(const struct input *in, struct error *e) {
+        int r = node_sync_disable(e);
+
+        (void)in;
+        if (r == 0)
+                puts("This worker no longer follows the cluster. Rollouts now print the commands that you "
+                     "must run on it.");
+        return r;
+}
+
+static const struct verb {
+        const char *name;
+        int (*run)(const struct input *in, struct error *e);
+        const char *argument; /* NULL: none */
+        unsigned without;
+        bool on_master;
+} verbs[] = {
+        { "list", list, NULL, OPT_NO_ROOT, true },
+        { "remove", remove_worker, "the name of one worker", OPT_NO_ROOT | OPT_NO_JSON, true },
+        { "rollout", rollout, NULL, OPT_NO_ROOT, true },
+        { "coordinate", coordinate, NULL, OPT_NO_ROOT | OPT_NO_JSON, true },
+        { "sync", run_sync, NULL, OPT_NO_JSON, false },
+        { "enable", enable, NULL, OPT_NO_ROOT | OPT_NO_JSON, false },
+        { "disable", disable, NULL, OPT_NO_ROOT | OPT_NO_JSON, false },
+};
+
+/* The subcommands share their bindings, so the parser accepts each option for all of them. */
+static int refuse_other_options(const char *name, const struct binding *table, struct error *e) {
+        for (const struct binding *b = table; b->name; b++) {
+                bool flag = tree_option(tree_find("node"), b->name)->type == OPT_FLAG;
+
+                if (!tree_option(tree_find(name), b->name) &&
+                    (flag ? *(bool *)b->target : *(const char **)b->target != NULL))
+                        return error_set(e, EXIT_INPUT, "%s does not accept --%s", name, b->name);
+        }
+        return 0;
+}
+
+static int run(const struct input *in, const struct binding *table, struct error *e) {
+        const struct common *c = &in->common;
+        const struct verb *v = verbs;
+        char name[32];
+        int r;
+
+        while (v + 1 < verbs + ARRAY_SIZE(verbs) &&
+               strcmp(v->name, c->args[0]) != 0) /* the parser has checked it */
+                v++;
+        snprintf(name, sizeof name, "node %s", v->name);
+        if (c->n_args != (v->argument ? 2 : 1))
+                return error_set(e, EXIT_INPUT, "%s expects %s", name,
+                                 v->argument ? v->argument : "no arguments");
+        if ((r = opt_refuse(c, v->without, name, e)) < 0 || (r = refuse_other_options(name, table, e)) < 0)
+                return r;
+        if (v->on_master && geteuid() == 0 && access(TRIARCH_CONFIG_FILE, F_OK) < 0)
+                return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        return v->run(in, e);
+}
+
+int cmd_node(int argc, char **argv) {
+        struct error e = { .status = EXIT_FAILED };
+        struct input in = { 0 };
+        const struct binding table[] = {
+                { "max-unavailable", &in.request.max_unavailable },
+                { "disable-eviction", &in.request.no_eviction },
+                { "again", &in.request.again },
+                { "no-wait", &in.no_wait },
+                { "timeout", &in.timeout },
+                { "wait", &in.wait },
+                { 0 },
+        };
+        int r = command_parse(argc, argv, "node", table, &in.common, &e);
+
+        if (r == 0)
+                r = run(&in, table, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

@@ -1,0 +1,98 @@
+#include "agent/cli/node_list.h"
+#include "agent/base/clean.h"
+#include <sys/param.h>
+
+enum { COLUMNS = 7 };
+
+struct line {
+        const char *cells[COLUMNS];
+        char release[48], generation[24];
+};
+
+static void line_of(const struct node_list *l, const struct node_view *n, struct line *ret) {
+        const struct node_row row = node_row_of(l, n);
+        const char *status = n->ready ? (n->cordoned ? "Ready,cordoned" : "Ready")
+                                      : (n->cordoned ? "NotReady,cordoned" : "NotReady");
+
+        *ret = (struct line){ .cells = { n->name, row.role, status, n->kubelet, ret->release, ret->generation,
+                                         row.state } };
+        /* A build's version ends with "+DATE.TIME.COMMIT", of which the date is enough here. */
+        snprintf(ret->release, sizeof ret->release, "%.*s",
+                 (int)(strchrnul(strchrnul(row.release, '+'), '.') - row.release), row.release);
+        if (row.generation)
+                snprintf(ret->generation, sizeof ret->generation, "%lld", (long long)row.generation);
+}
+
+static void print_line(const struct line *line, const int widths[COLUMNS], FILE *f) {
+        for (size_t c = 0; c + 1 < COLUMNS; c++)
+                fprintf(f, "%-*s  ", widths[c], *line->cells[c] ? line->cells[c] : "-");
+        fprintf(f, "%s\n", line->cells[COLUMNS - 1]);
+}
+
+static void print_table(const struct node_list *l, FILE *f) {
+        static const struct line head = { .cells = { "NAME", "ROLE", "STATUS", "KUBELET", "TRIARCH",
+                                                     "GENERATION", "STATE" } };
+        int widths[COLUMNS] = { 0 };
+        struct line line = head;
+
+        for (size_t i = 0; i <= l->nodes.n; i++) {
+                if (i > 0)
+                        line_of(l, &l->nodes.v[i - 1], &line);
+                for (size_t c = 0; c < COLUMNS; c++)
+                        widths[c] = MAX(widths[c], (int)strlen(line.cells[c]));
+        }
+        print_line(&head, widths, f);
+        for (size_t i = 0; i < l->nodes.n; i++) {
+                line_of(l, &l->nodes.v[i], &line);
+                print_line(&line, widths, f);
+        }
+}
+
+void node_list_text(const struct node_list *l, FILE *f) {
+        const struct workers_record *r = &l->workers.record;
+        const char *gap = "\n";
+        bool manual = false;
+
+        print_table(l, f);
+        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+                const struct node_row row = node_row_of(l, n);
+
+                manual |= n->role == NODE_WORKER && !n->syncs;
+                if (!*row.why)
+                        continue;
+                fputs(gap, f);
+                gap = "";
+                clean_line(f, "%s: %s", n->name, row.why);
+        }
+        if (r->revision && r->phase != WORKERS_DONE) {
+                fputs(gap, f);
+                gap = "";
+                clean_line(f, "rollout of generation %lld: %s, %s", (long long)r->generation,
+                           workers_phase_word(r->phase), r->text);
+        }
+        if (*r->package)
+                clean_line(f, "%s", r->package);
+        if (manual)
+                fprintf(f,
+                        "%sA manual worker does not follow rollouts. To change that, run `triarch node "
+                        "enable` on it.\n",
+                        gap);
+}
+
+json_t *node_list_json(const struct node_list *l) {
+        json_t *nodes = json_array();
+
+        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+                const struct node_row row = node_row_of(l, n);
+
+                json_array_append_new(nodes,
+                                      json_pack("{s:s, s:s, s:b, s:b, s:s, s:s, s:s, s:o, s:s, s:s}", "name",
+                                                n->name, "role", row.role, "ready", n->ready, "cordoned",
+                                                n->cordoned, "kubelet", n->kubelet, "runtime", n->runtime,
+                                                "triarch", row.release, "generation",
+                                                row.generation ? json_integer(row.generation) : json_null(),
+                                                "state", row.state, "reason", row.why));
+        }
+        return json_pack("{s:o, s:o}", "nodes", nodes, "workerRollout",
+                         workers_status_json(&l->workers.record));
+}

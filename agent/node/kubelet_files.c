@@ -1,0 +1,136 @@
+#include "agent/node/kubelet_files.h"
+#include "agent/base/duration.h"
+#include "agent/generation/fields.h"
+#include "templates/removed.h"
+#include <errno.h>
+
+/* kubeadm writes "0s" for a duration that is not set. */
+static bool is_empty(const struct ynode *n) {
+        return !n || (n->kind == YNODE_SCALAR && (ynode_is_null(n) || !*n->value || !strcmp(n->value, "0s")));
+}
+
+/* It also writes 0 for some numbers. In the cluster's configuration, a 0 may be deliberate. */
+static bool is_unset(const struct ynode *n) {
+        return is_empty(n) || !strcmp(field_text(n), "0");
+}
+
+/* kubeadm also normalizes durations: "1m" becomes "1m0s". */
+static bool is_same(const struct ynode *a, const struct ynode *b) {
+        uint64_t x, y;
+
+        if (is_empty(a) || is_empty(b))
+                return is_empty(a) && is_empty(b);
+        return ynode_equal(a, b) || (a->value && b->value && duration_parse(a->value, &x) == 0 &&
+                                     duration_parse(b->value, &y) == 0 && x == y);
+}
+
+static bool is_map(const struct ynode *n) {
+        return n && n->kind == YNODE_MAP;
+}
+
+static void note_kept(struct kubelet_merge *m, const char *key) {
+        size_t n = strlen(m->kept);
+
+        snprintf(m->kept + n, sizeof m->kept - n, "%s%s", n ? ", " : "", key);
+}
+
+/* `old` and `new` may be NULL. Returns the number of changes, or -ENOMEM. */
+static int merge_map(struct kubelet_merge *m, const struct ynode *old, const struct ynode *new,
+                     struct ynode *live);
+
+static int merge_key(struct kubelet_merge *m, const char *key, const struct ynode *old,
+                     const struct ynode *new, struct ynode *map) {
+        struct ynode *live = ynode_get(map, key);
+
+        if (is_same(old, new) || is_same(live, new))
+                return 0;
+        if (is_map(live) && (new ? is_map(new) : is_map(old) && !is_same(live, old)))
+                return merge_map(m, is_map(old) ? old : NULL, new, live);
+        if (!is_same(live, old) && !is_unset(live)) {
+                note_kept(m, key);
+                return 0;
+        }
+        if (new)
+                return ynode_put(map, key, ynode_copy(new)) < 0 ? -ENOMEM : 1;
+        ynode_free(ynode_take(map, key));
+        return 1;
+}
+
+static int merge_map(struct kubelet_merge *m, const struct ynode *old, const struct ynode *new,
+                     struct ynode *live) {
+        int changes = 0, r = 0;
+
+        for (size_t i = 0; new &&i < new->n &&r >= 0; i++) {
+                const char *key = new->keys[i]->value;
+
+                changes += r = merge_key(m, key, ynode_get(old, key), new->items[i], live);
+        }
+        for (size_t i = 0; old && i < old->n && r >= 0; i++)
+                if (!ynode_get(new, old->keys[i]->value))
+                        changes += r = merge_key(m, old->keys[i]->value, old->items[i], NULL, live);
+        return r < 0 ? r : changes;
+}
+
+static int parse_map(const char *text, const char *name, struct ydocs *ret, struct error *e) {
+        int r = ydocs_parse(text, strlen(text), name, ret, e);
+
+        if (r == 0 && (ret->n == 0 || !is_map(ret->items[0])))
+                return error_at(e, name, 0, 0, "expected a KubeletConfiguration");
+        return r;
+}
+
+int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e) {
+        CLEANUP(ydocs_done) struct ydocs old = { 0 }, new = { 0 }, live = { 0 };
+        size_t size;
+        int r;
+
+        *ret = NULL;
+        *m->kept = '\0';
+        if ((m->old && (r = parse_map(m->old, "the previous kubelet configuration", &old, e)) < 0) ||
+            (r = parse_map(m->new, "the cluster's kubelet configuration", &new, e)) < 0 ||
+            (r = parse_map(m->live, KUBELET_CONFIG_FILE, &live, e)) < 0)
+                return r;
+        r = merge_map(m, m->old ? old.items[0] : NULL, new.items[0], live.items[0]);
+        return r < 0 || (r > 0 && ynode_render_as_kubeadm(live.items[0], ret, &size) < 0) ? error_memory(e)
+                                                                                          : 0;
+}
+
+/* ---- flags ---- */
+
+#define WORD_END " \t\r\n\"'"
+
+int kubelet_flags_upgrade(const char *flags, const char *version, char **ret) {
+        static const char flag[] = "--pod-infra-container-image=";
+        const char *begin = strstr(flags, flag), *end;
+        char unused[512];
+
+        *ret = NULL;
+        if (!begin ||
+            !tmpl_removed_arg("kubelet", version, "pod-infra-container-image", "", unused, sizeof unused))
+                return 0;
+        end = begin + strcspn(begin, WORD_END);
+        if (*end == ' ')
+                end++;
+        else if (begin > flags && begin[-1] == ' ')
+                begin--;
+        if (asprintf(ret, "%.*s%s", (int)(begin - flags), flags, end) >= 0)
+                return 0;
+        *ret = NULL;
+        return -ENOMEM;
+}
+
+const char *kubelet_cri_socket(const char *config, const char *flags, char out[KUBELET_SOCKET]) {
+        static const char flag[] = "--container-runtime-endpoint=";
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *found = flags ? strstr(flags, flag) : NULL;
+        struct error unused;
+
+        if (found)
+                found += strlen(flag);
+        else if (config && parse_map(config, "", &docs, &unused) == 0)
+                found = field_text(ynode_get(docs.items[0], "containerRuntimeEndpoint"));
+        if (!found || !*found)
+                found = "unix:///var/run/containerd/containerd.sock";
+        snprintf(out, KUBELET_SOCKET, "%.*s", (int)strcspn(found, WORD_END), found);
+        return out;
+}

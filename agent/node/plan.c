@@ -1,0 +1,132 @@
+/* The comparison of the desired spec with what this worker has. */
+#include "agent/base/text_file.h"
+#include "agent/bundle/install.h"
+#include "agent/host/managed.h"
+#include "agent/node/sync_priv.h"
+#include "agent/render/kubeconfig_server.h"
+#include "agent/render/live_config.h"
+#include "agent/runtime/containerd_config.h"
+#include <errno.h>
+#include <sys/param.h>
+
+void sync_plan_done(struct sync_plan *p) {
+        free(p->old_config);
+        free(p->new_config);
+        free(p->old_flags);
+        free(p->new_flags);
+}
+
+/* A worker that kubeadm joined is assumed to have the current generation. Its kubelet stays until the next
+ * upgrade if it has that minor version. */
+static int assume_current(struct sync *s, struct error *e) {
+        const struct node_spec *previous = &s->desired.previous,
+                               *base = previous->config ? previous : &s->desired.spec;
+        unsigned minor = MAX(kubelet_minor(s->node.kubelet), tmpl_minor_first());
+        struct node_spec *applied = &s->journal.applied;
+        char version[32];
+        int r;
+
+        snprintf(version, sizeof version, "v1.%u.0", minor);
+        r = node_spec_assume(base, minor == kubelet_minor(base->config->kubernetes_version) ? NULL : version,
+                             applied, e);
+        if (r == 0 && previous->kubelet && !(applied->kubelet = strdup(previous->kubelet)))
+                return error_memory(e);
+        return r;
+}
+
+int sync_assume(struct sync *s, struct error *e) {
+        struct node_spec *applied = &s->journal.applied;
+        int r;
+
+        if (applied->config)
+                return 0;
+        if ((r = s->joined ? node_spec_make(s->joined, applied, e) : assume_current(s, e)) < 0) {
+                node_spec_done(applied);
+                return r;
+        }
+        *applied->id = '\0'; /* it has not been compared with the files yet */
+        return sync_journal_store(s->root, &s->journal, e);
+}
+
+static void note_kept(struct sync_plan *p, const char *what) {
+        size_t n = strlen(p->kept);
+
+        snprintf(p->kept + n, sizeof p->kept - n, "%s%s", n ? ", " : "keeps its own ", what);
+}
+
+/* The operator may have upgraded the kubelet already. */
+static bool runs_version(const struct sync *s, const struct sync_plan *p) {
+        const char *from = s->journal.applied.config->kubernetes_version,
+                   *to = s->desired.spec.config->kubernetes_version;
+        char running[TMPL_VERSION_SIZE], goal[TMPL_VERSION_SIZE];
+
+        if (!p->owns_kubelet)
+                return kubelet_will_do(s->node.kubelet, from, to);
+        return !strcmp(tmpl_version_upstream(s->node.kubelet, running), tmpl_version_upstream(to, goal));
+}
+
+static int plan_kubelet(const struct sync *s, struct sync_plan *p, struct error *e) {
+        const struct node_spec *to = &s->desired.spec;
+        struct kubelet_merge m = { .old = s->journal.applied.kubelet, .new = to->kubelet };
+        char path[PATH_MAX];
+        int r;
+
+        if ((r = text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &p->old_flags, e)) < 0 ||
+            (r = text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &p->old_config, e)) < 0)
+                return r;
+        if (p->changes & NODE_CHANGE_VERSION && p->old_flags &&
+            kubelet_flags_upgrade(p->old_flags, to->config->kubernetes_version, &p->new_flags) < 0)
+                return error_memory(e);
+        if (!(p->changes & NODE_CHANGE_KUBELET))
+                return 0;
+        if (!(m.live = p->old_config))
+                return error_errno(e, -ENOENT, path, "failed to read");
+        if ((r = kubelet_config_merge(&m, &p->new_config, e)) < 0)
+                return r;
+        if (!p->new_config)
+                p->changes &= ~(unsigned)NODE_CHANGE_KUBELET;
+        if (*m.kept)
+                note_kept(p, m.kept);
+        return 0;
+}
+
+/* A kubelet that uses another URL, such as a local load balancer's, keeps it. */
+static void plan_endpoint(const struct sync *s, struct sync_plan *p) {
+        char path[PATH_MAX], url[CONFIG_URL_SIZE];
+
+        sync_path(s, KUBE_KUBELET_CONF, path);
+        if (p->changes & NODE_CHANGE_ENDPOINT &&
+            kubeconfig_has_server(path, node_spec_endpoint(&s->journal.applied, url)))
+                return;
+        p->changes &= ~(unsigned)NODE_CHANGE_ENDPOINT;
+        if (!kubeconfig_has_server(path, node_spec_endpoint(&s->desired.spec, url)))
+                note_kept(p, "endpoint");
+}
+
+/* The operator manages the runtime of a worker that kubeadm joined, until a registry is configured. */
+static void plan_runtime(const struct sync *s, struct sync_plan *p) {
+        CLEANUP(sync_config_done) struct sync_config c;
+
+        sync_config_make(s, &s->desired.spec, &c);
+        if (!managed_noted(s->root, "file", RUNTIME_CONFIG))
+                p->changes &= ~(unsigned)NODE_CHANGE_SANDBOX;
+        if (runtime_is_containerd(&c.c))
+                return;
+        if (p->changes & NODE_CHANGE_REGISTRIES)
+                note_kept(p, "registries");
+        p->changes &= ~(unsigned)(NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX);
+}
+
+int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e) {
+        int r;
+
+        *ret = (struct sync_plan){ .changes = node_spec_changes(&s->journal.applied, &s->desired.spec),
+                                   .owns_kubelet = !*s->root && bundle_owns("", BUNDLE_KUBELET) };
+        if (runs_version(s, ret))
+                ret->changes &= ~(unsigned)NODE_CHANGE_VERSION;
+        if ((r = plan_kubelet(s, ret, e)) < 0)
+                return r;
+        plan_endpoint(s, ret);
+        plan_runtime(s, ret);
+        return 0;
+}

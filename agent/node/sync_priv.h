@@ -1,0 +1,86 @@
+/* Declarations shared by the files of `triarch node sync`. */
+#ifndef AGENT_NODE_SYNC_PRIV_H
+#define AGENT_NODE_SYNC_PRIV_H
+
+#include "agent/clients/kube.h"
+#include "agent/node/journal.h"
+#include "agent/node/kubelet_files.h"
+#include "agent/node/sync.h"
+
+/* This worker. All pointers but `root` are owned. */
+struct sync {
+        const char *root;
+        int lock;
+        char name[NODE_NAME_SIZE];
+        struct kube *kube;
+        struct node_view node;
+        struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
+        struct sync_journal journal;
+        struct node_desired desired; /* its spec's config is NULL if nothing is published */
+};
+void sync_done(struct sync *s);
+
+/* What the desired spec changes on this worker. All pointers are owned. */
+struct sync_plan {
+        unsigned changes;              /* enum node_change */
+        bool owns_kubelet;             /* triarch installed it */
+        char *old_config, *new_config; /* `new` is NULL if the file stays */
+        char *old_flags, *new_flags;
+        char kept[NODE_WHY]; /* describes the worker's own values that override a change */
+};
+void sync_plan_done(struct sync_plan *p);
+
+/* ---- local.c ---- */
+
+/* Takes the lock that admits one run at a time, and loads the worker's files. *s needs sync_done(). */
+int sync_open(const char *root, struct sync *s, struct error *e);
+/* Replaces the client with one for the current kubelet.conf. */
+int sync_connect(struct sync *s, struct error *e);
+int sync_read_node(struct sync *s, struct error *e);
+/* Puts a report on the Node, unless the Node has it already. `why` may be NULL. */
+int sync_report(struct sync *s, enum sync_state state, const char *why, struct error *e);
+/* Formats the path of a file below the root, whose length sync_open() has checked. */
+const char *sync_path(const struct sync *s, const char *path, char out[PATH_MAX]);
+/* Formats an error with its file, for a report. */
+const char *sync_why(const struct error *e, char out[NODE_WHY]);
+
+/* A spec's settings with this worker's own values, for the phases of init. It borrows from both. */
+struct sync_config {
+        struct config c;
+        struct vip_config vip;
+        struct vip_address address;
+        char socket[KUBELET_SOCKET];
+        char *kubelet; /* owned */
+};
+void sync_config_done(struct sync_config *c);
+void sync_config_make(const struct sync *s, const struct node_spec *spec, struct sync_config *ret);
+
+/* ---- plan.c ---- */
+
+/* Sets journal.applied on the first run, from what the worker got when it joined. */
+int sync_assume(struct sync *s, struct error *e);
+int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e);
+
+/* ---- prepare.c ---- */
+
+/* Gets the programs and images. Returns SYNC_PREPARED or SYNC_PACKAGE, or a negative errno with *e. */
+int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e);
+/* Deletes the bundle. */
+void sync_clean_up(const struct sync *s);
+
+/* ---- apply.c ---- */
+
+/* Applies the plan and verifies it, or rolls it back. The result is in the journal. */
+int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
+/* Records that the worker has the desired spec. */
+int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e);
+/* Rolls back the change in journal.undo. */
+int sync_roll_back(struct sync *s, struct error *e);
+
+/* ---- verify.c ---- */
+
+int sync_restart_kubelet(const struct sync *s, struct error *e);
+/* Waits until the restarted kubelet has been healthy for the settle time. Otherwise *e gives the reason. */
+int sync_verify(struct sync *s, time_t began, struct error *e);
+
+#endif

@@ -30,3 +30,7 @@ target_link_libraries(etcdcare PRIVATE triarch-agent-remove)
 # Probes and a drain against a real API server, through agent/rollout.
 add_executable(podcheck net/podcheck.c)
 target_link_libraries(podcheck PRIVATE triarch-agent-cli)
+
+# Workers for a real API server, through agent/node.
+add_executable(simworkers net/simworkers.c)
+target_link_libraries(simworkers PRIVATE triarch-agent-cli)

@@ -1,0 +1,125 @@
+#!/bin/bash
+# Settings reach two workers, of which kubeadm joined one. A setting that stops the kubelet is rolled back on the first worker. The
+# coordinating master loses power during the retry. A new VIP, a mirror and a time server follow.
+# shellcheck disable=SC2016 # code for eval
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/workers.sh
+source "$lab_dir/workers.sh"
+lab_enter "$@"
+
+new=172.18.0.193
+config=/var/lib/kubelet/config.yaml
+
+kubeadm_worker() {
+        local words
+
+        second_boot
+        read -ra words <<<"$(on host1 kubeadm token create --print-join-command)"
+        timed on "$second" "${words[@]}" --ignore-preflight-errors all
+        [ "$status" = 0 ] || { cat "$log"; die "kubeadm join exited with $status"; }
+        on "$second" tee -a $config >/dev/null <<<'maxPods: 77'
+        expect "a worker that kubeadm joined is manual" poll 60 node_is "$second" "worker +Ready .* manual$"
+        run "$second" node enable
+        expect "one command enables it" exited 0
+}
+
+kubelet_of() { # WORKER
+        on "$1" cat $config
+        on "$1" systemctl show -p InvocationID kubelet
+}
+
+give_ca() { # MACHINE...
+        local name
+
+        for name; do
+                on "$name" cp /etc/kubernetes/pki/ca.crt /etc/kubernetes/clients.crt
+        done
+}
+
+# Only the masters have the file that the setting names.
+bad_setting() {
+        local before untouched
+
+        before=$(on "$worker" cat $config) untouched=$(kubelet_of "$second")
+        give_ca "${machines[@]}"
+        edit host1 'kubelet = next((d for d in docs if d["kind"] == "KubeletConfiguration"), None)
+if not kubelet:
+    docs.append(kubelet := {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"})
+kubelet.setdefault("authentication", {})["x509"] = {"clientCAFile": "/etc/kubernetes/clients.crt"}'
+        shown=10 run host1 config apply -f /root/F "${quickly[@]}"
+        expect "the preview names the workers" said "^workers: $worker, $second will be updated \(kubelet configuration\), one at a time"
+        expect "the rollout halts with the kubelet's reason" exited 1 "rollout failed on worker $worker: the kubelet exited: .*clients.crt"
+        expect "$worker has restored its file" [ "$(on "$worker" cat $config)" = "$before" ]
+        expect "and its kubelet runs" on "$worker" systemctl -q is-active kubelet
+        expect "$second was not touched" [ "$(kubelet_of "$second")" = "$untouched" ]
+        expect "all nodes are Ready, and none is cordoned" poll 30 nodes_ready "${machines[@]}" "$worker" "$second"
+        shown=12 run host2 node list
+        expect "node list shows the failure" exited 0 "^$worker .* failed$" "^$second .* prepared$" "^$worker: the kubelet exited"
+        expect "so does status" grep "failed on worker $worker" <(on host3 triarch status)
+        run host1 config apply -f /root/F "${quickly[@]}"
+        expect "the same command does not retry" exited 1 'node rollout --again'
+}
+
+coordinator() {
+        on host1 triarch node list -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["workerRollout"]["coordinator"])'
+}
+
+is_cordoned() { # NODE
+        k get node "$1" --no-headers | grep -q SchedulingDisabled
+}
+
+power_loss() {
+        local lost asked=host1
+
+        give_ca "$worker" "$second"
+        run host1 node rollout --again --no-wait
+        wait_until 60 is_cordoned "$worker" || fail "$worker is not cordoned"
+        lost=$(coordinator)
+        [ "$lost" != host1 ] || asked=host2
+        say "  $lost, which coordinates, loses power while $worker is cordoned"
+        machine_kill "$lost"
+        poll 60 on "$asked" triarch node list || true
+        expect "another master completes the rollout by itself" poll 300 node_is "$second" "worker +Ready .* synced$"
+        shown=12 run "$asked" node list
+        expect "$worker is updated and uncordoned" said "^$worker +worker +Ready .* synced$"
+        expect "both have the setting" eval 'on $worker grep -q clients.crt $config && on $second grep -q clients.crt $config'
+        expect "$second keeps its own setting" on "$second" grep -q 'maxPods: 77' $config
+        machine_boot "$lost"
+        cluster_settle
+}
+
+uses_new_vip() { # WORKER
+        on "$1" grep -q "https://$new:6443" /etc/kubernetes/kubelet.conf &&
+                grep -q kubelet <(on "$1" ss -Htnp dst "$new:6443")
+}
+
+new_vip() {
+        local name
+
+        edit host1 "agent['vip']['address'] = '$new/$prefix'
+agent['registryMirrors'] = {'registry.k8s.io': ['http://127.0.0.1:5000']}
+agent.setdefault('timeSync', {})['servers'] = ['$server_address']"
+        shown=10 run host1 config apply -f /root/F "${quickly[@]}"
+        expect "one command changes the VIP everywhere" exited 0 '^workers: 2 of 2 updated$'
+        for name in "$worker" "$second"; do
+                expect "the kubelet of $name uses the new VIP" uses_new_vip "$name"
+                expect "its containerd has the mirror" on "$name" grep -q 127.0.0.1:5000 /etc/containerd/certs.d/registry.k8s.io/hosts.toml
+                expect "its chronyd has the server" on "$name" grep -q "^server $server_address " /etc/chrony/conf.d/triarch.conf
+        done
+}
+
+workload_ensure
+kubeadm_worker
+mark
+bad_setting
+expect_pods_undisturbed
+power_loss
+[ "$failures" = 0 ] || workers_report
+new_vip
+clients_report
+experienced application
+expect "no request to the application failed" [ "$failed" = 0 ]
+[ "$failures" = 0 ] || workers_report
+masters= # the next test needs the old VIP
+finish

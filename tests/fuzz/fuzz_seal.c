@@ -2,6 +2,7 @@
  * tag is reached: what opens must seal to the same bytes, what decodes must encode to the same body. */
 #include "tests/unit/seal_vectors.h"
 #include "vrrp/protocol/lease_wire.h"
+#include "vrrp/protocol/pack.h"
 #include "vrrp/protocol/seal.h"
 
 #include <stdlib.h>
@@ -22,6 +23,19 @@ static void check_body(const struct vrrp_sealed_datagram *d) {
                 abort();
 }
 
+static void check_pack(const struct vrrp_sealed_datagram *d) {
+        struct vrrp_reader r = { .p = d->body, .left = d->size };
+        struct vrrp_pack again = { 0 };
+        struct vrrp_packed m;
+        bool fits = true;
+
+        while (vrrp_pack_next(&r, &m))
+                fits = fits && vrrp_pack_add(&again, &m);
+        if (memcmp(again.v, d->body, again.size) != 0 ||
+            (!r.bad && d->size <= VRRP_PACK_MAX && again.size != d->size))
+                abort();
+}
+
 static void check_tagged(struct vrrp_keyring *ring, const uint8_t *data, size_t size) {
         uint8_t copy[VRRP_SEAL_MAX], again[VRRP_SEAL_MAX];
         struct vrrp_sealed_datagram d;
@@ -39,6 +53,7 @@ static void check_tagged(struct vrrp_keyring *ring, const uint8_t *data, size_t 
             memcmp(again, copy, size) != 0)
                 abort();
         check_body(&d);
+        check_pack(&d);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

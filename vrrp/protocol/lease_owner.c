@@ -25,6 +25,14 @@ static void renew(struct vrrp_lease *l) {
                 l->lease_us = end;
 }
 
+/* Returns the time of the Active's next claim, at most A from now. The groups of a transport have the same
+ * boot, so they claim in the same wake-up, regardless of when each was elected. */
+static uint64_t next_claim_us(const struct vrrp_lease *l, uint64_t now) {
+        uint64_t a = l->p.interval_us;
+
+        return now + a - (now + l->boot % a) % a;
+}
+
 /* Sends a claim. `now` was read before the claim is sent (lease rule 7). */
 static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         struct vrrp_lease_peer *self = vrrp_lease_peer(l, l->p.self);
@@ -32,7 +40,7 @@ static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions 
         struct vrrp_lease_msg *m;
 
         l->sent_us[++l->k % VRRP_LEASE_SENT] = now;
-        l->send_us = now + (active ? l->p.interval_us : l->p.interval_us / 4);
+        l->send_us = active ? next_claim_us(l, now) : now + l->p.interval_us / 4;
         if (self)
                 self->ack_us = now;
         if (LEASE_RULE(OWN_PROMISE)) {

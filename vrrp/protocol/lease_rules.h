@@ -123,7 +123,7 @@
  *    (self, b, s + D). An ACK counts if its ballot and generation are the member's own and claim k is
  *    still recorded. Then lease = max(lease, M-th newest ack + D - e). When lease - R > now + add budget,
  *    a Candidate becomes Active: it adds the VIP, and sends CLAIM with ACTIVE immediately and then every
- *    A.
+ *    A. The first interval is shorter, so that all groups of a process claim at the same time.
  *
  * 8. Preempt. A Backup that has been better than the Active for 5 A (BETTER_INTERVALS) plus the configured
  *    delay sends PROBE with preempt and the Active's ballot every A/2. A member replies YES if nothing

@@ -70,10 +70,13 @@ void vrrp_router_find_theirs(struct vrrp_router *r) {
         }
 }
 
-/* Returns the refresh interval. The VIPs expire unless they are refreshed, which happens twice per
- * lifetime, or three times with a lease (lease rule 13). */
-static uint64_t refresh_gap(const struct vrrp_router *r) {
-        return r->p.valid_lft_s * UINT64_C(1000000) / (r->p.election == VRRP_ELECTION_MAJORITY ? 3 : 2);
+/* Returns the time of the next refresh. The VIPs expire unless they are refreshed, which happens twice per
+ * lifetime, or three times with a lease (lease rule 13). All routers do it in the same wake-up. */
+static uint64_t next_refresh_us(const struct vrrp_router *r) {
+        uint64_t gap =
+                r->p.valid_lft_s * UINT64_C(1000000) / (r->p.election == VRRP_ELECTION_MAJORITY ? 3 : 2);
+
+        return (vrrp_now_us() / gap + 1) * gap;
 }
 
 /* Checks whether adding the VIP would take over another program's address, or duplicate it on the virtual
@@ -127,7 +130,7 @@ static int add_all(struct vrrp_router *r) {
         for (size_t i = 0; i < r->p.n_vips; i++)
                 if ((k = add(r, i)) < 0 && error == 0)
                         error = k;
-        r->refresh_us = vrrp_now_us() + refresh_gap(r);
+        r->refresh_us = next_refresh_us(r);
         return error;
 }
 

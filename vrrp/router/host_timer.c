@@ -89,13 +89,18 @@ void vrrp_host_heap_remove(struct vrrp_host *h, struct vrrp_router *r) {
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct vrrp_host *h = userdata;
+        const size_t transports = h->n_sealed;
 
         (void)s;
         (void)usec;
         vrrp_host_wake(h);
+        for (size_t i = 0; i < transports; i++)
+                vrrp_sealed_cork(h->sealed[i]);
         /* Run each router at most twice. Work that is due again by then waits for the loop's other events. */
         for (size_t left = 2 * h->n_heap; left > 0 && h->heap[0]->next_us <= vrrp_now_us(); left--)
                 vrrp_router_due(h->heap[0]);
+        for (size_t i = 0; i < transports; i++)
+                vrrp_sealed_uncork(h->sealed[i]);
         arm(h);
         return 0;
 }

@@ -93,6 +93,7 @@ static void close_peer(struct sealed_peer *p) {
 }
 
 static void free_peer(struct sealed_peer *p) {
+        sealed_flush(p);
         if (p->session.seq > p->s->seq)
                 p->s->seq = p->session.seq;
         p->s->changes++;
@@ -111,7 +112,7 @@ void vrrp_sealed_free(struct vrrp_sealed *s) {
         free(s);
 }
 
-static struct sealed_peer *find_peer(const struct vrrp_sealed *s, uint64_t id) {
+struct sealed_peer *sealed_find_peer(const struct vrrp_sealed *s, uint64_t id) {
         for (size_t i = 0; i < s->n; i++)
                 if (s->peers[i]->id == id)
                         return s->peers[i];
@@ -262,7 +263,7 @@ int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
         want(s, list, &w);
         drop_unwanted(s, &w);
         for (size_t i = 0; i < w.n; i++) {
-                struct sealed_peer *p = find_peer(s, w.v[i].id);
+                struct sealed_peer *p = sealed_find_peer(s, w.v[i].id);
                 int r = p ? keep_peer(p, &w.v[i]) : add_peer(s, &w.v[i]);
 
                 result = result < 0 ? result : r;
@@ -321,55 +322,6 @@ void vrrp_sealed_unsubscribe(struct vrrp_sealed *s, uint32_t group) {
                 s->high_groups[find_high(s, group)] = 0;
 }
 
-int sealed_send(struct sealed_peer *p, uint32_t group, uint8_t type, const void *body, size_t size) {
-        struct vrrp_sealed *s = p->s;
-        struct vrrp_seal_header h = {
-                .type = type, .group = group, .src = p->own_id, .dst = p->id, .boot = s->boot
-        };
-        uint8_t datagram[VRRP_SEAL_MAX];
-        size_t n;
-        int r = p->fd < 0 ? -ENOTCONN : 0;
-
-        h.seq = vrrp_session_next_seq(&p->session);
-        memcpy(h.cluster, p->network, sizeof h.cluster);
-        n = vrrp_seal(s->ring, &h, body, size, datagram, sizeof datagram);
-        if (n == 0)
-                r = -EMSGSIZE;
-        if (r == 0)
-                r = vrrp_sealed_socket_send(p->fd, datagram, n);
-        if (r < 0)
-                s->counters.send_errors++;
-        else
-                s->counters.sent++;
-        return r;
-}
-
-void sealed_send_nonce(struct sealed_peer *p, enum vrrp_seal_type type, uint64_t nonce) {
-        uint8_t body[VRRP_SEAL_NONCE];
-        struct vrrp_writer w = { .p = body, .left = sizeof body };
-
-        vrrp_write_uint(&w, nonce, sizeof body);
-        sealed_send(p, 0, (uint8_t)type, body, sizeof body); /* no retry: the next datagram causes another */
-}
-
-int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_t type, const void *body,
-                     size_t size) {
-        struct sealed_peer *p;
-        int result = 0;
-
-        if (dst != 0 && dst != VRRP_LIST_GONE) {
-                p = find_peer(s, dst);
-                return p && !p->gone ? sealed_send(p, group, type, body, size) : -ENOENT;
-        }
-        for (size_t i = 0; i < s->n; i++) {
-                bool meant = s->peers[i]->gone == (dst == VRRP_LIST_GONE);
-                int r = meant ? sealed_send(s->peers[i], group, type, body, size) : 0;
-
-                result = result < 0 ? result : r;
-        }
-        return result;
-}
-
 int vrrp_sealed_restart(struct vrrp_sealed *s) {
         uint64_t boot = draw();
 
@@ -379,6 +331,8 @@ int vrrp_sealed_restart(struct vrrp_sealed *s) {
         s->seq = 0;
         for (size_t i = 0; i < s->n; i++) {
                 s->peers[i]->session = (struct vrrp_session){ 0 };
+                s->peers[i]->pack.size = 0;
+                s->peers[i]->knows_packs = false;
                 challenge(s->peers[i]);
         }
         return 0;

@@ -92,6 +92,11 @@ void vrrp_sealed_unsubscribe(struct vrrp_sealed *s, uint32_t group);
  * -EMSGSIZE if the body is longer than VRRP_SEAL_BODY. */
 int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_t type, const void *body,
                      size_t size);
+/* Between these two calls, the messages that vrrp/protocol/pack.h allows are collected, and then sent to each
+ * peer in as few datagrams as possible. Messages keep their order, and errors are only counted. Calls may be
+ * nested. The transport does this itself while it delivers messages. */
+void vrrp_sealed_cork(struct vrrp_sealed *s);
+void vrrp_sealed_uncork(struct vrrp_sealed *s);
 /* vrrp_sealed_drain() delivers the queued datagrams, up to a limit. vrrp_sealed_discard() reads them, but
  * keeps only their sequence numbers (rule 14). */
 void vrrp_sealed_drain(struct vrrp_sealed *s);

@@ -1,8 +1,10 @@
-/* The internals of the sealed transport, shared by sealed.c (members, keys, sending) and sealed_receive.c. */
+/* The internals of the sealed transport, shared by sealed.c (members and keys), sealed_send.c and
+ * sealed_receive.c. */
 #ifndef VRRP_ROUTER_SEALED_PRIV_H
 #define VRRP_ROUTER_SEALED_PRIV_H
 
 #include "vrrp/link/sealed_socket.h"
+#include "vrrp/protocol/pack.h"
 #include "vrrp/protocol/session.h"
 #include "vrrp/router/sealed.h"
 
@@ -18,6 +20,8 @@ struct sealed_peer {
         struct vrrp_session session;
         int fd; /* or a negative errno that says why there is no socket */
         sd_event_source *io;
+        bool knows_packs;      /* it has sent one in this session */
+        struct vrrp_pack pack; /* the messages that wait for vrrp_sealed_uncork() */
 };
 struct sealed_subscriber {
         const struct vrrp_sealed_ops *ops; /* NULL: no subscriber */
@@ -48,13 +52,15 @@ struct vrrp_sealed {
         uint64_t dropped; /* drops counted by sockets that are now closed */
 
         uint64_t random; /* the next nonce, generated in advance; 0: none yet */
+        unsigned corks;  /* nesting depth of vrrp_sealed_cork() */
         bool receiving;  /* batch is in use */
         struct vrrp_sealed_batch batch;
 };
 
 int sealed_on_io(sd_event_source *source, int fd, uint32_t events, void *userdata);
-/* Authenticates a message with the next sequence number of the peer's session, and sends it. */
-int sealed_send(struct sealed_peer *p, uint32_t group, uint8_t type, const void *body, size_t size);
+/* Finds a peer. Returns NULL if there is none with this id. */
+struct sealed_peer *sealed_find_peer(const struct vrrp_sealed *s, uint64_t id);
+void sealed_flush(struct sealed_peer *p); /* sends its pack, unless that is empty */
 void sealed_send_nonce(struct sealed_peer *p, enum vrrp_seal_type type, uint64_t nonce);
 /* Returns the next nonce without consuming it, or 0 if getrandom() fails. */
 uint64_t sealed_random(struct vrrp_sealed *s);

@@ -32,11 +32,11 @@ static void send_challenge(struct sealed_peer *p) {
         sealed_send_nonce(p, VRRP_SEAL_CHALLENGE, p->session.nonce);
 }
 
-static void deliver(struct vrrp_sealed *s, const struct vrrp_sealed_datagram *d, uint64_t now_us) {
-        const struct vrrp_seal_header *h = &d->header;
-        const struct sealed_subscriber *to = sealed_subscriber(s, h->group);
+static void deliver_message(struct vrrp_sealed *s, uint64_t src, const struct vrrp_packed *m,
+                            uint64_t now_us) {
+        const struct sealed_subscriber *to = sealed_subscriber(s, m->group);
         struct vrrp_sealed_in in = {
-                .src = h->src, .now_us = now_us, .type = h->type, .body = d->body, .size = d->size
+                .src = src, .now_us = now_us, .type = m->type, .body = m->body, .size = m->size
         };
 
         if (!to) {
@@ -46,12 +46,26 @@ static void deliver(struct vrrp_sealed *s, const struct vrrp_sealed_datagram *d,
         to->ops->message(to->userdata, &in);
 }
 
+static void deliver(struct vrrp_sealed *s, const struct vrrp_sealed_datagram *d, uint64_t now_us) {
+        struct vrrp_packed m = { d->header.group, d->header.type, d->body, d->size };
+        struct vrrp_reader r = { .p = d->body, .left = d->size };
+
+        if (d->header.type != VRRP_SEAL_PACK) {
+                deliver_message(s, d->header.src, &m, now_us);
+                return;
+        }
+        while (vrrp_pack_next(&r, &m))
+                deliver_message(s, d->header.src, &m, vrrp_now_us()); /* lease rule 1: no cached time */
+        s->counters.bad[VRRP_SEAL_BAD_FORM] += r.bad;
+}
+
 static void accept_data(struct sealed_peer *p, const struct vrrp_sealed_datagram *d, uint64_t now_us,
                         bool keep) {
         struct vrrp_sealed *s = p->s;
 
         p->last_us = now_us;
         p->key_id = d->header.key_id;
+        p->knows_packs |= d->header.type == VRRP_SEAL_PACK;
         s->counters.received++;
         if (keep)
                 deliver(s, d, now_us);
@@ -78,6 +92,8 @@ static void receive_authentic(struct sealed_peer *p, const struct vrrp_sealed_da
                 sealed_send_nonce(p, VRRP_SEAL_RESPONSE, in.nonce);
         if (v == VRRP_SESSION_CHALLENGE_IT || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                 send_challenge(p);
+        if (v == VRRP_SESSION_PROVEN)
+                p->knows_packs = false; /* it may run an older release now */
         if (v == VRRP_SESSION_PROVEN && !p->gone)
                 notify_peer_restarted(s, p->id);
         if (v == VRRP_SESSION_ACCEPT && (!p->gone || d->header.type == VRRP_SEAL_LEASE + VRRP_LEASE_NACK))
@@ -117,8 +133,10 @@ static void receive(struct sealed_peer *p, unsigned batches, bool keep) {
         if (s->receiving || p->fd < 0)
                 return;
         s->receiving = true;
+        vrrp_sealed_cork(s);
         while (batches-- > 0 && receive_batch(p, keep))
                 ;
+        vrrp_sealed_uncork(s);
         s->receiving = false;
 }
 

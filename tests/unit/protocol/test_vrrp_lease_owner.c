@@ -119,6 +119,20 @@ static void a_majority_makes_the_lease(void **state) {
         assert_int_equal(l.counters.acks, 4);
 }
 
+/* Rule 7: groups that are elected at different times claim together, and then every A. */
+static void groups_claim_together(void **state) {
+        struct vrrp_lease first = candidate_of(3), second = candidate_of(3);
+        uint64_t t;
+
+        (void)state;
+        step(&first, &MSG(VACANT + 100, ACK, 1, .ballot = BALLOT(1, 2), .k = 1));
+        step(&second, &MSG(VACANT + A / 5, ACK, 1, .ballot = BALLOT(1, 2), .k = 1));
+        t = first.deadline_us;
+        assert_int_equal(second.deadline_us, t);
+        expect(&second, EV(TIMER, t + 3000), "active by k1: CLAIM b1/2 k3 active");
+        assert_int_equal(second.deadline_us, t + A);
+}
+
 static void five_need_three(void **state) {
         struct vrrp_lease l = candidate_of(5);
         uint64_t t;
@@ -442,6 +456,7 @@ static const struct CMUnitTest tests[] = {
         cmocka_unit_test(claims_until_d_has_passed),
         cmocka_unit_test(stands_above_all_it_heard),
         cmocka_unit_test(a_majority_makes_the_lease),
+        cmocka_unit_test(groups_claim_together),
         cmocka_unit_test(five_need_three),
         cmocka_unit_test(what_does_not_count),
         cmocka_unit_test(too_late_for_an_add),

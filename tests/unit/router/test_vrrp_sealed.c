@@ -222,6 +222,86 @@ static void groups_are_told_apart(void **state) {
         assert_int_equal(w->m[1].heard[2], 1);
 }
 
+/* Each message of member 2 begins with its number. */
+static void on_numbered(void *userdata, const struct vrrp_sealed_in *in) {
+        struct member *m = userdata;
+
+        assert_int_equal(in->type, VRRP_SEAL_ADVERT);
+        assert_int_equal(in->body[0], m->heard[in->src]++);
+        assert_int_equal(vrrp_sealed_send(m->s, in->src, 1000, VRRP_SEAL_ADVERT, "reply", 5), 0);
+}
+
+static void high_groups_share_datagrams(void **state) {
+        static const struct vrrp_sealed_ops numbered = { .message = on_numbered };
+        static const size_t sizes[] = { 500, 500, 500, 1, 2000, 1 }; /* two packs, a datagram, and a pack */
+        struct world *w = *state;
+        struct vrrp_sealed *one, *two;
+        uint64_t sent, replied;
+
+        start_all(w);
+        one = w->m[1].s, two = w->m[2].s;
+        assert_int_equal(vrrp_sealed_subscribe(one, 1000, &numbered, &w->m[1]), 0);
+        assert_int_equal(vrrp_sealed_subscribe(one, 1001, &numbered, &w->m[1]), 0);
+        assert_int_equal(vrrp_sealed_subscribe(two, 1000, &w->m[2].ops, &w->m[2]), 0);
+        sent = vrrp_sealed_counters(two)->sent, replied = vrrp_sealed_counters(one)->sent;
+        vrrp_sealed_cork(two);
+        for (uint32_t i = 0; i < ARRAY_SIZE(sizes); i++) {
+                const uint8_t body[2000] = { (uint8_t)i };
+
+                assert_int_equal(vrrp_sealed_send(two, 1, 1000 + i % 2, VRRP_SEAL_ADVERT, body, sizes[i]), 0);
+        }
+        assert_int_equal(vrrp_sealed_counters(two)->sent, sent + 3);
+        vrrp_sealed_uncork(two);
+        assert_int_equal(vrrp_sealed_counters(two)->sent, sent + 4);
+        settle(w);
+        assert_int_equal(w->m[1].heard[2], ARRAY_SIZE(sizes));
+        assert_int_equal(w->m[2].heard[1], ARRAY_SIZE(sizes));
+        assert_int_equal(vrrp_sealed_counters(one)->sent, replied + 1);
+}
+
+/* Returns the number of datagrams that member 1 needs for two claims of a VIP to member 2. */
+static uint64_t datagrams_for_two_claims(struct world *w) {
+        const uint64_t sent = vrrp_sealed_counters(w->m[1].s)->sent;
+        const unsigned heard = w->m[2].heard[1];
+
+        vrrp_sealed_cork(w->m[1].s);
+        assert_int_equal(say(w, 1, 2, "first"), 0);
+        assert_int_equal(say(w, 1, 2, "second"), 0);
+        vrrp_sealed_uncork(w->m[1].s);
+        settle(w);
+        assert_int_equal(w->m[2].heard[1], heard + 2);
+        return vrrp_sealed_counters(w->m[1].s)->sent - sent;
+}
+
+static void an_older_release_gets_no_pack_for_a_vip(void **state) {
+        struct world *w = *state;
+
+        start_all(w);
+        assert_int_equal(datagrams_for_two_claims(w), 2);
+        assert_int_equal(vrrp_sealed_send(w->m[2].s, 1, 0, VRRP_SEAL_PACK, "", 0), 0);
+        settle(w);
+        assert_int_equal(datagrams_for_two_claims(w), 1);
+        halt(w, 2);
+        pass_gap(w);
+        assert_int_equal(start(w, 2, 0), 0);
+        settle(w);
+        assert_int_equal(datagrams_for_two_claims(w), 2);
+}
+
+static void an_invalid_pack_is_counted(void **state) {
+        static const uint8_t no_group[] = { 0, 0, 0, 0, VRRP_SEAL_ADVERT, 0, 1, 'x' };
+        static const uint8_t truncated[] = { 0, 0, 1, 0, VRRP_SEAL_ADVERT, 0, 2, 'x' };
+        struct world *w = *state;
+
+        start_all(w);
+        assert_int_equal(vrrp_sealed_subscribe(w->m[1].s, 256, &w->m[1].ops, &w->m[1]), 0);
+        assert_int_equal(vrrp_sealed_send(w->m[2].s, 1, 0, VRRP_SEAL_PACK, no_group, sizeof no_group), 0);
+        assert_int_equal(vrrp_sealed_send(w->m[2].s, 1, 0, VRRP_SEAL_PACK, truncated, sizeof truncated), 0);
+        settle(w);
+        assert_int_equal(w->m[1].heard[2], 0);
+        assert_int_equal(vrrp_sealed_counters(w->m[1].s)->bad[VRRP_SEAL_BAD_FORM], 2);
+}
+
 /* accept-new, send-new, drop-old: in each step all hear each other. */
 static void keys_rotate_without_silence(void **state) {
         struct world *w = *state;
@@ -307,6 +387,9 @@ int main(void) {
                 cmocka_unit_test_setup_teardown(a_message_may_change_the_list, setup, teardown),
                 cmocka_unit_test_setup_teardown(discarded_input_never_counts, setup, teardown),
                 cmocka_unit_test_setup_teardown(groups_are_told_apart, setup, teardown),
+                cmocka_unit_test_setup_teardown(high_groups_share_datagrams, setup, teardown),
+                cmocka_unit_test_setup_teardown(an_older_release_gets_no_pack_for_a_vip, setup, teardown),
+                cmocka_unit_test_setup_teardown(an_invalid_pack_is_counted, setup, teardown),
                 cmocka_unit_test_setup_teardown(keys_rotate_without_silence, setup, teardown),
                 cmocka_unit_test_setup_teardown(what_cannot_be_opened_is_tried_again, setup, teardown),
                 cmocka_unit_test_setup_teardown(refuses_what_cannot_work, setup, teardown),

@@ -88,7 +88,7 @@ static void hand_over(struct service_group *g) {
         better = placement_better_peer(&status, &g->services->transport->list, own, now_us);
         if (!better)
                 g->outranked_us = 0;
-        else if (better->class < own)
+        else if (placement_is_urgent(better, g->health))
                 (void)vrrp_router_give_up(g->router, better->id, placement_health_text(g->health));
         else if (!g->outranked_us)
                 g->outranked_us = now_us;

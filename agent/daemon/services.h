@@ -45,6 +45,8 @@ struct agent_services {
         char problem[AGENT_PROBLEM]; /* why this master cannot hold the addresses, or "" */
         struct http *http;
         struct proxy_probe proxy;
+        struct proxy_sync proxy_sync; /* of kube-proxy's last answer; unknown while it is unhealthy */
+        uint64_t proxy_changed_us;    /* when that value last changed or was unknown */
         sd_event_source *timer;
 };
 

@@ -28,21 +28,31 @@ void services_tick_within(struct agent_services *s, uint64_t us) {
 
 /* ---- kube-proxy ---- */
 
-/* kube-proxy reports itself as healthy before it has written any rule. Its first lastUpdated is then Go's
- * zero time. */
-static bool is_unsynced(const char *body) {
-        const char *value = strstr(body, "\"lastUpdated\"");
+static void send_local_probes(struct agent_services *s);
 
-        return value && !strncmp(value + strcspn(value, "0123456789"), "0001-", 5);
+/* Queries the Services' ports at once if their answers may have changed. */
+static void note_sync(struct agent_services *s, const struct proxy_sync *sync) {
+        if (*sync->v && !strcmp(sync->v, s->proxy_sync.v)) {
+                for (size_t i = 0; i < s->n; i++)
+                        proxy_answers_confirm(&s->groups[i].probe.answers, s->proxy_changed_us,
+                                              vrrp_now_us());
+                return;
+        }
+        s->proxy_sync = *sync;
+        s->proxy_changed_us = vrrp_now_us();
+        send_local_probes(s);
 }
 
 static void on_answer(void *userdata, const struct http_result *r) {
         struct proxy_probe *p = userdata;
         const struct proxy_answers before = p->answers;
-        bool counts = r->failure == HTTP_ANSWERED && (p->local || !is_unsynced(r->body));
+        struct proxy_sync sync = { "" };
+        bool counts = r->failure == HTTP_ANSWERED && (p->local || proxy_sync_parse(r->body, &sync));
 
         p->call = NULL;
         proxy_answers_record(&p->answers, p->local, counts ? r->status : 0, vrrp_now_us());
+        if (!p->local)
+                note_sync(p->services, p->answers.conclusive_us ? &sync : &(struct proxy_sync){ "" });
         if (p->answers.no_pod != before.no_pod || p->answers.last_us > before.last_us + PLACEMENT_SILENT_US ||
             !p->answers.last_us != !before.last_us) {
                 services_place(p->services);
@@ -64,15 +74,23 @@ static void probe_reset(struct proxy_probe *p, struct agent_services *s, const c
                                             .max_body = PROBE_BODY };
 }
 
+static void probe_send(struct proxy_probe *p) {
+        if (p->request.url && !p->call)
+                (void)http_get(p->services->http, &p->request, on_answer, p, &p->call);
+}
+
 /* Returns true if the next request should follow quickly, because the port or a new Service's first pod is
  * likely to become ready soon. */
-static bool probe_send(struct proxy_probe *p) {
-        if (!p->request.url)
-                return false;
-        if (!p->call)
-                (void)http_get(p->services->http, &p->request, on_answer, p, &p->call);
-        return vrrp_now_us() < p->since_us + PLACEMENT_SILENT_US &&
+static bool probe_is_starting(const struct proxy_probe *p) {
+        return p->request.url && vrrp_now_us() < p->since_us + PLACEMENT_SILENT_US &&
                (!p->answers.last_us || p->answers.no_pod > 0);
+}
+
+static void send_local_probes(struct agent_services *s) {
+        for (size_t i = 0; i < s->n; i++)
+                if (!proxy_answers_are_current(&s->groups[i].probe.answers, s->proxy_changed_us,
+                                               vrrp_now_us()))
+                        probe_send(&s->groups[i].probe);
 }
 
 /* Returns the port of healthzBindAddress, and its host in `host` unless that is a wildcard. */
@@ -215,11 +233,13 @@ static void ensure_filter(struct agent_services *s) {
 
 static int on_tick(sd_event_source *source, uint64_t usec, void *userdata) {
         struct agent_services *s = userdata;
-        bool quick = probe_send(&s->proxy);
+        bool quick = probe_is_starting(&s->proxy);
 
         (void)usec;
+        probe_send(&s->proxy);
+        send_local_probes(s);
         for (size_t i = 0; i < s->n; i++)
-                quick |= probe_send(&s->groups[i].probe);
+                quick |= probe_is_starting(&s->groups[i].probe);
         sd_event_source_set_time(source, agent_now_us(s->agent) + (quick ? QUICK_TICK_US : TICK_US));
         ensure_filter(s);
         services_place(s);

@@ -1,15 +1,45 @@
 #include "agent/services/placement.h"
+#include <stdio.h>
+#include <string.h>
 
 enum { HTTP_OK = 200, HTTP_UNAVAILABLE = 503, NO_POD_ANSWERS = 2 };
+enum {
+        SYNC_US = 500000, /* kube-proxy updates its health port first, and the Services' ports afterwards */
+        CURRENT_US = 10000000, /* a port can also fail by itself */
+};
 enum { PRIORITY_STEP = 20, PRIORITY_LEAST = 10, REACHABLE_INTERVALS = 2 };
 
 /* ---- this master's health ---- */
+
+/* Before the first sync, lastUpdated is Go's zero time. Since Kubernetes 1.33 it is the current time after
+ * that, and the times of the syncs are in the last field, "status". */
+bool proxy_sync_parse(const char *body, struct proxy_sync *ret) {
+        const char *name = strstr(body, "\"lastUpdated\""), *status = strstr(body, "\"status\"");
+        const char *updated = name ? name + strcspn(name, "0123456789") : "";
+
+        if (status)
+                snprintf(ret->v, sizeof ret->v, "%s", status);
+        else
+                snprintf(ret->v, sizeof ret->v, "%.*s", (int)strcspn(updated, "\""), updated);
+        return strncmp(updated, "0001-", 5) != 0;
+}
 
 void proxy_answers_record(struct proxy_answers *p, bool local, unsigned status, uint64_t now_us) {
         if (status == HTTP_OK)
                 *p = (struct proxy_answers){ .last_us = now_us };
         else if (local && status == HTTP_UNAVAILABLE && p->no_pod < NO_POD_ANSWERS)
                 p->no_pod = p->last_us ? p->no_pod + 1 : NO_POD_ANSWERS;
+        p->conclusive_us =
+                status == HTTP_OK || (status == HTTP_UNAVAILABLE && p->no_pod >= NO_POD_ANSWERS) ? now_us : 0;
+}
+
+bool proxy_answers_are_current(const struct proxy_answers *p, uint64_t changed_us, uint64_t now_us) {
+        return p->conclusive_us > changed_us + SYNC_US && now_us < p->conclusive_us + CURRENT_US;
+}
+
+void proxy_answers_confirm(struct proxy_answers *p, uint64_t changed_us, uint64_t now_us) {
+        if (p->no_pod == 0 && proxy_answers_are_current(p, changed_us, now_us))
+                p->last_us = now_us;
 }
 
 enum placement_health placement_health(const struct placement_facts *f) {
@@ -68,8 +98,17 @@ uint8_t placement_priority(const struct vrrp_list *list, uint64_t self, size_t p
         return (uint8_t)(PLACEMENT_PREFERRED - distance * PRIORITY_STEP);
 }
 
+static bool may_lack_rules(enum placement_health h) {
+        return h == PLACEMENT_NO_TABLE || h == PLACEMENT_NO_PROXY;
+}
+
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h) {
-        return h == PLACEMENT_NO_TABLE || h == PLACEMENT_NO_PROXY ? (uint8_t)(1 + priority / 32) : priority;
+        return may_lack_rules(h) ? (uint8_t)(1 + priority / 32) : priority; /* below PRIORITY_LEAST */
+}
+
+bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own) {
+        return better->class < placement_class(own) ||
+               (may_lack_rules(own) && better->priority >= PRIORITY_LEAST);
 }
 
 static bool outranks(const struct vrrp_peer *a, const struct vrrp_peer *b) {

@@ -16,13 +16,28 @@ enum {
         PLACEMENT_PREFERRED = 250, /* the priority of an address's preferred master */
 };
 
+/* A text that changes whenever kube-proxy syncs its rules; "": unknown. */
+struct proxy_sync {
+        char v[256];
+};
+/* Reads the body of kube-proxy's /healthz. Returns false if kube-proxy has not written any rule yet, although
+ * it reports itself as healthy. */
+bool proxy_sync_parse(const char *body, struct proxy_sync *ret);
+
 /* What kube-proxy has answered on its health port, or on a Service's healthCheckNodePort. */
 struct proxy_answers {
-        uint64_t last_us; /* the last answer that counted; 0: none */
-        unsigned no_pod;  /* consecutive answers that the node has no ready pod */
+        uint64_t last_us;       /* the last answer that counted; 0: none */
+        unsigned no_pod;        /* consecutive answers that the node has no ready pod */
+        uint64_t conclusive_us; /* the last request's result, if it needs no confirmation; otherwise 0 */
 };
 /* Records an HTTP status, or 0 for a request that failed. `local` means a healthCheckNodePort. */
 void proxy_answers_record(struct proxy_answers *p, bool local, unsigned status, uint64_t now_us);
+/* Tells whether a healthCheckNodePort would only repeat its last answer. The answer changes only when
+ * kube-proxy syncs its rules or becomes unhealthy; `changed_us` is when its health port last showed either.
+ */
+bool proxy_answers_are_current(const struct proxy_answers *p, uint64_t changed_us, uint64_t now_us);
+/* Records that the health port shows no change, which counts as a repetition of a current answer. */
+void proxy_answers_confirm(struct proxy_answers *p, uint64_t changed_us, uint64_t now_us);
 
 /* A master's condition for one address, from the worst to the best. */
 enum placement_health {
@@ -53,6 +68,8 @@ uint8_t placement_priority(const struct vrrp_list *list, uint64_t self, size_t p
 /* Lowers the priority of a degraded master that may have no forwarding rules below that of any other degraded
  * master. */
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h);
+/* Tells whether a better peer must get the address at once, because this master serves it less well. */
+bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own);
 /* Returns the reachable peer that is a better owner than this master with class `own`, or NULL. */
 const struct vrrp_peer *placement_better_peer(const struct vrrp_router_status *s,
                                               const struct vrrp_list *list, enum vrrp_class own,

@@ -1,6 +1,7 @@
 /* Reads any input as the agent's table, and any JSON as a pool, claims and Services. No plan may give an
  * address to two Services, and the agent must accept every table of the allocator. */
 #include "agent/base/jread.h"
+#include "agent/services/placement.h"
 #include "agent/services/plan.h"
 #include "tests/fuzz/exact.h"
 
@@ -24,10 +25,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(jread_decref) json_t *input = jread_parse(data, size);
         CLEANUP(services_done) struct services all = { 0 };
         const json_t *objects = json_object_get(input, "services");
+        CLEANUP(freep) char *text = strndup((const char *)data, size);
         struct service_table table;
         struct pool pool = { 0 };
         struct claims claims;
 
+        if (text)
+                (void)proxy_sync_parse(text, &(struct proxy_sync){ "" });
         if (table_parse((const char *)data, size, &table) == 0)
                 check_table(&table);
         (void)pool_add(&pool, json_text(input, "pool"));

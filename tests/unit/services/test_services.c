@@ -370,6 +370,79 @@ static void test_health(void **state) {
         assert_int_equal(placement_health(&f), PLACEMENT_NO_FILTER);
 }
 
+static struct proxy_sync sync_of(bool with_status, int synced_s, int now_s) {
+        struct proxy_sync sync;
+        char body[512];
+
+        if (with_status)
+                snprintf(body, sizeof body,
+                         "{\"lastUpdated\":\"2026-01-01T00:00:%d.2Z\",\"currentTime\":\"2026-01-01T00:00:%d."
+                         "1Z\","
+                         "\"healthy\":true,\"status\":{\"IPv4\":{\"lastUpdated\":\"2026-01-01T00:00:10Z\"},"
+                         "\"IPv6\":{\"lastUpdated\":\"2026-01-01T00:00:%dZ\"}}}",
+                         now_s, now_s, synced_s);
+        else
+                snprintf(body, sizeof body,
+                         "{\"lastUpdated\": \"2026-01-01 00:00:%d +0000 UTC\","
+                         "\"currentTime\": \"2026-01-01 00:00:%d +0000 UTC\"}",
+                         synced_s, now_s);
+        assert_true(proxy_sync_parse(body, &sync));
+        return sync;
+}
+
+static void test_syncs_of_kube_proxy(void **state) {
+        struct proxy_sync sync;
+
+        (void)state;
+        for (int with_status = 0; with_status <= 1; with_status++) {
+                const struct proxy_sync first = sync_of(with_status, 20, 30),
+                                        same = sync_of(with_status, 20, 31),
+                                        next = sync_of(with_status, 21, 31);
+
+                assert_string_equal(first.v, same.v);
+                assert_string_not_equal(first.v, next.v);
+        }
+        assert_false(proxy_sync_parse("{\"lastUpdated\":\"0001-01-01T00:00:00Z\"}", &sync));
+        assert_true(proxy_sync_parse("ok", &sync));
+        assert_string_equal(sync.v, "");
+}
+
+static void test_a_port_is_queried_when_its_answer_may_have_changed(void **state) {
+        const uint64_t second = 1000000, sync = 100 * second;
+        struct proxy_answers p = { 0 };
+
+        (void)state;
+        assert_false(proxy_answers_are_current(&p, 0, 1));
+        proxy_answers_record(&p, true, 200, sync + 1000);
+        assert_false(proxy_answers_are_current(&p, sync, sync + second)); /* the sync may not have finished */
+        proxy_answers_record(&p, true, 200, sync + second);
+        assert_true(proxy_answers_are_current(&p, sync, sync + 2 * second));
+        assert_false(proxy_answers_are_current(&p, sync + 2 * second, sync + 2 * second));
+        proxy_answers_confirm(&p, sync, sync + 2 * second);
+        proxy_answers_confirm(&p, sync, sync + 11 * second);
+        assert_false(proxy_answers_are_current(&p, sync, sync + 11 * second));
+        assert_int_equal(p.last_us, sync + 2 * second);
+        proxy_answers_record(&p, true, 503, sync + 2 * second);
+        assert_false(proxy_answers_are_current(&p, sync, sync + 2 * second));
+        proxy_answers_record(&p, true, 503, sync + 2 * second);
+        assert_true(proxy_answers_are_current(&p, sync, sync + 3 * second));
+        proxy_answers_record(&p, true, 0, sync + 3 * second);
+        assert_false(proxy_answers_are_current(&p, sync, sync + 3 * second));
+}
+
+/* After a reboot, a master has no forwarding rules until kube-proxy has written them. */
+static void test_a_master_without_rules_hands_over_at_once(void **state) {
+        struct vrrp_peer peer = { .class = VRRP_DEGRADED,
+                                  .priority = placement_effective_priority(10, PLACEMENT_CORDONED) };
+
+        (void)state;
+        assert_true(placement_is_urgent(&peer, PLACEMENT_NO_PROXY));
+        assert_true(placement_is_urgent(&peer, PLACEMENT_NO_POD));
+        assert_false(placement_is_urgent(&peer, PLACEMENT_LEAVING));
+        peer.priority = placement_effective_priority(PLACEMENT_PREFERRED, PLACEMENT_NO_PROXY);
+        assert_false(placement_is_urgent(&peer, PLACEMENT_NO_PROXY));
+}
+
 /* Member 2 is a witness. */
 static const struct vrrp_list members = {
         .gen = 1, .n = 4, .v = { { .id = 3 }, { .id = 1 }, { .id = 2, .witness = true }, { .id = 4 } }
@@ -435,6 +508,9 @@ int main(void) {
                 cmocka_unit_test(test_families),
                 cmocka_unit_test(test_table),
                 cmocka_unit_test(test_health),
+                cmocka_unit_test(test_syncs_of_kube_proxy),
+                cmocka_unit_test(test_a_port_is_queried_when_its_answer_may_have_changed),
+                cmocka_unit_test(test_a_master_without_rules_hands_over_at_once),
                 cmocka_unit_test(test_addresses_are_spread),
                 cmocka_unit_test(test_better_peer),
         };

@@ -1,6 +1,7 @@
 /* `triarch init --root DIR` as a whole: everything is made, a second run changes nothing, a file that is
  * missing is made again and only it, phases do their part, and reset takes it back. */
 #include "tests/unit/init_tree.h"
+#include "tests/unit/tree_file.h"
 
 static void test_everything_is_made_with_its_mode(void **state) {
         struct tree *t = *state;
@@ -138,6 +139,23 @@ static void test_another_configuration_is_refused(void **state) {
         assert_int_equal(before.n, after.n);
 }
 
+static void test_service_addresses_reach_the_configuration(void **state) {
+        struct tree *t = *state;
+        CLEANUP(freep) char *text = NULL;
+        struct listing l;
+
+        expect_exit(t, INIT(t, NULL, "--service-addresses", "172.18.0.190-172.18.0.193"), 3);
+        expect_output(t, "--service-addresses");
+        expect_output(t, "172.18.0.192");
+        list(t, &l);
+        assert_int_equal(l.n, 0);
+        expect_exit(t, INIT(t, NULL, "--service-addresses", "172.18.0.240-172.18.0.242, 172.18.0.250"), 0);
+        text = tree_get(t->dir, "/etc/triarch/config.yaml");
+        assert_contains(text, "serviceAddresses:");
+        assert_contains(text, "172.18.0.242");
+        assert_contains(text, "172.18.0.250");
+}
+
 static void test_phases_one_by_one_make_the_same_files(void **state) {
         static const char *const phases[][2] = {
                 { "host", "all" },   { "runtime", NULL },        { "certs", "all" },  { "kubeconfig", "all" },
@@ -260,6 +278,7 @@ int main(void) {
                 TREE_TEST(test_a_deleted_authority_is_an_error_that_changes_nothing),
                 TREE_TEST(test_bad_input_leaves_nothing),
                 TREE_TEST(test_another_configuration_is_refused),
+                TREE_TEST(test_service_addresses_reach_the_configuration),
                 TREE_TEST(test_phases_one_by_one_make_the_same_files),
                 TREE_TEST(test_a_phase_of_a_made_master_needs_no_options),
                 TREE_TEST(test_the_configuration_of_an_agent_alone_is_none_for_a_phase),

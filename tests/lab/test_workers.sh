@@ -1,6 +1,6 @@
 #!/bin/bash
 # Settings reach two workers, of which kubeadm joined one. A setting that stops the kubelet is rolled back on the first worker. The
-# coordinating master loses power during the retry. A new VIP, a mirror and a time server follow.
+# coordinating master loses power during the retry. A change that skips the workers follows, then a new VIP and a time server.
 # shellcheck disable=SC2016 # code for eval
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -89,6 +89,23 @@ power_loss() {
         cluster_settle
 }
 
+skip_and_continue() {
+        local name hosts=/etc/containerd/certs.d/quay.io/hosts.toml
+
+        edit host1 "agent['registryMirrors'] = {'quay.io': ['http://127.0.0.1:5001']}"
+        shown=6 run host1 config apply -f /root/F --skip-workers "${quickly[@]}"
+        expect "--skip-workers changes only the masters" exited 0 "^workers: $worker, $second will be skipped" 'node rollout'
+        for name in "$worker" "$second"; do
+                run "$name" node sync
+                expect "$name stays as it is" on "$name" test ! -e $hosts
+        done
+        shown=8 run host2 node rollout --max-unavailable 100%
+        expect "node rollout updates them later" exited 0 '^workers: 2 of 2 updated$'
+        for name in "$worker" "$second"; do
+                expect "$name has the mirror" on "$name" grep -q 127.0.0.1:5001 $hosts
+        done
+}
+
 uses_new_vip() { # WORKER
         on "$1" grep -q "https://$new:6443" /etc/kubernetes/kubelet.conf &&
                 grep -q kubelet <(on "$1" ss -Htnp dst "$new:6443")
@@ -116,6 +133,7 @@ bad_setting
 expect_pods_undisturbed
 power_loss
 [ "$failures" = 0 ] || workers_report
+skip_and_continue
 new_vip
 clients_report
 experienced application

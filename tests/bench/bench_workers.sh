@@ -4,7 +4,7 @@
 #
 # usage: bench_workers.sh [WORKERS]      (default: 100, then 1000)
 #
-# It fails if the workers send more than 40 requests per second at rest.
+# It fails if the workers send more than 40 requests per second at rest, or if the machine cannot keep their schedule.
 [ $# -gt 0 ] || { "$0" 100 && "$0" 1000; exit; }
 # shellcheck source=tests/net/alone.sh
 source "$(dirname "$0")/../net/alone.sh"
@@ -43,11 +43,13 @@ mkdir /var/lib/workers # a tmpfs: real workers do not share a disk
 coordinate >/dev/null &
 until_ok 60 is_published && "$simworkers" once /var/lib/workers "$count" >/dev/null && wait $! || exit 1
 
-"$simworkers" timers /var/lib/workers "$count" >/dev/null 2>"$dir/workers.log" &
+"$simworkers" timers /var/lib/workers "$count" >"$dir/runs.log" 2>"$dir/workers.log" &
 before=$(requests) began=$EPOCHREALTIME
 sleep $rest_s
 at_rest=$(per_second "$before" "$began")
+on_time=$((100 * $(grep -c 'has run$' "$dir/runs.log") * 60 / (count * rest_s)))
 report "requests at rest" "$at_rest" "per second"
+report "runs that kept their schedule" "$on_time" %
 
 generation 2 '' 'maxPods: 50'
 before=$(requests) began=$EPOCHREALTIME
@@ -59,4 +61,5 @@ report "coordinator's peak memory" "$memory" MiB
 
 updated=$(grep -l 'maxPods: 50' /var/lib/workers/*/var/lib/kubelet/config.yaml | wc -l)
 [ "$updated" = "$count" ] || { echo "only $updated workers were updated"; tail -n 5 "$dir"/{coordinator,workers}.log; exit 1; }
+[ "$on_time" -ge 90 ] || { echo "the machine is too busy for $count simulated workers, so the request rates are too low"; exit 1; }
 awk -v n="$at_rest" 'BEGIN { exit n > 40 }'

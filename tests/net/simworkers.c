@@ -4,7 +4,8 @@
  *      simworkers kubelets DIR N   renews a worker's Lease after its kubelet configuration has changed, as a
  *                                  restarted kubelet does, unless the file DIR/NAME/broken exists
  *      simworkers once DIR N       runs the code of `triarch node sync` once for each
- *      simworkers timers DIR N     runs it as triarch-node-sync.timer does, in a thread for each */
+ *      simworkers timers DIR N     runs it as triarch-node-sync.timer does, in a thread for each, and
+ *                                  prints "NAME has run" after each run */
 #include "agent/base/paths.h"
 #include "agent/base/time_text.h"
 #include "agent/base/wait.h"
@@ -139,6 +140,8 @@ static void *run_timer(void *userdata) {
         for (wait_pause(60000 * w->number / w->count);; wait_pause(55000 + w->number * 7919 % 10000))
                 if (node_sync(w->root, SYNC_WAIT, &e) < 0)
                         error_print(&e);
+                else
+                        dprintf(STDOUT_FILENO, "%s has run\n", w->name);
         return NULL;
 }
 

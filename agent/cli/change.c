@@ -155,7 +155,9 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
         reporter_event(&reporter, "workers", json_pack("{s:O}", "workers", workers));
         if (!f->json)
                 preview_print_workers(workers, stdout);
-        return survey_changes_synced(workers) ? workers_follow(s, &reporter, e) : 0;
+        return (workers ? survey_changes_synced(workers) : change_has_workers_left(s, f))
+                       ? workers_follow(s, &reporter, e)
+                       : 0;
 }
 
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {

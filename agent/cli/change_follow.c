@@ -1,5 +1,7 @@
 #include "agent/cli/change_follow.h"
 #include "agent/base/clean.h"
+#include "agent/cli/change_preview.h"
+#include "agent/rollout/workers.h"
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 
@@ -106,6 +108,29 @@ static int conclude(const struct session *s, const struct rollout_status *status
         return k;
 }
 
+/* A downgrade waits for the workers without a limit, so the command fails when their rollout does. */
+static int check_workers(const struct session *s, const struct rollout_status *status, struct reporter *r,
+                         struct error *e) {
+        CLEANUP(workers_state_done) struct workers_state w = { 0 };
+        CLEANUP(jread_decref) json_t *current = NULL;
+        const struct declared *d = &s->declared;
+        int k;
+
+        if (d->kind != DECLARED_DOWNGRADE || d->back || d->published ||
+            workers_state_load(&s->etcd.client, d, &w, e) < 0 || !w.goal.applies ||
+            !workers_have_stopped(&w) || (k = workers_verdict(&w.record, e)) == 0)
+                return 0;
+        current = preview_versions(d->current_gen);
+        reporter_say(r, "note", "workers: %s", w.record.text);
+        reporter_say(r, "note",
+                     "the downgrade continues when the workers are updated. To cancel it, run `triarch "
+                     "upgrade apply %s`",
+                     json_text(current, "kubernetesVersion"));
+        reporter_event(r, "result",
+                       json_pack("{s:b, s:o}", "ok", false, "status", rollout_status_json(s, status)));
+        return k;
+}
+
 /* The local etcd member restarts during some steps, so the error is shown only when that is overdue. */
 static void report_outage(struct reporter *r, const struct waiting *restart, const struct error *e) {
         static const char text[] = "waiting for etcd to respond";
@@ -128,6 +153,7 @@ int change_follow(struct session *s, struct reporter *r, struct error *e) {
 
         for (;; wait_pause(PAUSE_MS)) {
                 struct rollout_status status;
+                int k;
 
                 if (session_refresh(s, e) < 0) {
                         report_outage(r, &restart, e);
@@ -144,5 +170,7 @@ int change_follow(struct session *s, struct reporter *r, struct error *e) {
                 reporter_progress(r, &status.progress);
                 if (status.phase != ROLLOUT_RUNNING)
                         return conclude(s, &status, rollback, r, e);
+                if ((k = check_workers(s, &status, r, e)) < 0)
+                        return k;
         }
 }

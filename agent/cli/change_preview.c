@@ -88,6 +88,21 @@ static void warn_of_downtime(const json_t *masters, json_t *findings) {
                         n, n == 1 ? "" : "s");
 }
 
+/* An older release would downgrade its API server before the workers' kubelets. */
+static void check_downgrade_order(const json_t *answers, json_t *findings) {
+        const json_t *answer;
+        size_t i;
+
+        json_array_foreach(answers, i, answer) {
+                if (json_is_true(json_object_get(answer, "done")) &&
+                    !json_object_get(answer, "waitsForWorkers"))
+                        finding_add(findings, FINDING_ERROR,
+                                    "%s runs a triarch release that does not downgrade the workers first. "
+                                    "Upgrade the triarch package on it, then run the command again",
+                                    json_text(answer, "node"));
+        }
+}
+
 static void start_watch(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
@@ -109,6 +124,8 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         warn_of_downtime(answers, findings);
         change_files_compare(answers, findings);
         pool_check_releases(q->route, answers, findings);
+        if (q->kind == DECLARED_DOWNGRADE && survey_changes_synced(survey.workers))
+                check_downgrade_order(answers, findings);
         if (!(o = preview_versions(q->from)))
                 return error_memory(e);
         route = json_array();

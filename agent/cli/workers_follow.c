@@ -1,6 +1,6 @@
 #include "agent/cli/workers_follow.h"
 
-enum { PAUSE_MS = 500, WAKE_S = 10, OUTAGE_S = 30 };
+enum { PAUSE_MS = 500, WAKE_S = 10, OUTAGE_S = 30, START_S = 60 };
 
 struct shown {
         char text[WORKERS_TEXT], package[WORKERS_TEXT];
@@ -28,6 +28,7 @@ static int conclude(const struct workers_record *record, struct reporter *r, str
 int workers_follow(struct session *s, struct reporter *r, struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         struct waiting wake = wait_begin(0, 0), outage = wait_begin(OUTAGE_S * UINT64_C(1000000), 0);
+        struct waiting start = wait_begin(START_S * UINT64_C(1000000), 0);
         struct shown shown = { 0 };
 
         for (;; wait_pause(PAUSE_MS)) {
@@ -45,8 +46,14 @@ int workers_follow(struct session *s, struct reporter *r, struct error *e) {
                         workers_wake();
                         wake = wait_begin(WAKE_S * UINT64_C(1000000), 0);
                 }
-                if (!workers_goal_is_seen(&w.goal, &w.record))
+                if (!workers_goal_is_seen(&w.goal, &w.record)) {
+                        if (wait_is_over(&start))
+                                show(r, "workers: ",
+                                     "the rollout has not started. Check `journalctl -u triarch-workers`",
+                                     shown.text);
                         continue;
+                }
+                start = wait_begin(START_S * UINT64_C(1000000), 0);
                 show(r, "workers: ", w.record.text, shown.text);
                 show(r, "", w.record.package, shown.package);
                 if (workers_have_stopped(&w))

@@ -193,8 +193,10 @@ int masters_enlist_first(const char *root, const struct config *c, const struct 
 static int forget(const struct etcd_client *client, struct error *e) {
         static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, ETCD_TENANT_OWNER,
                                             MASTERS_KEY };
-        static const char *const prefixes[] = { "/triarch/upkeep/", GONE_REMOVED_PREFIX, "/triarch/enroll/",
-                                                "/triarch/leaving/", "/triarch/declared/" };
+        static const char *const prefixes[] = {
+                "/triarch/upkeep/",  GONE_REMOVED_PREFIX,  "/triarch/enroll/",
+                "/triarch/leaving/", "/triarch/declared/", "/triarch/workers/"
+        };
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(prefixes) && r == 0; i++)

@@ -72,6 +72,7 @@ json_t *answer_make(const struct config *own, const struct preview_request *q) {
                                    "findings", "runs", inspect_versions(own));
 
         pool_answer(own, q->route, answer);
+        json_object_set_new(answer, "waitsForWorkers", json_true());
         if (answer)
                 run_checks(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
                                           json_object_get(answer, "findings") },

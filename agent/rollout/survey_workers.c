@@ -94,14 +94,16 @@ static json_t *synced_worker(const struct node_view *n, const struct synced_chan
 
 /* ---- all nodes ---- */
 
-/* A downgrade takes the kubelets of masters, and of reachable workers that sync, down first. */
+/* A downgrade takes the kubelets of masters, and of reachable workers that sync, down first. It does not
+ * change a worker that reports the goal's spec already. */
 static void check_skew(const struct node_view *n, const struct config *from, const struct config *to,
-                       json_t *findings) {
+                       const char *goal_id, json_t *findings) {
         const char *version = to->kubernetes_version, *skew;
         bool older = kubelet_minor(n->kubelet) < kubelet_minor(version);
+        bool follows = n->syncs && n->ready && strcmp(n->report.applied, goal_id) != 0;
 
         if (!*n->kubelet || !strcmp(from->kubernetes_version, version) ||
-            (!older && (n->role != NODE_WORKER || (n->syncs && n->ready))))
+            (!older && (n->role != NODE_WORKER || follows)))
                 return;
         if ((skew = preflight_kubelet_skew(kubelet_minor(n->kubelet), version)))
                 finding_add(findings, FINDING_ERROR,
@@ -133,7 +135,7 @@ json_t *survey_workers(const json_t *nodes, const struct config *from, const str
                 struct node_view n;
 
                 node_view_read(node, &n);
-                check_skew(&n, from, to, findings);
+                check_skew(&n, from, to, change.to.id, findings);
                 if (n.syncs && is_behind(&n, &change) && drops_vip(from, to))
                         finding_add(findings, FINDING_WARNING,
                                     "worker %s is behind, and may still use the VIP that this change "

@@ -2,6 +2,7 @@
 #include "agent/clients/kube.h"
 #include "agent/clients/unit.h"
 #include "agent/rollout/rendered.h"
+#include <sys/param.h>
 
 enum { START_S = 10, CHECK_S = 55, CHECK_MS = 2000 };
 
@@ -99,7 +100,8 @@ static bool workers_call(const struct config *own, const struct workers_record *
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error unused;
 
-        if (r->phase == WORKERS_HALTED || r->phase == WORKERS_SKIPPED || rendered_kube(own, &k, &unused) < 0)
+        if (r->phase == WORKERS_HALTED || r->phase == WORKERS_SKIPPED || r->phase == WORKERS_PREPARED ||
+            rendered_kube(own, &k, &unused) < 0)
                 return false;
         kube_limits(k, CHECK_MS, 0);
         return has_ready_worker(k, NODE_LABEL_PENDING) ||
@@ -118,6 +120,7 @@ void workers_wake_if_due(const struct session *s, struct waiting *next) {
                 *next = wait_begin(CHECK_S * UINT64_C(1000000), 0);
                 /* A worker that was removed, or had nothing to apply, has no label that calls. */
                 due = w.record.phase == WORKERS_PAUSED || w.record.stuck || *w.record.package ||
+                      (*w.record.off && !strcmp(w.record.coordinator, s->own->node_name)) ||
                       workers_call(s->own, &w.record);
         }
         if (due)
@@ -191,6 +194,8 @@ int workers_begin(const struct session *s, const json_t *route, const struct wor
         o.max_unavailable = defaults.max_unavailable;
         o.percent = defaults.percent;
         o.no_eviction = false;
+        if (!declared_wanted(&s->declared)) /* a change that failed to start may have stored its range */
+                o.skip_to = MIN(o.skip_to, generation_number(s->declared.current_gen));
         o.round += q->again;
         return store_request(s, &o, route, q, e);
 }
@@ -214,7 +219,10 @@ int workers_continue(const struct session *s, const struct workers_request *q, s
                 return r;
         if (*w.record.failed_on && w.record.phase != WORKERS_DONE && is_seen(&w) && !q->again && !q->skip)
                 return halted(&w.record, e);
-        o->round += q->again || q->skip || w.goal.skipped || workers_have_stopped(&w);
+        if (workers_have_stopped(&w) || w.record.ended)
+                o->no_eviction = false;
+        o->round += q->again || q->skip || w.goal.skipped || workers_have_stopped(&w) ||
+                    (q->no_eviction && w.record.ended);
         o->skip_from = o->skip_to = 0;
         o->resumed = w.goal.number;
         if ((r = store_request(s, o, s->declared.route, q, e)) == 0)

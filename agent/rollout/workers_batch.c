@@ -64,11 +64,28 @@ enum workers_status workers_status_of(const struct workers_record *r, const stru
 
 /* ---- the goal ---- */
 
+/* A recovery drops the record, but not the cordons of its batch. A release keeps the operator's cordon. */
+static void release_lost_batch(struct workers_record *r, const struct workers_facts *f) {
+        for (size_t i = 0; i < f->n_nodes && r->n_members < WORKERS_MEMBERS_MAX; i++) {
+                struct workers_member m = { .step = WORKERS_RELEASE, .since_s = f->now_s };
+
+                if (!f->nodes[i].syncs || !f->nodes[i].cordoned)
+                        continue;
+                memcpy(m.name, f->nodes[i].name, sizeof m.name);
+                r->members[r->n_members++] = m;
+        }
+}
+
 static void follow_goal(struct workers_record *r, const struct workers_facts *f) {
         const char *spec = f->desired->spec.id;
         bool retries = r->round != f->goal->options.round;
 
+        if (!*r->spec)
+                release_lost_batch(r, f);
+        if (retries || r->generation != f->goal->number)
+                r->ended = false;
         if (retries || strcmp(r->spec, spec) != 0) {
+                *r->last_chosen = '\0';
                 r->prepared = r->verified = false;
                 r->settled = 0;
                 r->progress_s = f->now_s;
@@ -145,7 +162,19 @@ static bool gives_up(const struct workers_record *r, const struct workers_facts 
         return true;
 }
 
+/* Deferrals count from the last step of any worker. Otherwise the first would expire while later workers
+ * run into their limits, and the rollout would never end. */
+static bool deferrals_expire(const struct workers_record *r, const struct workers_facts *f) {
+        int64_t last_s = r->progress_s;
+
+        for (size_t i = 0; i < r->n_members; i++)
+                last_s = MAX(last_s, r->members[i].since_s);
+        return f->now_s - last_s > WORKERS_DEFER_S;
+}
+
 static void advance_members(struct workers_record *r, const struct workers_facts *f) {
+        bool expire = deferrals_expire(r, f);
+
         for (struct workers_member *m = r->members; m < r->members + r->n_members; m++)
                 if (m->step == WORKERS_WAIT && take_result(r, f, m, find_worker(f, m->name))) {
                         workers_enter(m, WORKERS_RELEASE, f->now_s);
@@ -155,8 +184,7 @@ static void advance_members(struct workers_record *r, const struct workers_facts
                 struct workers_member *m = &r->members[i];
                 const struct node_view *n = find_worker(f, m->name);
 
-                if (m->step == WORKERS_DEFERRED &&
-                    (!n || !n->ready || f->now_s - m->since_s > WORKERS_DEFER_S))
+                if (m->step == WORKERS_DEFERRED && (!n || !n->ready || expire))
                         drop_member(r, m);
                 else if (m->step < WORKERS_RELEASE && gives_up(r, f, m, n))
                         workers_enter(m, WORKERS_RELEASE, f->now_s);
@@ -170,27 +198,38 @@ static bool has_batch(const struct workers_record *r) {
         return false;
 }
 
-/* The attempt is at least the time, so that it differs from those of a record that a recovery has lost. */
+/* The attempt is at least the time, so that it differs from those of a record that a recovery has lost. The
+ * workers are chosen round-robin, so that one which keeps asking for the change cannot starve the others. */
 static void begin_batch(struct workers_record *r, const struct workers_facts *f) {
         unsigned minor = kubelet_minor(f->desired->spec.config->kubernetes_version);
         size_t left = r->verified ? workers_batch_size(&f->goal->options, (size_t)r->total) : 1;
+        size_t first = 0;
 
+        while (first < f->n_nodes && strcmp(f->nodes[first].name, r->last_chosen) <= 0)
+                first++;
         r->attempt = MAX(r->attempt + 1, f->now_s);
         memcpy(r->batch_spec, r->spec, sizeof r->batch_spec);
-        for (const struct node_view *n = f->nodes;
-             n < f->nodes + f->n_nodes && left > 0 && r->n_members < WORKERS_MEMBERS_MAX; n++) {
+        for (size_t i = 0; i < f->n_nodes && left > 0 && r->n_members < WORKERS_MEMBERS_MAX; i++) {
+                const struct node_view *n = &f->nodes[(first + i) % f->n_nodes];
                 struct workers_member m = { .since_s = f->now_s,
                                             .drains = kubelet_minor(n->kubelet) != minor };
 
                 if (!n->syncs || workers_status_of(r, n) != WORKER_CANDIDATE)
                         continue;
                 memcpy(m.name, n->name, sizeof m.name);
+                memcpy(r->last_chosen, n->name, sizeof r->last_chosen);
                 r->members[r->n_members++] = m;
                 left--;
         }
 }
 
 /* ---- the whole ---- */
+
+/* A worker that has restored its files keeps a kubelet package, so its report does not prove its version. */
+static bool blocks_downgrade(const struct workers_facts *f, const struct node_view *n) {
+        return f->goal->soon && f->goal->applies &&
+               kubelet_minor(n->kubelet) > kubelet_minor(f->desired->spec.config->kubernetes_version);
+}
 
 static struct workers_census count_workers(struct workers_record *r, const struct workers_facts *f) {
         struct workers_census c = { 0 };
@@ -204,6 +243,9 @@ static struct workers_census count_workers(struct workers_record *r, const struc
                 status = workers_status_of(r, &f->nodes[i]);
                 if (c.count[status]++ == 0)
                         c.first[status] = &f->nodes[i];
+                if ((status == WORKER_UPDATED || status == WORKER_OFF) && blocks_downgrade(f, &f->nodes[i]) &&
+                    c.too_new++ == 0)
+                        c.first_too_new = &f->nodes[i];
                 r->total++;
         }
         r->updated = (int64_t)c.count[WORKER_UPDATED];
@@ -262,7 +304,10 @@ void workers_decide(struct workers_record *r, const struct workers_facts *f) {
                 c = count_workers(r, f);
         }
         r->phase = phase_of(r, f, &c);
-        r->stuck = r->phase == WORKERS_DONE ? r->total - r->updated - (int64_t)c.count[WORKER_OFF] : 0;
+        r->stuck = r->phase == WORKERS_DONE
+                           ? r->total - r->updated - (int64_t)c.count[WORKER_OFF] + (int64_t)c.too_new
+                           : 0;
+        r->ended |= r->phase == WORKERS_DONE && r->applies;
         /* The operator may take days to install a package. triarch-watch.service then checks once a minute.
          */
         r->active = has_batch(r) || r->phase == WORKERS_PREPARING ||

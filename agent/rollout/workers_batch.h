@@ -57,6 +57,9 @@ enum workers_status workers_status_of(const struct workers_record *r, const stru
 struct workers_census {
         size_t count[WORKER_STATUSES];
         const struct node_view *first[WORKER_STATUSES];
+        /* In a downgrade: the workers that are off or report the spec, but have a newer minor version. */
+        size_t too_new;
+        const struct node_view *first_too_new;
 };
 /* Writes the record's texts (workers_text.c). */
 void workers_describe(struct workers_record *r, const struct workers_facts *f,

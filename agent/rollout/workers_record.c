@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
-enum { FIELDS_MAX = 24 };
+enum { FIELDS_MAX = 25 };
 
 static const char *const steps[WORKERS_STEPS] = {
         "cordon", "drain", "signal", "wait", "release", "deferred"
@@ -69,10 +69,12 @@ static struct table record_table(struct workers_record *r) {
                 TEXT("spec", r->spec),
                 FLAG("prepared", r->prepared),
                 FLAG("verified", r->verified),
+                FLAG("ended", r->ended),
                 NUMBER("settled", r->settled),
                 NUMBER("progressS", r->progress_s),
                 TEXT("batchSpec", r->batch_spec),
                 NUMBER("attempt", r->attempt),
+                TEXT("lastChosen", r->last_chosen),
                 TEXT("failedSpec", r->failed_spec),
                 TEXT("failedOn", r->failed_on),
                 TEXT("why", r->why),

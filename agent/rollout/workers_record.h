@@ -72,6 +72,7 @@ struct workers_record {
         bool applies;
         char spec[NODE_SPEC_ID];
         bool prepared, verified; /* the wait for preparation is over; one worker has gone alone */
+        bool ended;              /* the phase has been WORKERS_DONE for this generation and round */
         int64_t settled,
                 progress_s; /* the most workers that were prepared, and when anything last advanced */
 
@@ -79,6 +80,7 @@ struct workers_record {
         int64_t attempt;                /* of the batch; in its signal */
         struct workers_member *members; /* owned; has room for WORKERS_MEMBERS_MAX */
         size_t n_members;
+        char last_chosen[NODE_NAME_SIZE]; /* the next batch begins after this name */
 
         char failed_spec[NODE_SPEC_ID], failed_on[NODE_NAME_SIZE], why[NODE_WHY]; /* "": not halted */
 

@@ -113,7 +113,7 @@ static int publish(struct coordinator *c, struct error *e) {
         struct node_desired *d = &c->desired;
         bool signals = r->active || (r->phase == WORKERS_PREPARED && c->goal.soon);
 
-        if (r->total == 0)
+        if (r->total == 0 && !r->revision) /* a worker that is enabled again must not read an old spec */
                 return 0;
         d->paused = c->goal.skipped || pause_reason(c);
         d->poll_s = signals ? MIN(1 + r->total / POLLS_PER_S, WORKERS_ANSWER_S / 3) : 0;
@@ -188,8 +188,10 @@ static int coordinate(struct coordinator *c, struct error *e) {
             ((c->desired.generation != c->goal.number || c->was_soon != c->goal.soon) &&
              (r = make_desired(c, e)) < 0))
                 return r;
+        /* --disable-eviction does not apply to workers that catch up after the rollout has ended. */
         if (is_mine(c) && workers_goal_is_seen(&c->goal, &c->record))
-                workers_api_act(&c->api, &c->record, c->goal.options.no_eviction, !c->s->own->dns_disabled);
+                workers_api_act(&c->api, &c->record, c->goal.options.no_eviction && !c->record.ended,
+                                !c->s->own->dns_disabled);
         if ((r = workers_api_wait(&c->api, 0, e)) < 0)
                 return r;
         decide(c);

@@ -96,6 +96,12 @@ void workers_describe(struct workers_record *r, const struct workers_facts *f,
                 append(r->text, "; ");
                 describe_laggard(r, c);
         }
+        if (r->phase == WORKERS_DONE && c->too_new)
+                append(r->text,
+                       "; %s still has kubelet %s. Start that worker and install kubelet %s there, or remove "
+                       "it",
+                       c->first_too_new->name, c->first_too_new->kubelet,
+                       f->desired->spec.config->kubernetes_version);
         if (r->phase == WORKERS_UPDATING && f->goal->applies && c->count[WORKER_PACKAGE])
                 describe_package(r, f, c);
         if (c->count[WORKER_OFF])

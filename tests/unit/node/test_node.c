@@ -223,6 +223,23 @@ static void test_preview(void **state) {
         assert_has(finding_first_error(findings), "on node b");
 }
 
+static void test_preview_of_a_downgrade_after_a_failed_worker(void **state) {
+        CLEANUP(config_freep) struct config *old = config_of(BASE);
+        CLEANUP(config_freep)
+        struct config *new =
+                config_of(AGENT "vip: {address: 192.0.2.100/24}\n" CLUSTER "kubernetesVersion: v1.35.1\n");
+        CLEANUP(node_spec_done) struct node_spec spec = spec_of(BASE);
+        CLEANUP(jread_decref) json_t *findings = json_array(), *nodes = NULL;
+        struct node_report restored = { .state = SYNC_FAILED };
+
+        (void)state;
+        memcpy(restored.applied, spec.id, sizeof restored.applied);
+        nodes = json_pack("[o]", node_with("a", "v1.35.1", &restored));
+        json_decref(survey_workers(nodes, new, old, findings));
+        assert_int_equal(json_array_size(findings), 1);
+        assert_has(finding_first_error(findings), "on node a");
+}
+
 /* ---- the rules ---- */
 
 enum { WORKERS = 21 };
@@ -380,6 +397,77 @@ static void test_worker_cannot_hold_up_others(void **state) {
         assert_has(w.r.text, "w20 cannot prepare: reason");
 }
 
+static void test_ends_although_no_drain_succeeds(void **state) {
+        CLEANUP(world_done) struct world w;
+
+        (void)state;
+        world_begin(&w);
+        decide(&w, 0);
+        for (size_t i = 0; i < WORKERS; i++) {
+                assert_false(w.r.ended);
+                decide(&w, WORKERS_DRAIN_S + 1);
+                act(&w);
+        }
+        decide(&w, WORKERS_DEFER_S - 1);
+        assert_int_equal(w.r.phase, WORKERS_DONE);
+        assert_int_equal(w.r.stuck, WORKERS);
+        decide(&w, 1);
+        assert_int_equal(workers_status_of(&w.r, &w.nodes[0]), WORKER_IN_BATCH);
+        assert_true(w.r.ended);
+        w.goal.options.round++;
+        decide(&w, 1);
+        assert_false(w.r.ended);
+}
+
+static void test_worker_cannot_starve_others(void **state) {
+        CLEANUP(world_done) struct world w;
+
+        (void)state;
+        world_begin(&w);
+        decide(&w, 0);
+        w.nodes[0].ready = false;
+        decide(&w, 1);
+        w.nodes[0].ready = true;
+        act(&w);
+        assert_string_equal(w.r.members[0].name, "w01");
+        while (finish_batch(&w, SYNC_DONE) > 0)
+                ;
+        assert_int_equal(w.r.updated, WORKERS);
+}
+
+static void test_downgrade_waits_for_newer_kubelets(void **state) {
+        CLEANUP(world_done) struct world w;
+
+        (void)state;
+        world_begin(&w);
+        for (size_t i = 3; i < WORKERS; i++)
+                report(&w, i, SYNC_DONE);
+        w.nodes[0].ready = w.nodes[1].ready = w.nodes[2].ready = false;
+        strcpy(w.nodes[1].kubelet, "v1.35.1");
+        strcpy(w.nodes[3].kubelet, "v1.35.1");
+        decide(&w, 0);
+        assert_int_equal(w.r.stuck, 0);
+        w.goal.soon = true;
+        decide(&w, 1);
+        assert_int_equal(w.r.stuck, 2);
+        assert_has(w.r.text, "w01 still has kubelet v1.35.1");
+}
+
+static void test_batch_of_a_lost_record_is_released(void **state) {
+        CLEANUP(world_done) struct world w;
+
+        (void)state;
+        world_begin(&w);
+        for (size_t i = 0; i < WORKERS; i++)
+                report(&w, i, SYNC_DONE);
+        w.nodes[7].cordoned = true;
+        decide(&w, 0);
+        assert_string_equal(w.r.members[0].name, "w07");
+        assert_int_equal(w.r.members[0].step, WORKERS_RELEASE);
+        act(&w);
+        assert_int_equal(w.r.phase, WORKERS_DONE);
+}
+
 static void test_nothing_changes_unasked(void **state) {
         CLEANUP(world_done) struct world w;
 
@@ -433,9 +521,14 @@ int main(void) {
                 cmocka_unit_test(test_first_contact_during_a_rollout),
                 cmocka_unit_test(test_report_is_not_trusted),
                 cmocka_unit_test(test_preview),
+                cmocka_unit_test(test_preview_of_a_downgrade_after_a_failed_worker),
                 cmocka_unit_test(test_one_alone_then_batches),
                 cmocka_unit_test(test_failure_halts_until_a_retry),
                 cmocka_unit_test(test_worker_cannot_hold_up_others),
+                cmocka_unit_test(test_ends_although_no_drain_succeeds),
+                cmocka_unit_test(test_worker_cannot_starve_others),
+                cmocka_unit_test(test_downgrade_waits_for_newer_kubelets),
+                cmocka_unit_test(test_batch_of_a_lost_record_is_released),
                 cmocka_unit_test(test_nothing_changes_unasked),
                 cmocka_unit_test(test_goal_and_options),
         };

@@ -69,7 +69,9 @@ int vrrp_tickle_list(const struct vrrp_endpoint *server, struct vrrp_endpoint *c
         _Alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
         int r = transact(request, vrrp_diag_dump(request, 1, AF_INET6, &server->ip), &s);
 
-        if (server->ip.family == AF_INET && s.ended) /* also if a kernel without IPv6 has refused */
+        /* Each search scans the kernel's whole table. Only one socket can listen on the port, so a server
+         * with dual-stack connections has no others. A kernel without IPv6 refuses the first search. */
+        if (server->ip.family == AF_INET && s.ended && s.n == 0)
                 r = transact(request, vrrp_diag_dump(request, 1, AF_INET, &server->ip), &s);
         return r < 0 ? r : (int)s.n;
 }

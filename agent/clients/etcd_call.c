@@ -8,6 +8,7 @@
 #include "agent/clients/etcd_call.h"
 #include "agent/base/jread.h"
 #include "agent/clients/curl.h"
+#include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_pb.h"
 #include "agent/clients/etcd_reply.h"
 #include "agent/util/file.h"
@@ -34,6 +35,7 @@ struct call {
         size_t frame_size, sent;
         int status; /* grpc-status; NO_STATUS until it is received */
         char message[512];
+        const struct etcd_idle *idle; /* of a watch; may be NULL */
 };
 
 /* Returns the connection that the call may reuse, or NULL. */
@@ -379,15 +381,15 @@ static int on_progress(void *userdata, curl_off_t to_receive, curl_off_t receive
         const struct call *c = userdata;
 
         (void)to_receive, (void)received, (void)to_send, (void)sent;
-        return *c->client->cancel != 0;
+        return (c->client->cancel && *c->client->cancel) || (c->idle && !c->idle->run(c->idle->userdata));
 }
 
 /* Returns 1 or 0 like etcd_call_events(), or 2 if the call must be repeated over gRPC. */
 static int events_by(bool grpc, const struct etcd_client *client, const char *name, const json_t *request,
-                     unsigned timeout_ms, struct error *e) {
+                     unsigned timeout_ms, const struct etcd_idle *idle, struct error *e) {
         CLEANUP(curl_slist_free_allp) struct curl_slist *headers = NULL;
         CLEANUP(call_done)
-        struct call c = { .client = client, .name = name, .grpc = grpc, .more = grpc };
+        struct call c = { .client = client, .name = name, .grpc = grpc, .more = grpc, .idle = idle };
         CLEANUP(secret_freep) char *body = NULL;
         CURLcode code;
         int r;
@@ -398,7 +400,7 @@ static int events_by(bool grpc, const struct etcd_client *client, const char *na
         curl_set(c.easy, CURLOPT_WRITEFUNCTION, on_answer);
         curl_set(c.easy, CURLOPT_XFERINFOFUNCTION, on_progress);
         curl_set(c.easy, CURLOPT_XFERINFODATA, &c);
-        curl_set(c.easy, CURLOPT_NOPROGRESS, (long)!client->cancel);
+        curl_set(c.easy, CURLOPT_NOPROGRESS, (long)(!client->cancel && !idle));
         code = curl_easy_perform(c.easy);
         if (code == CURLE_OK && wants_grpc(&c))
                 return 2;
@@ -411,10 +413,10 @@ static int events_by(bool grpc, const struct etcd_client *client, const char *na
 }
 
 int etcd_call_events(const struct etcd_client *client, const char *name, const json_t *request,
-                     unsigned timeout_ms, struct error *e) {
-        int r = events_by(false, client, name, request, timeout_ms, e);
+                     unsigned timeout_ms, const struct etcd_idle *idle, struct error *e) {
+        int r = events_by(false, client, name, request, timeout_ms, idle, e);
 
-        return r == 2 ? events_by(true, client, name, request, timeout_ms, e) : r;
+        return r == 2 ? events_by(true, client, name, request, timeout_ms, idle, e) : r;
 }
 
 struct stream {

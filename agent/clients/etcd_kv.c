@@ -238,8 +238,8 @@ int etcd_each(const struct etcd_client *c, const char *prefix, etcd_value_fn fn,
         }
 }
 
-int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
-               struct error *e) {
+int etcd_watch_idle(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
+                    const struct etcd_idle *idle, struct error *e) {
         CLEANUP(range_done) struct range x = { 0 };
         CLEANUP(jread_decref) json_t *request = NULL;
         char start[24];
@@ -250,7 +250,12 @@ int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, 
         snprintf(start, sizeof start, "%" PRIu64, after + 1);
         request = json_pack("{s:{s:s, s:s, s:s}}", "create_request", "key", x.key64, "range_end", x.end64,
                             "start_revision", start);
-        return etcd_call_events(c, "watch", request, timeout_ms, e);
+        return etcd_call_events(c, "watch", request, timeout_ms, idle, e);
+}
+
+int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
+               struct error *e) {
+        return etcd_watch_idle(c, prefix, after, timeout_ms, NULL, e);
 }
 
 int etcd_put_own(const struct etcd_client *c, const char *key, const char *text, struct error *e) {

@@ -45,6 +45,14 @@ int etcd_put_own(const struct etcd_client *c, const char *key, const char *text,
  * change, or 0 if there is none within timeout_ms. Errors are as in agent/clients/etcd.h. */
 int etcd_watch(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
                struct error *e);
+/* Works like etcd_watch(), and calls idle->run() at least once a second, which spares a caller with periodic
+ * work a TLS handshake for each period. The function may call etcd. If it returns false, the result is 0. */
+struct etcd_idle {
+        bool (*run)(void *userdata);
+        void *userdata;
+};
+int etcd_watch_idle(const struct etcd_client *c, const char *prefix, uint64_t after, unsigned timeout_ms,
+                    const struct etcd_idle *idle, struct error *e);
 int etcd_delete(const struct etcd_client *c, const char *key, struct error *e);
 int etcd_delete_prefix(const struct etcd_client *c, const char *prefix, struct error *e);
 

@@ -4,6 +4,7 @@
 #ifndef AGENT_HEALTH_KUBELET_PROBE_H
 #define AGENT_HEALTH_KUBELET_PROBE_H
 
+#include "agent/clients/kept_connection.h"
 #include "agent/health/checks.h"
 #include "agent/render/pod_probe.h"
 
@@ -23,11 +24,15 @@ struct kubelet_probe_result {
         char why[HEALTH_REASON]; /* "" if the probe succeeded */
 };
 
-/* Sends one probe that is not POD_PROBE_EXEC. */
-void kubelet_probe_send(const struct pod_probe *p, unsigned timeout_ms, struct kubelet_probe_result *ret);
+/* Sends one probe that is not POD_PROBE_EXEC. `kept` may be NULL. */
+void kubelet_probe_send(const struct pod_probe *p, unsigned timeout_ms, struct kept_connection *kept,
+                        struct kubelet_probe_result *ret);
 
-/* Probes this master's API server and updates KUBELET_PROBE_FILE. `*failures` counts the consecutive calls
- * that found a fault, and starts at 0. */
-void kubelet_probe_publish(unsigned *failures);
+struct kubelet_prober {    /* starts zeroed */
+        unsigned failures; /* consecutive calls that found a fault */
+        struct kept_connection connection;
+};
+/* Probes this master's API server and updates KUBELET_PROBE_FILE. */
+void kubelet_probe_publish(struct kubelet_prober *p);
 
 #endif

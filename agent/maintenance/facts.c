@@ -113,6 +113,20 @@ static enum lock_effect effect_of_command(const struct lock_journal *j, const st
         return !n->ended || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
 }
 
+/* The sizes are in etcd's metrics, which are expensive to read. A rollout's verification needs them only
+ * during the NOSPACE alarm, and then also those of a member that has not reported the alarm yet. */
+static void probe_for(const struct config *c, const struct lock_journal *j, struct probe_connections *kept,
+                      struct cluster_probe *ret) {
+        struct error unused;
+
+        kept->skip_space = j->due.step == LOCK_STEP_ROLLOUT && j->phase == LOCK_VERIFYING && !j->rescue;
+        probe_masters(c, kept, ret, &unused);
+        if (!kept->skip_space || !ret->full)
+                return;
+        kept->skip_space = false;
+        probe_masters(c, kept, ret, &unused);
+}
+
 void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_connections *kept,
                   const struct lock_journal *j, struct cluster_probe *probe, struct lock_facts *ret) {
         CLEANUP(standby_done) struct standby_state standby_now;
@@ -131,7 +145,7 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_co
         ret->lease = config_by_majority(c);
         ret->standby = standby_now.standby;
         ret->address = standby_now.address;
-        probe_masters(c, kept, probe, &e);
+        probe_for(c, j, kept, probe);
         ret->healthy = probe->healthy;
         ret->full = probe->full;
         ret->no_disk = defrag_lacks_disk(c, probe, &e);

@@ -18,6 +18,7 @@ struct question {
         struct kept_connection *kept; /* may be NULL */
         size_t master;                /* index of the master, or of the component for ASK_COMPONENT */
         char url[COMPONENT_URL_SIZE];
+        bool skip_space;
         bool good; /* the server responded successfully */
         struct etcd_status status;
         struct etcd_space space;
@@ -84,7 +85,7 @@ static int ask_member(const struct etcd_client *client, struct question *q, stru
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_status(client, &q->status, e);
 
-        if (r < 0)
+        if (r < 0 || q->skip_space)
                 return r;
         r = etcd_space_ask(client, &q->space, e);
         if (!q->status.full)
@@ -133,6 +134,7 @@ static struct question *add(struct round *r, enum what what, size_t about) {
 
         *q = (struct question){ .what = what, .files = &r->files, .master = about };
         q->kept = r->kept ? &r->kept->requests[q - r->v] : NULL;
+        q->skip_space = r->kept && r->kept->skip_space;
         return q;
 }
 

@@ -40,6 +40,7 @@ struct cluster_probe {
 enum { PROBE_REQUESTS = 2 * ETCD_MAX_MEMBERS + COMPONENTS + 1 };
 struct probe_connections {
         struct kept_connection own_etcd, requests[PROBE_REQUESTS];
+        bool skip_space; /* set by the caller: leave each master's `space` 0 */
 };
 void probe_connections_done(struct probe_connections *k);
 

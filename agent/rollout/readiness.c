@@ -20,7 +20,7 @@ unsigned readiness_baseline(const struct config *c, const char *name) {
         for (const struct pod_probe *p = probes; p < probes + n; p++) {
                 if (p->sidecar || p->type != POD_PROBE_HTTP)
                         continue;
-                kubelet_probe_send(p, BASELINE_MS, &r);
+                kubelet_probe_send(p, BASELINE_MS, NULL, &r);
                 if (r.outcome != KUBELET_PROBE_OK)
                         failing |= 1U << p->kind;
         }
@@ -32,6 +32,7 @@ struct checking {
         struct cri *cri;
         const char *pod;
         struct kubelet_probe_result *result;
+        struct kept_connection *kept;
 };
 
 static bool find_running(const struct checking *x, const char *container, struct cri_container *ret) {
@@ -79,16 +80,16 @@ static void check_probe(const struct checking *x, const struct pod_probe *p, uns
         if (p->type == POD_PROBE_EXEC)
                 run_exec(x, p);
         else
-                kubelet_probe_send(p, PROBE_TIMEOUT_MS, x->result);
+                kubelet_probe_send(p, PROBE_TIMEOUT_MS, x->kept, x->result);
         if (!p->sidecar && x->result->status == 404 && (baseline >> p->kind & 1))
                 *x->result = (struct kubelet_probe_result){ .outcome = KUBELET_PROBE_OK };
         if (p->sidecar && x->result->outcome != KUBELET_PROBE_OK) /* it may need long to start */
                 x->result->outcome = KUBELET_PROBE_NOT_READY;
 }
 
-void readiness_check(const struct config *c, struct cri *cri, const char *name, unsigned baseline,
-                     struct readiness *ret) {
-        const struct checking x = { c, cri, name, &ret->probe };
+void readiness_check(const struct config *c, struct cri *cri, struct kept_connection *kept, const char *name,
+                     unsigned baseline, struct readiness *ret) {
+        const struct checking x = { c, cri, name, &ret->probe, kept };
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         struct pod_probe probes[POD_PROBES_MAX];
         const struct ynode *sidecar;

@@ -16,8 +16,8 @@ struct readiness {
 /* Returns a bit mask of the kinds of probes of the pod's main container that fail now. */
 unsigned readiness_baseline(const struct config *c, const char *name);
 /* Checks the pod `name`. HTTP 404 is tolerated for the probes in `baseline`: a change is not to blame for an
- * endpoint that was missing before it. */
-void readiness_check(const struct config *c, struct cri *cri, const char *name, unsigned baseline,
-                     struct readiness *ret);
+ * endpoint that was missing before it. `kept` may be NULL. */
+void readiness_check(const struct config *c, struct cri *cri, struct kept_connection *kept, const char *name,
+                     unsigned baseline, struct readiness *ret);
 
 #endif

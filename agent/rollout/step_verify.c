@@ -33,6 +33,7 @@ struct verifying {
         enum plan_part lead, part; /* the step's leading part; the one that is being checked */
         bool back, booted;         /* it is being rolled back; the boot ID has changed */
         struct step_watch *watch;
+        struct kept_connection *kept;
 };
 
 /* Fails the step. The reason is stored before the journal records the failure, so the first reason is
@@ -139,7 +140,8 @@ static enum lock_check verify_probes(struct verifying *x, struct cri *cri) {
 
         if (x->back || x->step.way == PLAN_OLD)
                 return LOCK_CHECK_PASSED;
-        readiness_check(x->config, cri, name, x->step.baseline >> step_baseline_shift(x->lead, x->part), &r);
+        readiness_check(x->config, cri, x->kept, name,
+                        x->step.baseline >> step_baseline_shift(x->lead, x->part), &r);
         if (!is_misconfigured(x, r.probe.outcome))
                 w->failing_us = 0;
         else if (w->failing_us == 0)
@@ -344,7 +346,7 @@ static void record_healthy(struct verifying *x, bool passed) {
 
 void step_verify(const struct config *c, const struct etcd_client *etcd, struct plan *plan,
                  const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
-        struct verifying x = { .config = c, .plan = plan, .facts = f, .watch = w };
+        struct verifying x = { .config = c, .plan = plan, .facts = f, .watch = w, .kept = etcd->kept };
         enum plan_direction way;
         bool done;
 

@@ -20,28 +20,50 @@ enum { PROBE_MS = 10000 };
 
 struct probing {
         int64_t due_us;
-        unsigned failures;
+        struct kubelet_prober prober;
         struct summary summary;
         struct waiting workers; /* until the next check for workers that have to catch up */
 };
 
+static void probing_done(struct probing *p) {
+        kept_connection_done(&p->prober.connection);
+}
+
 static void probe_if_due(struct probing *p) {
         if (monotonic_us() < p->due_us)
                 return;
-        kubelet_probe_publish(&p->failures);
-        p->due_us = monotonic_us() + PROBE_MS * INT64_C(1000) / 2; /* well before rest() calls again */
+        kubelet_probe_publish(&p->prober);
+        p->due_us = monotonic_us() + PROBE_MS * INT64_C(1000) / 2; /* well before on_idle() calls again */
+}
+
+struct resting {
+        const struct session *session;
+        struct probing *probing;
+        struct waiting period;
+};
+
+static void begin_period(struct resting *x) {
+        x->period = wait_begin(PROBE_MS * UINT64_C(1000), 0);
+        watch_summary_publish(x->session, true, &x->probing->summary);
+        probe_if_due(x->probing);
+}
+
+/* Ends the watch if etcd does not respond, because another endpoint may. */
+static bool on_idle(void *userdata) {
+        struct resting *x = userdata;
+
+        if (!wait_is_over(&x->period))
+                return true;
+        begin_period(x);
+        return x->probing->summary.checked_s == x->probing->summary.written_s;
 }
 
 static int rest(const struct session *s, unsigned rest_ms, struct probing *p, struct error *e) {
-        int r = 0;
+        struct resting x = { .session = s, .probing = p };
 
-        for (unsigned ms = 0; ms < rest_ms && r == 0; ms += PROBE_MS) {
-                watch_summary_publish(s, true, &p->summary);
-                probe_if_due(p);
-                r = etcd_watch(&s->etcd.client, DECLARED_PREFIX, s->declared.at,
-                               rest_ms < PROBE_MS ? rest_ms : PROBE_MS, e);
-        }
-        return r;
+        begin_period(&x);
+        return etcd_watch_idle(&s->etcd.client, DECLARED_PREFIX, s->declared.at, rest_ms,
+                               &(struct etcd_idle){ on_idle, &x }, e);
 }
 
 static void wake(const char *unit) {
@@ -97,7 +119,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
 
 /* The configuration is read again in each iteration, because a rollout may have rewritten it. */
 int watch_run(struct error *e) {
-        struct probing probing = { 0 };
+        CLEANUP(probing_done) struct probing probing = { 0 };
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         for (bool quiet = false;;) {

@@ -20,7 +20,7 @@ static int ready(const struct config *c, const char *pod, unsigned baseline, str
 
         if (r < 0)
                 return r;
-        readiness_check(c, cri, pod, baseline, &readiness);
+        readiness_check(c, cri, NULL, pod, baseline, &readiness);
         printf("%s: %s\n", outcomes[readiness.probe.outcome], readiness.probe.why);
         return 0;
 }

@@ -86,8 +86,9 @@ int phase_lock_try(const char *root, int *ret_fd, struct error *e) {
         if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
                 r = errno == EWOULDBLOCK ? -EBUSY : -errno;
                 error_set(e, EXIT_FAILED,
-                          r == -EBUSY ? "another triarch init, join or reset is running on this machine (%s "
-                                        "is locked: %s). Wait for it to finish"
+                          r == -EBUSY ? "another triarch init, join or reset is running on this machine, or "
+                                        "`triarch node sync` is applying a change (%s is locked: %s). Wait "
+                                        "for it to finish"
                                       : "failed to lock %s: %s",
                           path, strerror(-r));
                 close(fd);

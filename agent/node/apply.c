@@ -1,4 +1,5 @@
 /* The change of a worker's files, and its rollback. */
+#include "agent/base/clean.h"
 #include "agent/base/progress.h"
 #include "agent/base/text_file.h"
 #include "agent/bundle/install.h"
@@ -60,10 +61,15 @@ static int put_host(const struct sync *s, unsigned changes, const struct node_sp
         return r < 0 ? r : 0;
 }
 
-static int put_file(const struct sync *s, const char *file, const char *text, struct error *e) {
+/* A full disk must not stop the rollback of a file that was never changed. */
+int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e) {
+        CLEANUP(freep) char *now = NULL;
         char path[PATH_MAX];
 
-        return text ? text_file_replace(sync_path(s, file, path), 0644, text, e) : 0;
+        sync_path(s, file, path);
+        if (!text || (text_file_read(path, &now, e) == 0 && now && !strcmp(now, text)))
+                return 0;
+        return text_file_replace(path, 0644, text, e);
 }
 
 static int put_endpoint(const struct sync *s, unsigned changes, const struct node_spec *from,
@@ -78,24 +84,35 @@ static int put_endpoint(const struct sync *s, unsigned changes, const struct nod
 
 /* ---- rollback ---- */
 
-/* A host setting that cannot be restored must not keep the kubelet down, or be retried forever: the cause is
- * usually the one that made the change fail, such as a missing chrony. */
+static void note_incomplete(struct sync_journal *j, const struct error *e) {
+        size_t n = strlen(j->failure.why);
+        char why[NODE_WHY];
+
+        progress_print("[sync] warning: %s", sync_why(e, why));
+        if (!strcmp(j->failure.spec, j->undo.spec.id) &&
+            snprintf(j->failure.why + n, NODE_WHY - n, ". The rollback is incomplete: %s", why) > 0)
+                clean_blank(j->failure.why);
+}
+
+/* The programs come first, because restoring them frees disk space.
+ *
+ * A host setting that cannot be restored must not keep the kubelet down, or be retried forever: the cause is
+ * usually the one that made the change fail. */
 int sync_roll_back(struct sync *s, struct error *e) {
         struct sync_journal *j = &s->journal;
         const struct sync_undo *u = &j->undo;
-        char why[NODE_WHY];
         int r;
 
         progress_print("[sync] restoring the previous files");
-        if ((r = put_file(s, KUBELET_CONFIG_FILE, u->config, e)) < 0 ||
-            (r = put_file(s, KUBELET_FLAGS_FILE, u->flags, e)) < 0 ||
-            (r = put_endpoint(s, u->changes, &u->spec, &j->applied, e)) < 0 ||
-            (!*s->root && (r = restore_programs(e)) < 0))
+        if ((!*s->root && (r = restore_programs(e)) < 0) ||
+            (r = sync_put_file(s, KUBELET_CONFIG_FILE, u->config, e)) < 0 ||
+            (r = sync_put_file(s, KUBELET_FLAGS_FILE, u->flags, e)) < 0 ||
+            (r = put_endpoint(s, u->changes, &u->spec, &j->applied, e)) < 0)
                 return r;
         if (put_host(s, u->changes, &u->spec, &j->applied, e) < 0)
-                progress_print("[sync] warning: %s", sync_why(e, why));
+                note_incomplete(j, e);
         if (sync_restart_kubelet(s, e) < 0)
-                progress_print("[sync] warning: %s", sync_why(e, why));
+                note_incomplete(j, e);
         sync_undo_done(&j->undo);
         return sync_journal_store(s->root, j, e);
 }
@@ -132,7 +149,8 @@ static int record_undo(struct sync *s, struct sync_plan *p, struct error *e) {
 
         u->changes = p->changes;
         u->config = p->new_config ? TAKE_PTR(p->old_config) : NULL;
-        u->flags = p->new_flags ? TAKE_PTR(p->old_flags) : NULL;
+        /* A package stays at its new version, which rejects the old flags. */
+        u->flags = p->new_flags && p->owns_kubelet ? TAKE_PTR(p->old_flags) : NULL;
         forget_programs(s); /* left by a run that was killed after its commit */
         return r < 0 ? r : sync_journal_store(s->root, &s->journal, e);
 }
@@ -145,8 +163,8 @@ static int change(struct sync *s, const struct sync_plan *p, struct error *e) {
         if ((r = put_host(s, p->changes, from, to, e)) < 0 ||
             (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
              (r = replace_programs(to->config->kubernetes_version, e)) < 0) ||
-            (r = put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||
-            (r = put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0 ||
+            (r = sync_put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||
+            (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0 ||
             (r = put_endpoint(s, p->changes, from, to, e)) < 0)
                 return r;
         began = time(NULL);

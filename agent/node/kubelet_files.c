@@ -9,9 +9,11 @@ static bool is_empty(const struct ynode *n) {
         return !n || (n->kind == YNODE_SCALAR && (ynode_is_null(n) || !*n->value || !strcmp(n->value, "0s")));
 }
 
-/* It also writes 0 for some numbers. In the cluster's configuration, a 0 may be deliberate. */
-static bool is_unset(const struct ynode *n) {
-        return is_empty(n) || !strcmp(field_text(n), "0");
+/* It also writes 0 for three fields of `logging`. Any other 0, such as readOnlyPort's, is deliberate. */
+static bool is_unset(const char *key, const struct ynode *n) {
+        return is_empty(n) ||
+               (!strcmp(field_text(n), "0") && (!strcmp(key, "flushFrequency") || !strcmp(key, "verbosity") ||
+                                                !strcmp(key, "infoBufferSize")));
 }
 
 /* kubeadm also normalizes durations: "1m" becomes "1m0s". */
@@ -46,7 +48,7 @@ static int merge_key(struct kubelet_merge *m, const char *key, const struct ynod
                 return 0;
         if (is_map(live) && (new ? is_map(new) : is_map(old) && !is_same(live, old)))
                 return merge_map(m, is_map(old) ? old : NULL, new, live);
-        if (!is_same(live, old) && !is_unset(live)) {
+        if (!is_same(live, old) && !is_unset(key, live)) {
                 note_kept(m, key);
                 return 0;
         }

@@ -54,15 +54,24 @@ static void note_kept(struct sync_plan *p, const char *what) {
         snprintf(p->kept + n, sizeof p->kept - n, "%s%s", n ? ", " : "keeps its own ", what);
 }
 
-/* The operator may have upgraded the kubelet already. */
+bool sync_has_failed(const struct sync *s) {
+        return !strcmp(s->journal.failure.spec, s->desired.spec.id);
+}
+
+/* The operator may have upgraded the kubelet already. But the Node also shows the new version after a
+ * rollback: for a moment if the old program was restored, and permanently if a package owns it. */
 static bool runs_version(const struct sync *s, const struct sync_plan *p) {
         const char *from = s->journal.applied.config->kubernetes_version,
                    *to = s->desired.spec.config->kubernetes_version;
-        char running[TMPL_VERSION_SIZE], goal[TMPL_VERSION_SIZE];
+        char running[TMPL_VERSION_SIZE], goal[TMPL_VERSION_SIZE], installed[KUBELET_VERSION];
 
+        if (sync_has_failed(s))
+                return false;
         if (!p->owns_kubelet)
                 return kubelet_will_do(s->node.kubelet, from, to);
-        return !strcmp(tmpl_version_upstream(s->node.kubelet, running), tmpl_version_upstream(to, goal));
+        to = tmpl_version_upstream(to, goal);
+        return !strcmp(tmpl_version_upstream(s->node.kubelet, running), to) &&
+               !strcmp(tmpl_version_upstream(kubelet_installed(installed), running), to);
 }
 
 static int plan_kubelet(const struct sync *s, struct sync_plan *p, struct error *e) {
@@ -122,7 +131,7 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
 
         *ret = (struct sync_plan){ .changes = node_spec_changes(&s->journal.applied, &s->desired.spec),
                                    .owns_kubelet = !*s->root && bundle_owns("", BUNDLE_KUBELET) };
-        if (runs_version(s, ret))
+        if (ret->changes & NODE_CHANGE_VERSION && runs_version(s, ret))
                 ret->changes &= ~(unsigned)NODE_CHANGE_VERSION;
         if ((r = plan_kubelet(s, ret, e)) < 0)
                 return r;

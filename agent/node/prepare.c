@@ -56,7 +56,7 @@ static int fetch_bundle(const struct sync *s, const char *version, struct bundle
         uint8_t first = 0;
         int r = error_file(e, -ENOENT, NULL,
                            "the kubelet was installed from a bundle, and no master serves a bundle for %s on "
-                           "port %d. Run "
+                           "port %d. Check that no firewall blocks that port, or run "
                            "`triarch init phase install --bundle FILE` on a master",
                            version, PORT_BUNDLE);
 
@@ -140,6 +140,15 @@ static int check_registry_files(const struct sync *s, const struct config *c, st
         return 0;
 }
 
+static int check_chrony(const struct sync *s, const struct config *c, struct error *e) {
+        if (!c->time_servers.n || root_has(s->root, "/etc/chrony/chrony.conf") ||
+            root_has(s->root, "/etc/chrony.conf"))
+                return 0;
+        return error_file(
+                e, -ENOENT, NULL,
+                "timeSync.servers is set, but chrony is not installed. Install chrony on the worker");
+}
+
 int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
         CLEANUP(sync_config_done) struct sync_config c;
         char installed[KUBELET_VERSION];
@@ -147,7 +156,11 @@ int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
 
         sync_config_make(s, &s->desired.spec, &c);
         if ((p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
+            (p->changes & NODE_CHANGE_TIME && (r = check_chrony(s, &c.c, e)) < 0) ||
             (!*s->root && (r = download(s, p, &c.c, e)) < 0))
+                return r;
+        /* A reboot may start the new package before the signal. The old kubelet works without these flags. */
+        if (!p->owns_kubelet && (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0)
                 return r;
         if (p->changes & NODE_CHANGE_VERSION && !p->owns_kubelet &&
             !kubelet_will_do(kubelet_installed(installed), s->journal.applied.config->kubernetes_version,

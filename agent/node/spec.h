@@ -6,8 +6,9 @@
  *
  * The spec is the workers' share of a generation. "settings" has only the fields in the table of spec.c, so
  * that it contains no secret, and so that a worker with an older triarch can read it. "kubelet" is the text
- * of the ConfigMap kubelet-config. "id" is a digest, and is the same for generations that differ only for
- * the masters. No field is a command, or names a file that a worker would write. Pure. */
+ * of the ConfigMap kubelet-config, without a detected resolvConf. "id" is a digest, and is the same for
+ * generations that differ only for the masters. No field is a command, or names a file that a worker would
+ * write. Pure. */
 #ifndef AGENT_NODE_SPEC_H
 #define AGENT_NODE_SPEC_H
 

@@ -32,19 +32,15 @@ static int report_blocked(struct sync *s, int r, struct error *e) {
         return r;
 }
 
-static bool has_failed(const struct sync *s) {
-        return !strcmp(s->journal.failure.spec, s->desired.spec.id);
-}
-
 /* Each signal is followed only once, so a change that failed is not repeated by itself. */
 static bool is_signaled(const struct sync *s) {
         return !strcmp(s->node.signal_spec, s->desired.spec.id) &&
-               !(has_failed(s) && s->node.signal_attempt == s->journal.failure.attempt);
+               !(sync_has_failed(s) && s->node.signal_attempt == s->journal.failure.attempt);
 }
 
 static int report_result(struct sync *s, struct error *e) {
-        return has_failed(s) ? sync_report(s, SYNC_FAILED, s->journal.failure.why, e)
-                             : sync_report(s, SYNC_DONE, s->journal.kept, e);
+        return sync_has_failed(s) ? sync_report(s, SYNC_FAILED, s->journal.failure.why, e)
+                                  : sync_report(s, SYNC_DONE, s->journal.kept, e);
 }
 
 static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
@@ -54,7 +50,7 @@ static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
                 return r;
         kube_limits(s->kube, 0, REPORT_MS);
         r = report_result(s, e);
-        return r == 0 && has_failed(s)
+        return r == 0 && sync_has_failed(s)
                        ? error_set(e, EXIT_FAILED, "the change was rolled back: %s", s->journal.failure.why)
                        : r;
 }
@@ -76,8 +72,8 @@ static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
                 return (r = sync_commit(s, &p, e)) < 0 ? r : report_result(s, e);
         if (state == SYNC_PREPARED && is_signaled(s))
                 return apply(s, &p, e);
-        r = state == SYNC_PREPARED && has_failed(s) ? report_result(s, e)
-                                                    : sync_report(s, (enum sync_state)state, NULL, e);
+        r = state == SYNC_PREPARED && sync_has_failed(s) ? report_result(s, e)
+                                                         : sync_report(s, (enum sync_state)state, NULL, e);
         return r < 0 ? r : state == SYNC_IDLE ? FINISHED : WAITING;
 }
 
@@ -145,7 +141,17 @@ int node_sync(const char *root, enum sync_mode mode, struct error *e) {
 
 /* ---- the timer ---- */
 
-int node_sync_enable(struct error *e) {
+static int withdraw_report(struct sync *s, struct error *e) {
+        CLEANUP(jread_decref) json_t *patch = node_report_patch(NULL);
+        int r = sync_connect(s, e);
+
+        if (r < 0)
+                return r;
+        return kube_patch(s->kube, &(struct kube_ref){ "v1", "Node", NULL, s->name }, KUBE_PATCH_MERGE, patch,
+                          NULL, e);
+}
+
+static int report_and_enable(struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         bool changed;
         int r = node_sync("", SYNC_REPORT, e);
@@ -156,9 +162,19 @@ int node_sync_enable(struct error *e) {
         return unit_start(b, UNIT_NODE_SYNC_TIMER, UNIT_S, e);
 }
 
+/* Every rollout would wait for a worker that has a report and no timer. */
+int node_sync_enable(struct error *e) {
+        CLEANUP(sync_done) struct sync s = { .lock = -1 };
+        int r = report_and_enable(e);
+        struct error unused;
+
+        if (r < 0 && sync_open("", &s, &unused) == 0)
+                (void)withdraw_report(&s, &unused);
+        return r;
+}
+
 /* A change that the stop interrupts is rolled back. */
 int node_sync_disable(struct error *e) {
-        CLEANUP(jread_decref) json_t *patch = node_report_patch(NULL);
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         CLEANUP(sync_done) struct sync s = { .lock = -1 };
         bool changed;
@@ -167,9 +183,7 @@ int node_sync_disable(struct error *e) {
         if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_disable(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0 ||
             (r = unit_stop(b, UNIT_NODE_SYNC_TIMER, UNIT_S, e)) < 0 ||
             (r = unit_stop(b, UNIT_NODE_SYNC, UNIT_S, e)) < 0 || (r = sync_open("", &s, e)) < 0 ||
-            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0) ||
-            (r = sync_connect(&s, e)) < 0)
+            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0))
                 return r;
-        return kube_patch(s.kube, &(struct kube_ref){ "v1", "Node", NULL, s.name }, KUBE_PATCH_MERGE, patch,
-                          NULL, e);
+        return withdraw_report(&s, e);
 }

@@ -57,19 +57,24 @@ void sync_config_make(const struct sync *s, const struct node_spec *spec, struct
 
 /* ---- plan.c ---- */
 
+/* Tests whether the desired spec has failed on this worker. */
+bool sync_has_failed(const struct sync *s);
 /* Sets journal.applied on the first run, from what the worker got when it joined. */
 int sync_assume(struct sync *s, struct error *e);
 int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e);
 
 /* ---- prepare.c ---- */
 
-/* Gets the programs and images. Returns SYNC_PREPARED or SYNC_PACKAGE, or a negative errno with *e. */
+/* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or
+ * SYNC_PACKAGE, or a negative errno with *e. */
 int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e);
 /* Deletes the bundle. */
 void sync_clean_up(const struct sync *s);
 
 /* ---- apply.c ---- */
 
+/* Replaces a file of the kubelet, unless `text` is NULL or the file has that content. */
+int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e);
 /* Applies the plan and verifies it, or rolls it back. The result is in the journal. */
 int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
 /* Records that the worker has the desired spec. */

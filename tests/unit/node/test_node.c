@@ -131,6 +131,9 @@ static void test_kubelet_files(void **state) {
         expect_merge("{a: 1, b: 1}", "{a: 2, c: 1}", "{a: 1, b: 1, own: 1}", "a: 2\nc: 1\nown: 1\n", "");
         expect_merge("{}", "{a: 0, t: 0s}", "{}", "a: 0\n", "");
         expect_merge("{a: 1}", "{a: 2}", "{a: 7}", "", "a");
+        expect_merge("{}", "{readOnlyPort: 10255}", "{readOnlyPort: 0}", "", "readOnlyPort");
+        expect_merge("{}", "{logging: {verbosity: 2}}", "{logging: {verbosity: 0}}",
+                     "logging:\n  verbosity: 2\n", "");
         expect_merge("{t: 1m}", "{t: 2m, u: 5s}", "{t: 1m0s, u: 0s}", "t: 2m\nu: 5s\n", "");
         expect_merge("{m: {a: 1}}", "{}", "{m: {a: 1, own: 1}}", "m:\n  own: 1\n", "");
         expect_merge(NULL, "{a: 2, b: true}", "{a: 1}", "a: 1\nb: true\n", "a");
@@ -171,6 +174,68 @@ static void test_first_contact_during_a_rollout(void **state) {
         assert_string_equal(p.new_config, "maxPods: 10\n");
         assert_int_equal(sync_journal_load(s.root, &stored, &e), 0);
         assert_int_equal(node_spec_changes(&stored.applied, &s.journal.applied), 0);
+}
+
+static void make_worker(struct sync *s, const char *desired) {
+        char path[PATH_MAX];
+        struct error e;
+
+        s->journal.applied = spec_of(BASE);
+        s->desired.spec = spec_of(desired);
+        assert_int_equal(file_mkdir_p(sync_path(s, SYNC_DIR, path), 0700), 0);
+        assert_int_equal(file_mkdir_p(sync_path(s, "/var/lib/kubelet", path), 0700), 0);
+        assert_int_equal(sync_put_file(s, KUBELET_CONFIG_FILE, s->journal.applied.kubelet, &e), 0);
+}
+
+static void test_failed_package_upgrade(void **state) {
+        CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
+        CLEANUP(sync_done)
+        struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1, .node.kubelet = "v1.35.1" };
+        CLEANUP(sync_plan_done) struct sync_plan p = { 0 }, retry = { 0 };
+        CLEANUP(freep) char *flags = NULL;
+        char path[PATH_MAX];
+        struct error e;
+
+        (void)state;
+        make_worker(&s, AGENT "vip: {address: 192.0.2.100/24}\n" CLUSTER "kubernetesVersion: v1.35.1\n");
+        assert_int_equal(sync_put_file(&s, KUBELET_FLAGS_FILE, "A=\"--pod-infra-container-image=p:1\"\n", &e),
+                         0);
+        assert_int_equal(sync_plan_make(&s, &p, &e), 0);
+        assert_false(p.changes & NODE_CHANGE_VERSION);
+        memcpy(s.journal.failure.spec, s.desired.spec.id, NODE_SPEC_ID);
+        assert_int_equal(sync_plan_make(&s, &retry, &e), 0);
+        assert_true(retry.changes & NODE_CHANGE_VERSION); /* so it needs a signal and a verification */
+        assert_true(sync_prepare(&s, &retry, &e) >= 0);
+        assert_int_equal(text_file_read(sync_path(&s, KUBELET_FLAGS_FILE, path), &flags, &e), 0);
+        assert_string_equal(flags, "A=\"\"\n");
+}
+
+static void test_missing_chrony(void **state) {
+        static const char timed[] =
+                AGENT "vip: {address: 192.0.2.100/24}\ntimeSync: {servers: [ntp.example]}\n" CLUSTER
+                      "kubernetesVersion: v1.34.3\n";
+        CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
+        CLEANUP(sync_done) struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1 };
+        const struct sync_plan p = { .changes = NODE_CHANGE_TIME };
+        char path[PATH_MAX];
+        struct error e;
+
+        (void)state;
+        make_worker(&s, timed);
+        assert_int_equal(sync_prepare(&s, &p, &e), -ENOENT);
+        assert_has(e.message, "Install chrony on the worker");
+
+        /* A rollback that needs chrony reports that it is incomplete. */
+        node_spec_done(&s.journal.applied);
+        s.journal.applied = spec_of(timed);
+        s.journal.undo = (struct sync_undo){ .spec = spec_of(BASE), .changes = NODE_CHANGE_TIME };
+        memcpy(s.journal.failure.spec, s.journal.undo.spec.id, NODE_SPEC_ID);
+        assert_int_equal(sync_roll_back(&s, &e), 0);
+        assert_has(s.journal.failure.why, "The rollback is incomplete: ");
+
+        assert_int_equal(file_mkdir_p(sync_path(&s, "/etc", path), 0755), 0);
+        assert_int_equal(sync_put_file(&s, "/etc/chrony.conf", "\n", &e), 0);
+        assert_int_equal(sync_prepare(&s, &p, &e), SYNC_PREPARED);
 }
 
 /* ---- the report ---- */
@@ -519,6 +584,8 @@ int main(void) {
                 cmocka_unit_test(test_spec_is_validated_by_its_reader),
                 cmocka_unit_test(test_kubelet_files),
                 cmocka_unit_test(test_first_contact_during_a_rollout),
+                cmocka_unit_test(test_failed_package_upgrade),
+                cmocka_unit_test(test_missing_chrony),
                 cmocka_unit_test(test_report_is_not_trusted),
                 cmocka_unit_test(test_preview),
                 cmocka_unit_test(test_preview_of_a_downgrade_after_a_failed_worker),

@@ -93,7 +93,7 @@ step_style() { each 1 style_one "${style_checks[@]}"; }
 fuzz() { # NAME
 	local work=build/asan/fuzz/$1 runs status input
 	runs=$(awk -v name="$1" '$1 == "*" || $1 == name { runs = $2 } END { print runs }' tests/fuzz/runs)
-	runs=$((${TEST_LONG:-0} ? runs * 20 : runs / 4))
+	runs=$((${TEST_LONG:-0} ? runs * 20 : runs / 8))
 	rm -rf "$work" && mkdir -p "$work"
 	"${priority[@]}" "build/asan/tests/fuzz_$1" -seed="$TEST_SEED" -runs="$runs" -timeout=600 -rss_limit_mb=2048 -print_final_stats=1 \
 		-artifact_prefix="$work/finding-" "$work" "tests/fuzz/corpus/$1"

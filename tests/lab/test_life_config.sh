@@ -32,6 +32,18 @@ apply_with_crash_on() { # MASTER
         kill "$crashing" 2>/dev/null || true
 }
 
+# The kubelet's probe must be rejected for 30 seconds, so only the long test has this case.
+fail_a_probe() {
+        on host1 mkdir -p /root/patches
+        on host1 tee /root/patches/kube-apiserver.yaml >/dev/null \
+                <<<'spec: {containers: [{name: kube-apiserver, readinessProbe: {httpGet: {path: /metrics}}}]}'
+        edit host1 'init["patches"] = {"directory": "/root/patches"}'
+        shown=1 run host1 config apply -f /root/F "${quickly[@]}"
+        expect "an API server that fails the kubelet's probe is rolled back" exited 1 "on host1: .*readinessProbe .*/metrics.* HTTP 403"
+        expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
+        expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+}
+
 workload_ensure
 files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
 capture_start
@@ -54,14 +66,7 @@ expect "and the rollback kept it" on host1 grep -rq no-such-flag /var/lib/triarc
 expect "the old API server is live again" livez "${machine_address[host1]}"
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
-on host1 mkdir -p /root/patches
-on host1 tee /root/patches/kube-apiserver.yaml >/dev/null \
-        <<<'spec: {containers: [{name: kube-apiserver, readinessProbe: {httpGet: {path: /metrics}}}]}'
-edit host1 'init["patches"] = {"directory": "/root/patches"}'
-shown=1 run host1 config apply -f /root/F "${quickly[@]}"
-expect "an API server that fails the kubelet's probe is rolled back" exited 1 "on host1: .*readinessProbe .*/metrics.* HTTP 403"
-expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
-expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+[ "${TEST_LONG:-0}" != 1 ] || fail_a_probe
 
 apply_with_crash_on host1
 expect "a scheduler that crashes after $crash_s s fails the canary" exited 1 "on host1: kube-scheduler exited with status 137"

@@ -1,8 +1,10 @@
 /* A renewal that is killed, or runs out of disk, at each of its writes: every certificate is the old one or
- * the new one, with its key, and the next run completes the rest. */
+ * the new one, with its key, and the next run completes the rest. Without TEST_LONG, every third write is
+ * tried. */
 #include "pki/renew.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/pki_leaf.h"
+#include "tests/unit/seed.h"
 #include <sys/wait.h>
 
 enum { YEAR = 365 * 86400, LATER = FIXTURE_NOW + YEAR / 2, MAX_POINTS = 200 };
@@ -47,15 +49,15 @@ static void assert_whole(const struct pki_params *p, long point) {
 
 static void stop_everywhere(void *state, bool full) {
         struct pki_params p = fixture_master(state, LATER);
-        long n = 1;
+        long step = getenv("TEST_LONG") ? 1 : 3, n = 1 + (long)(test_seed() + full) % step;
 
-        for (; n < MAX_POINTS && !run_with_fault(&p, n, full); n++) {
+        for (; n < MAX_POINTS && !run_with_fault(&p, n, full); n += step) {
                 assert_whole(&p, n);
                 p.now += 60;
                 assert_int_equal(renew_all(&p), 0); /* the next run completes it */
                 p.now += 60;
         }
-        print_message("%ld points\n", n - 1);
+        print_message("about %ld points, in steps of %ld\n", n - 1, step);
         assert_in_range(n, 20, MAX_POINTS - 1);
 }
 

@@ -198,7 +198,8 @@ static time_t from_local(struct tm tm, bool late) {
 
         summer.tm_isdst = 1, winter.tm_isdst = 0, tm.tm_isdst = -1;
         a = mktime(&summer), b = mktime(&winter);
-        if (summer.tm_isdst == 1 && winter.tm_isdst == 0)
+        /* In a zone without summer time, an older glibc fails and leaves tm_isdst as it is. */
+        if (a != -1 && b != -1 && summer.tm_isdst == 1 && winter.tm_isdst == 0)
                 return late == (a > b) ? a : b;
         return mktime(&tm);
 }

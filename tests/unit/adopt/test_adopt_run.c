@@ -9,6 +9,7 @@
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -298,6 +299,7 @@ static void child(void *state, command what, struct config *c) {
         int r;
 
         dup2(null, 1);
+        (void)getgrnam("root"); /* before 2.34, glibc loads libnss_files, which the new root lacks */
         if (unshare(CLONE_NEWNET) < 0 || chroot(state) < 0 || chdir("/") < 0)
                 _exit(EXIT_INPUT);
         r = what(&in, c, &e);

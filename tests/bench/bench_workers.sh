@@ -23,7 +23,7 @@ requests() {
 }
 
 report() { printf '%-58s %8s %s\n' "$count workers: $1" "$2" "$3"; }
-per_second() { awk -v n=$(($(requests) - $1)) -v from="$2" -v to="$EPOCHREALTIME" 'BEGIN { printf "%.1f", n / (to - from) }'; } # REQUESTS TIME
+per_second() { awk -v from="$2" -v to="$EPOCHREALTIME" -v n=$(($(requests) - $1)) 'BEGIN { printf "%.1f", n / (to - from) }'; } # REQUESTS TIME
 is_published() { kubectl -n kube-system get configmap triarch-workers >/dev/null 2>&1; }
 
 # Prints the coordinator's elapsed time, processor time and peak memory.
@@ -43,11 +43,11 @@ mkdir /var/lib/workers # a tmpfs: real workers do not share a disk
 coordinate >/dev/null &
 until_ok 60 is_published && "$simworkers" once /var/lib/workers "$count" >/dev/null && wait $! || exit 1
 
-"$simworkers" timers /var/lib/workers "$count" >"$dir/runs.log" 2>"$dir/workers.log" &
 before=$(requests) began=$EPOCHREALTIME
+"$simworkers" timers /var/lib/workers "$count" >"$dir/runs.log" 2>"$dir/workers.log" &
 sleep $rest_s
-at_rest=$(per_second "$before" "$began")
 on_time=$((100 * $(grep -c 'has run$' "$dir/runs.log") * 60 / (count * rest_s)))
+at_rest=$(per_second "$before" "$began")
 report "requests at rest" "$at_rest" "per second"
 report "runs that kept their schedule" "$on_time" %
 

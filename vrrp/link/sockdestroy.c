@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/time.h>
@@ -194,7 +195,7 @@ static bool start(struct vrrp_abort *a) {
                 return a->running;
         sigfillset(&all);
         pthread_sigmask(SIG_SETMASK, &all, &before);
-        pthread_attr_setstacksize(&attr, STACK);
+        pthread_attr_setstacksize(&attr, STACK > PTHREAD_STACK_MIN ? STACK : PTHREAD_STACK_MIN);
         pthread_attr_setinheritsched(&attr, PTHREAD_EXPLICIT_SCHED);
         pthread_attr_setschedpolicy(&attr, SCHED_OTHER);
         pthread_attr_setschedparam(&attr, &idle);

@@ -4,6 +4,7 @@
 #include "vrrp/link/netlink.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <linux/futex.h>
 #include <pthread.h>
 #include <sched.h>
@@ -15,7 +16,7 @@
 enum {
         SLOTS = 512, /* 255 groups of two families on one interface; more interfaces are rare */
         VIPS = 32,
-        STACK = 64 * 1024, /* all of it is locked in memory */
+        STACK = 64 * 1024, /* all of it is locked in memory; arm64 requires at least twice as much */
         NEAR_US = 1000,
         AGAIN_MIN_US = 5000,
         AGAIN_MAX_US = 1000000,
@@ -148,7 +149,8 @@ static int start(struct vrrp_guard *g) {
                 return -r;
         sigfillset(&all);
         pthread_sigmask(SIG_SETMASK, &all, &before);
-        if ((r = pthread_attr_setstacksize(&attr, STACK)) == 0 &&
+        if ((r = pthread_attr_setstacksize(&attr, STACK > PTHREAD_STACK_MIN ? STACK : PTHREAD_STACK_MIN)) ==
+                    0 &&
             (r = pthread_create(&g->thread, &attr, run, g)) == 0)
                 pthread_setname_np(g->thread, "triarch-guard");
         pthread_sigmask(SIG_SETMASK, &before, NULL);

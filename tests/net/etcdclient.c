@@ -23,6 +23,10 @@
 #include <inttypes.h>
 #include <time.h>
 
+#if !__GLIBC_PREREQ(2, 32) /* Debian 11, where this program is built but no test runs it */
+#define strerrorname_np strerror
+#endif
+
 enum { TIMEOUT_MS = 9000 };
 
 static int make_certs(const char *dir, const char *node, const char *address) {

@@ -49,7 +49,7 @@ step_unit() {
 
 # --- sim
 
-simulations=(lease turn leaf)
+simulations=(lease turn leaf key)
 mutants=(lease_mutants turn_mutants)
 
 sim_one() { # NAME
@@ -59,6 +59,7 @@ sim_one() { # NAME
 	case $1 in
 	lease | turn) command=("build/release/tests/$1_sim" --seeds "$TEST_SEED-$((TEST_SEED + count - 1))") ;;
 	leaf) command=(build/release/tests/leaf_sim "$TEST_SEED" "$count") ;;
+	key) command=(build/release/tests/key_sim "$TEST_SEED" "$((count / 10))") ;;
 	esac
 	one "sim/$1" "${priority[@]}" "${command[@]}"
 }

@@ -160,17 +160,25 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
                        : 0;
 }
 
+/* Describes the end of the route, because that keeps the current encryption keys. */
+static void announce_undo(const struct declared *d, const struct proposal *p, struct reporter *r) {
+        json_t *last = json_array_get(p->route, json_array_size(p->route) - 1);
+        CLEANUP(jread_decref) json_t *goal = json_copy(last);
+        char reverts[ROLLOUT_REVERTS];
+
+        if (json_object_set(goal, "number", json_object_get(d->previous, "number")) == 0)
+                reporter_say(r, "note", "%s", rollout_reverts(d->current_gen, goal, reverts));
+}
+
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
         CLEANUP(jread_decref) json_t *shown = NULL;
         struct reporter reporter = reporter_of(f);
         struct declared_options options = { 0 };
         const struct workers_request workers = workers_request_of(f);
-        char reverts[ROLLOUT_REVERTS];
         int r;
 
         if (p->undoes || p->kind == DECLARED_DOWNGRADE)
-                reporter_say(&reporter, "note", "%s",
-                             rollout_reverts(s->declared.current_gen, s->declared.previous, reverts));
+                announce_undo(&s->declared, p, &reporter);
         if ((r = read_options(f, &options, e)) < 0 || (r = make_preview(s, p, f, &options, &shown, e)) < 0)
                 return r;
         reporter_event(&reporter, "preview", json_pack("{s:O}", "preview", shown));

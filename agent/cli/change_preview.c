@@ -1,6 +1,7 @@
 #include "agent/cli/change_preview.h"
 #include "agent/clients/unit.h"
 #include "agent/generation/fields.h"
+#include "agent/rollout/encryption.h"
 #include "agent/rollout/files.h"
 #include "agent/rollout/pool.h"
 #include "agent/rollout/rendered.h"
@@ -43,7 +44,8 @@ static json_t *in_order(const json_t *answers, const char *own) {
         return list;
 }
 
-static json_t *rollback_hint(const json_t *preview, enum declared_kind kind) {
+static json_t *rollback_hint(const json_t *preview, const struct preview_request *q) {
+        const enum declared_kind kind = q->kind;
         const json_t *route = json_object_get(preview, "route"),
                      *masters = json_object_get(preview, "masters");
         size_t n = json_array_size(route);
@@ -51,6 +53,10 @@ static json_t *rollback_hint(const json_t *preview, enum declared_kind kind) {
                      *before = n > 1 ? json_array_get(route, n - 2) : preview;
         unsigned minor = rendered_minor(json_text(last, "etcd"));
 
+        if (encryption_changes(q->from, q->route))
+                return json_string(
+                        "run `triarch config undo` during the rollout to return to the previous stage. "
+                        "Afterwards, only `triarch secrets-encrypt` changes the encryption");
         if (kind == DECLARED_ADOPT)
                 return json_string("run `triarch config undo`, unless this change adopts a new version");
         if (kind == DECLARED_CONFIG)
@@ -110,6 +116,16 @@ static void start_watch(void) {
                 (void)unit_start(b, UNIT_WATCH, START_S, NULL);
 }
 
+static json_t *describe_hop(const struct session *s, const struct preview_request *q, size_t i) {
+        const json_t *to = json_array_get(q->route, i);
+        const char *stage = encryption_stage(i ? json_array_get(q->route, i - 1) : q->from, to, s->own);
+        json_t *o = preview_versions(to);
+
+        if (stage)
+                json_object_set_new(o, "encryption", json_string(stage));
+        return o;
+}
+
 int preview_make(const struct session *s, const struct preview_request *q, json_t *findings, json_t **ret,
                  struct error *e) {
         CLEANUP(survey_done) struct survey survey = { .findings = findings };
@@ -126,19 +142,19 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         pool_check_releases(q->route, answers, findings);
         if (q->kind == DECLARED_DOWNGRADE && survey_changes_synced(survey.workers))
                 check_downgrade_order(answers, findings);
+        encryption_check_releases(q->route, answers, findings);
         if (!(o = preview_versions(q->from)))
                 return error_memory(e);
         route = json_array();
         for (size_t i = 0; i < json_array_size(q->route); i++)
-                json_array_append_new(route, preview_versions(json_array_get(q->route, i)));
+                json_array_append_new(route, describe_hop(s, q, i));
         json_object_set_new(o, "kind", json_string(declared_kind_word(q->kind)));
         json_object_set_new(o, "route", route);
         json_object_set_new(o, "masters", in_order(answers, s->own->node_name));
         json_object_set_new(o, "addons", finding_string(survey.addons ? survey.addons : ""));
         json_object_set_new(o, "workers", survey.workers ? json_incref(survey.workers) : json_array());
         json_object_set(o, "findings", findings);
-        json_object_set_new(o, "wayBack",
-                            json_array_size(q->route) ? rollback_hint(o, q->kind) : json_string(""));
+        json_object_set_new(o, "wayBack", json_array_size(q->route) ? rollback_hint(o, q) : json_string(""));
         *ret = o;
         return 0;
 }

@@ -21,6 +21,7 @@ int cmd_config_migrate(const char *old_file, const char *new_file);
 bool config_change_has(const char *verb);
 int cmd_config_change(int argc, char **argv);
 int cmd_upgrade(int argc, char **argv);
+int cmd_secrets_encrypt(int argc, char **argv);
 int cmd_images(int argc, char **argv); /* config images */
 int cmd_bundle(int argc, char **argv);
 int cmd_init(int argc, char **argv);

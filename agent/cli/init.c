@@ -11,6 +11,7 @@
 #include "agent/init/phase.h"
 #include "agent/members/retired.h"
 #include "agent/preflight/checks.h"
+#include "agent/render/encryption.h"
 #include "agent/render/file_set.h"
 #include "agent/render/live_config.h"
 #include <errno.h>
@@ -249,6 +250,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
 static int init_run(struct init *in, const struct phase *p, const char *sub, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(file_set_done) struct file_set files = { 0 };
+        CLEANUP(ring_done) struct ring ring = { 0 };
         CLEANUP(closep) int lock = -1;
         struct phase_ctx ctx = { .root = in->common.root,
                                  .skip_token = in->skip_token,
@@ -259,7 +261,8 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         if (p && !placeless && (r = use_own_config(in, e)) < 0)
                 return r;
         if ((r = load(in, placeless, &c, e)) < 0 ||
-            (!placeless && (r = file_set_import(ctx.root, c, &files, e)) < 0))
+            (!placeless && ((r = file_set_import(ctx.root, c, &files, e)) < 0 ||
+                            (r = encryption_at_init(ctx.root, c, false, &ring, e)) < 0)))
                 return r;
         if (c->witness && !p)
                 return error_set(e, EXIT_INPUT,
@@ -267,6 +270,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                  "on a master, then run `triarch join --witness` on this machine");
         ctx.config = c;
         ctx.files = &files;
+        ctx.ring = &ring;
         ctx.placeless = placeless;
         ctx.one_phase = p != NULL;
         ctx.bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL;

@@ -83,7 +83,11 @@ static void print_route(const json_t *preview, FILE *f) {
                         if (strcmp(json_text(before, keys[k][0]), json_text(hop, keys[k][0])) != 0)
                                 fprintf(f, ", %s %s -> %s", keys[k][1], json_text(before, keys[k][0]),
                                         json_text(hop, keys[k][0]));
-                if (i + 1 < json_array_size(route))
+                if (*json_text(hop, "encryption"))
+                        fprintf(f, ": the %s stage of the encryption of Secrets",
+                                json_text(hop, "encryption"));
+                else if (i + 1 < json_array_size(route) &&
+                         !*json_text(json_array_get(route, i + 1), "encryption"))
                         fputs(is_upgrade(preview)
                                       ? ": intermediate etcd version, one member at a time"
                                       : ": the new address or name is served alongside the old one",

@@ -155,7 +155,8 @@ static void print_loss(const struct recover *x) {
                 printf("This machine's own etcd data is newer (revision %" PRIu64
                        "). It will be moved, not deleted.\n",
                        x->own_revision);
-        if (x->config->witness && encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
+        if (x->config->witness && x->ring.n == 0 &&
+            encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
                 clean_line(stdout,
                            "The data is encrypted with the key %s, which a witness does not have. The next "
                            "master that joins needs this key.",

@@ -30,6 +30,10 @@
                 VALUE("etcd-bridge", "TAG", "use this later etcd patch release as the intermediate version")
 #define DIFF FLAG("diff", "also show the changes to files and add-ons")
 
+#define STAGE_OPTIONS                                                                                        \
+        FLAG("hold", "stop before the first Secret is written in the new way"),                              \
+                FLAG("diff", "also show the changes to files"), ROLLOUT_OPTIONS
+
 const struct command tree_config[] = {
         { .path = "config",
           .run = cmd_config,
@@ -156,6 +160,46 @@ const struct command tree_config[] = {
           .examples = "# Import the images on an air-gapped machine\ntriarch config images load images.tar",
           .options = OPTIONS(IMAGE_OPTIONS),
           .args = ARGS_FILE },
+        { .path = "secrets-encrypt",
+          .run = cmd_secrets_encrypt,
+          .summary = "encrypt the Secrets in etcd, and rotate the key",
+          .description = "Manages the encryption at rest of Secrets. Each change is a rollout in three "
+                         "stages, which restart the API servers one at a time. It continues if the command "
+                         "is interrupted or a master loses power. An encryption configuration of your own is "
+                         "left unchanged (exit status 2).",
+          .examples = "# Encrypt all Secrets\ntriarch secrets-encrypt enable" },
+        { .path = "secrets-encrypt enable",
+          .summary = "encrypt all Secrets",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Creates a key, distributes it to all masters, and rewrites every Secret with it. It then "
+                  "compacts and defragments etcd, so that no member's database keeps the plain text. If "
+                  "encryption is already enabled, it only drops keys that are no longer active.",
+          .examples = "# Encrypt all Secrets\ntriarch secrets-encrypt enable",
+          .options = OPTIONS(STAGE_OPTIONS) },
+        { .path = "secrets-encrypt rotate",
+          .summary = "replace the key that encrypts Secrets",
+          .usage = "[OPTIONS]",
+          .description = "Creates a new key, rewrites every Secret with it, and stops accepting the old key. "
+                         "Older snapshots can still be restored.",
+          .examples = "# Replace the key\ntriarch secrets-encrypt rotate",
+          .options = OPTIONS(STAGE_OPTIONS) },
+        { .path = "secrets-encrypt disable",
+          .summary = "store all Secrets as plain text",
+          .usage = "[OPTIONS]",
+          .description = "Rewrites every Secret as plain text, and removes the encryption configuration from "
+                         "the API servers.",
+          .examples = "# Decrypt all Secrets\ntriarch secrets-encrypt disable",
+          .options = OPTIONS(STAGE_OPTIONS) },
+        { .path = "secrets-encrypt status",
+          .summary = "show which key encrypts each Secret",
+          .usage = "[OPTIONS]",
+          .description = "Reads every Secret directly from etcd, and counts the Secrets under each key. It "
+                         "does not need the API server, and decrypts nothing. The exit status is 1 if a "
+                         "Secret is under a key that the API servers do not accept.",
+          .examples = "# Count the Secrets under each key\ntriarch secrets-encrypt status\n# List every "
+                      "Secret with its key\ntriarch secrets-encrypt status -v",
+          .options = OPTIONS(VERBOSE("also list every Secret"), OUTPUT) },
         { .path = "upgrade",
           .run = cmd_upgrade,
           .summary = "upgrade the cluster to another Kubernetes version",

@@ -2,6 +2,7 @@
  * preferably the later one. */
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
+#include "agent/config/key_state.h"
 
 /* ---- health ---- */
 
@@ -101,6 +102,21 @@ static int check_volumes(struct config_reader *r) {
         return 0;
 }
 
+static int check_keys(struct config_reader *r) {
+        const struct key_ids *ids = &r->c->encryption_keys;
+        const char *own = config_argument(&r->c->api_server.extra_args, KEY_FLAG);
+        struct key_state s = key_state_of(r->c);
+
+        if (1 + (ids->next != NULL) + ids->previous.n > KEY_STATE_MAX)
+                return config_blame(r, BLAME(&ids->previous),
+                                    "keys.encryption: more than %d keys are listed. Remove the field `keys`, "
+                                    "which only `triarch secrets-encrypt` changes",
+                                    KEY_STATE_MAX);
+        if (own && !key_state_is_off(&s) && !key_state_from_path(own, &s))
+                return config_blame(r, BLAME(&r->c->api_server.extra_args, &ids->active), KEY_FLAG_CONFLICT);
+        return 0;
+}
+
 int config_check(struct config_reader *r) {
         int k;
 
@@ -109,7 +125,8 @@ int config_check(struct config_reader *r) {
         if (!r->c->cluster)
                 return 0;
         if ((k = check_volumes(r)) < 0 || (k = config_check_networks(r)) < 0 || (k = check_endpoint(r)) < 0 ||
-            (k = config_check_pool(r)) < 0 || (r->judge && (k = config_check_arguments(r)) < 0))
+            (k = config_check_pool(r)) < 0 || (k = check_keys(r)) < 0 ||
+            (r->judge && (k = config_check_arguments(r)) < 0))
                 return k;
         return config_check_kubeadm(r);
 }

@@ -7,6 +7,7 @@
 
 struct bundle_source;
 struct file_set;
+struct ring;
 
 /* What the phase install is about to provide, so that preflight does not require it. */
 enum { PHASE_GETS_KUBELET = 1, PHASE_GETS_RUNTIME = 2, PHASE_GETS_CNI = 4, PHASE_GETS_IMAGES = 8 };
@@ -14,6 +15,7 @@ enum { PHASE_GETS_KUBELET = 1, PHASE_GETS_RUNTIME = 2, PHASE_GETS_CNI = 4, PHASE
 struct phase_ctx {
         const struct config *config;
         const struct file_set *files;       /* the shared files until init has stored them; may be NULL */
+        const struct ring *ring;            /* the same for a new encryption key */
         const struct bundle_source *bundle; /* of init --bundle or --download; may be NULL */
         unsigned gets;                      /* a mask of PHASE_GETS_* */
         const char *root; /* "" or DIR; with DIR, no service is started and the network is not used */

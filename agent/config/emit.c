@@ -1,6 +1,7 @@
 /* The YAML writer for the configuration. It uses the same tables as the reader. */
 #include "agent/base/duration.h"
 #include "agent/config/fields.h"
+#include "agent/config/key_state.h"
 #include "templates/yaml_out.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -364,15 +365,30 @@ int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         less.api_server = less.controller_manager = less.scheduler = less.etcd = (struct component){ 0 };
         less.cert_sans = less.etcd_server_sans = less.etcd_peer_sans = (struct str_list){ 0 };
         less.kube_proxy_config_text = less.files_dir = NULL;
+        less.encryption_keys = (struct key_ids){ 0 };
         less.pool.n = 0; /* a worker of an older release would reject these three */
         less.service_class_only = false;
         less.metrics_family = 0;
         return config_render(&less, true, ret, ret_size);
 }
 
+/* Includes the flag for the encryption of Secrets, so that `kubeadm upgrade` keeps it in the manifest. */
 int config_render_cluster(const struct config *c, char **ret, size_t *ret_size) {
-        struct config_writer w = { .c = c, .shared = true };
+        const struct name_values *own = &c->api_server.extra_args;
+        const struct key_state keys = key_state_of(c);
+        CLEANUP(freep) struct name_value *args = NULL;
+        struct config all = *c; /* a shallow copy */
+        struct config_writer w = { .c = &all, .shared = true };
+        char flag[] = KEY_FLAG, path[PATH_MAX];
 
+        if (!key_state_is_off(&keys) && key_state_path(&keys, c->cert_dir, path)) {
+                if (!(args = calloc(own->n + 1, sizeof *args)))
+                        return -ENOMEM;
+                for (size_t i = 0; i < own->n; i++)
+                        args[i] = own->items[i];
+                args[own->n] = (struct name_value){ flag, path };
+                all.api_server.extra_args = (struct name_values){ args, own->n + 1 };
+        }
         yaml_out_begin(&w.out);
         for (const struct config_kind *kind = config_kinds; kind->kind; kind++)
                 if (is_written(c, kind) && !strcmp(kind->kind, "ClusterConfiguration"))

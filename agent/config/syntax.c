@@ -2,6 +2,7 @@
 #include "agent/base/decimal.h"
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
+#include "agent/config/key_state.h"
 #include "pki/seal.h"
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -56,6 +57,14 @@ const char *syntax_seal_key(const char *s) {
         return pki_seal_key_parse(s, true, unused) == 0
                        ? NULL
                        : "must be the public key (seal-...) that `triarch snapshot new-key` prints";
+}
+
+const char *syntax_key_id(const char *s) {
+        struct key_id unused;
+
+        return key_id_parse(s, strlen(s), &unused)
+                       ? NULL
+                       : "must be a key ID that `triarch secrets-encrypt status` prints, or " KEY_IDENTITY;
 }
 
 const char *syntax_node_name(const char *s) {

@@ -116,6 +116,8 @@ static const struct choice flannel_backends[] = {
         { "vxlan", FLANNEL_VXLAN }, { "host-gw", FLANNEL_HOST_GW }, { "wireguard", FLANNEL_WIREGUARD }, { 0 }
 };
 
+#define KEY_ID .check = syntax_key_id, .cluster = true
+
 /* triarch.dev/v1alpha1 AgentConfiguration. */
 const struct field fields_agent[] = {
         { .key = "apiVersion", .ops = &op_ignore },
@@ -152,6 +154,9 @@ const struct field fields_agent[] = {
         { "serviceAddresses", &op_pool, AT(pool), .cluster = true },
         { "serviceClassOnly", &op_bool, AT(service_class_only), .cluster = true, .if_true = true },
         GROUP("files", { "directory", &op_string, AT(files_dir), .check = syntax_path, .cluster = true }),
+        GROUP("keys", GROUP("encryption", { "active", &op_string, AT(encryption_keys.active), KEY_ID },
+                            { "next", &op_string, AT(encryption_keys.next), KEY_ID },
+                            { "previous", &op_strings, AT(encryption_keys.previous), KEY_ID })),
         GROUP("snapshotCopies",
               { "directory", &op_string, AT(snapshot_copies), .check = syntax_path, .cluster = true },
               { "sealTo", &op_string, AT(snapshot_seal_to), .check = syntax_seal_key, .cluster = true }),

@@ -9,7 +9,7 @@ static bool is_upgrade(const struct summary *s) {
 static const char *stage_text(const char *stage) {
         static const char *const stages[][2] = {
                 { "prepare", "Preparing files and pulling images" }, { "snapshot", "Taking a snapshot" },
-                { "masters", "Updating one master at a time" },      { "kubelets", "Updating the kubelets" },
+                { "rewrite", "Rewriting the Secrets" }, { "masters", "Updating one master at a time" },      { "kubelets", "Updating the kubelets" },
                 { "publish", "Updating ConfigMaps and add-ons" },
         };
 

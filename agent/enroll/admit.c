@@ -335,6 +335,20 @@ static int add_files(const struct enroll_server *s, struct enroll_bundle *b, str
         return -ENOTSUP;
 }
 
+/* A witness gets the keys too, because its snapshots must contain them. */
+static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        const struct key_state keys = key_state_of(s->config);
+        const struct key_id *missing;
+
+        ring_load(s->root, s->cert_dir, &keys, &b->keys);
+        if (!(missing = ring_missing(&b->keys, &keys)))
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the encryption key %s is missing or damaged on this master. Join through another master",
+                  missing->v);
+        return -ENOTSUP;
+}
+
 static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct error *e) {
         struct enroll_bundle b = { .role = x->token.role,
                                    .members = x->members,
@@ -343,7 +357,7 @@ static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct e
 
         if (r == 0 && b.role == ENROLL_WORKER)
                 r = sign_worker(x, &b, e);
-        else if (r == 0 && (r = add_files(x->s, &b, e)) == 0)
+        else if (r == 0 && (r = add_files(x->s, &b, e)) == 0 && (r = add_keys(x->s, &b, e)) == 0)
                 r = enroll_position_take(&x->store,
                                          &(struct enroll_newcomer){ x->q.node_name, x->q.node_address,
                                                                     b.replaces.name, &x->members },

@@ -85,12 +85,13 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
                                  enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                                  b->config, "certificate", b->certificate);
-        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*}", "version", ENROLL_VERSION,
+        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*, s:o*}", "version", ENROLL_VERSION,
                          "role", enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                          b->config, "position", (int)b->position, "members", members_to_json(&b->members),
                          "replaces", leaver_to_json(&b->replaces), "files",
                          b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
-                         json_object_size(b->digests) ? b->digests : NULL);
+                         json_object_size(b->digests) ? b->digests : NULL, "keys",
+                         b->keys.n ? ring_to_json(&b->keys) : NULL);
 }
 
 int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {
@@ -174,6 +175,8 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         if (json_object_get(o, "files") &&
             (r = file_set_from_json(json_object_get(o, "files"), &b->files)) < 0)
                 return r;
+        if (json_object_get(o, "keys") && (r = ring_from_json(json_object_get(o, "keys"), &b->keys)) < 0)
+                return r;
         b->digests = json_incref(json_object_get(o, "digests"));
         b->position = (unsigned)position;
         return members_from_json(members, &b->members);
@@ -240,5 +243,6 @@ void enroll_bundle_done(struct enroll_bundle *b) {
         free(b->certificate);
         b->config = b->certificate = NULL;
         file_set_done(&b->files);
+        ring_done(&b->keys);
         json_decref(TAKE_PTR(b->digests));
 }

@@ -24,6 +24,7 @@
  *     "config": YAML without node-specific values, "position": N,
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/render/named_files.h),
+ *     "keys": only if Secrets are encrypted (agent/keys/ring.h),
  *     "replaces": only for a token from `master replace` (agent/members/leaver.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
@@ -36,6 +37,7 @@
 
 #include "agent/clients/etcd.h"
 #include "agent/enroll/role.h"
+#include "agent/keys/ring.h"
 #include "agent/members/leaver.h"
 #include "agent/render/file_set.h"
 #include "pki/pki.h"
@@ -162,6 +164,7 @@ struct enroll_bundle {
         unsigned position;             /* master: its position; the priority is 250 - 20 * position */
         struct etcd_members members;   /* master: the members before this join */
         struct leaver replaces;        /* master: the master that it replaces */
+        struct ring keys;              /* master: the keys that the configuration names */
         struct file_set files;         /* master: the shared files; owned */
         json_t *digests;               /* master: named_files_digests(); owned, may be NULL */
 };

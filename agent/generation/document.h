@@ -5,7 +5,8 @@
  *       "by": NODE, "at": S}
  *
  * "config" is the shared part of config_render(). Without "patches", each master uses its own patches
- * directory. files.h describes the optional field "files". */
+ * directory. files.h describes the optional field "files". The field "rewrite": true marks a generation that
+ * drops an encryption provider (agent/keys/rules.h). */
 #ifndef AGENT_GENERATION_DOCUMENT_H
 #define AGENT_GENERATION_DOCUMENT_H
 
@@ -30,6 +31,13 @@ static inline const char *generation_text(const json_t *g) {
 }
 static inline json_t *generation_patches(const json_t *g) {
         return json_object_get(g, "patches");
+}
+
+static inline bool generation_rewrites(const json_t *g) {
+        return json_is_true(json_object_get(g, "rewrite"));
+}
+static inline int generation_set_rewrites(json_t *g) {
+        return json_object_set_new(g, "rewrite", json_true());
 }
 
 /* Parses the generation's configuration with the node name and node IP of `own`. The result is not

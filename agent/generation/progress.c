@@ -66,6 +66,8 @@ static bool takes_part(const struct declared *d, const json_t *listed, const cha
         case DECLARED_SNAPSHOT:
                 return !d->back && d->first_hop && d->kind >= DECLARED_UPGRADE &&
                        is_coordinator(d, listed, name);
+        case DECLARED_REWRITE:
+                return !d->back && generation_rewrites(declared_wanted(d)) && is_coordinator(d, listed, name);
         case DECLARED_MASTERS:
                 return moves;
         case DECLARED_KUBELETS:
@@ -118,7 +120,7 @@ static void enter(struct declared *d, enum declared_stage stage) {
 }
 
 static void begin_hop(struct declared *d) {
-        d->round = 0;
+        d->round = d->compacted = 0;
         d->back = d->alone = d->published = d->passed = false;
         *d->failed_on = *d->why = '\0';
         reset_list(&d->touched);
@@ -178,6 +180,8 @@ static enum declared_stage stage_after(const struct declared *d) {
         case DECLARED_PREPARE:
                 return DECLARED_SNAPSHOT;
         case DECLARED_SNAPSHOT:
+                return DECLARED_REWRITE;
+        case DECLARED_REWRITE:
                 return down ? DECLARED_PUBLISH : DECLARED_MASTERS;
         case DECLARED_MASTERS:
                 return down ? DECLARED_STAGES : DECLARED_KUBELETS;

@@ -6,7 +6,7 @@
 enum { NOTES_MAX = 64 };
 
 static const char *const kinds[DECLARED_KINDS] = { "config", "adopt", "upgrade", "downgrade" };
-static const char *const stages[DECLARED_STAGES] = { "prepare",  "snapshot", "masters",
+static const char *const stages[DECLARED_STAGES] = { "prepare",  "snapshot", "rewrite", "masters",
                                                      "kubelets", "publish",  "halted" };
 static const char *const results[DECLARED_RESULTS] = { "open", "proven", "undone", "refuted" };
 
@@ -134,6 +134,7 @@ int declared_parse(const char *text, size_t size, struct declared *ret) {
         if ((r = jread_object(o, fields, NULL)) < 0 || (r = read_lists(o, ret)) < 0)
                 return r;
         ret->options.undoes = json_is_true(json_object_get(o, "undoes"));
+        ret->compacted = json_integer_value(json_object_get(o, "compacted"));
         ret->addons_failed = json_is_true(json_object_get(o, "addonsFailed"));
         return read_words(o, ret);
 }
@@ -160,6 +161,8 @@ char *declared_render(const struct declared *d) {
                 d->failed_on, "why", d->why, "notes", list_of(d->notes), "settled", list_of(d->settled),
                 "observed", list_of(d->observed));
         if (d->addons_failed && json_object_set_new(progress, "addonsFailed", json_true()) < 0)
+                return NULL;
+        if (d->compacted && json_object_set_new(progress, "compacted", json_integer(d->compacted)) < 0)
                 return NULL;
         return json_object_update(o, progress) == 0 ? json_dumps(o, JSON_COMPACT) : NULL;
 }

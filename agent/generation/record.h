@@ -27,6 +27,7 @@ enum declared_kind {
 enum declared_stage {
         DECLARED_PREPARE,  /* all masters at once: prepare files and pull images, changing nothing live */
         DECLARED_SNAPSHOT, /* one master */
+        DECLARED_REWRITE,  /* one master, only if generation_rewrites(): rewrite the Secrets */
         DECLARED_MASTERS,  /* one master at a time */
         DECLARED_KUBELETS, /* kubelets that use the endpoint, and so must not be newer than any API server */
         DECLARED_PUBLISH,  /* one master: ConfigMaps and add-ons */
@@ -59,14 +60,15 @@ struct declared {
         json_t *done;    /* masters that have completed this stage */
         json_t *touched; /* masters that may have parts of the desired generation */
         /* Older releases drop these two lists. The next master is then a canary again. */
-        json_t *settled;  /* the components that have stayed healthy on a canary for the whole settle time */
-        json_t *observed; /* masters that have completed their steps, and still watch for a late failure */
-        int64_t round;    /* incremented by each retry or rollback */
-        bool first_hop;   /* no generation of the route is current yet */
-        bool back;        /* rolling back to the current generation */
-        bool alone;       /* only `refuter` rolls back */
-        bool published;   /* the cluster's objects may be those of the desired generation */
-        bool passed;      /* the last etcd member may have its new minor version: no rollback */
+        json_t *settled;   /* the components that have stayed healthy on a canary for the whole settle time */
+        json_t *observed;  /* masters that have completed their steps, and still watch for a late failure */
+        int64_t round;     /* incremented by each retry or rollback */
+        int64_t compacted; /* etcd's revision after DECLARED_REWRITE; otherwise 0 */
+        bool first_hop;    /* no generation of the route is current yet */
+        bool back;         /* rolling back to the current generation */
+        bool alone;        /* only `refuter` rolls back */
+        bool published;    /* the cluster's objects may be those of the desired generation */
+        bool passed;       /* the last etcd member may have its new minor version: no rollback */
 
         enum declared_result result;
         char failed_on[DECLARED_NODE], why[DECLARED_WHY]; /* where and why it failed; "" if it did not */

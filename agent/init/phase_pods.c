@@ -2,6 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/init/phase.h"
+#include "agent/keys/ring.h"
 #include "agent/members/masters.h"
 #include "agent/render/file_set.h"
 #include "agent/util/file.h"
@@ -45,6 +46,28 @@ static int store_files(struct phase_ctx *ctx, struct error *e) {
         if ((r = file_set_store(ctx->root, ctx->files, e)) > 0)
                 phase_report(ctx, "control-plane", true, ctx->files->dir);
         return r < 0 ? r : 0;
+}
+
+/* The key is on disk before the manifest that names it. */
+static int store_keys(struct phase_ctx *ctx, struct error *e) {
+        const struct key_state keys = key_state_of(ctx->config);
+        const char *dir = ctx->config->cert_dir;
+        char path[PATH_MAX];
+        int r;
+
+        if (key_state_is_off(&keys) || !key_state_path(&keys, dir, path))
+                return 0;
+        if (phase_is_dry(ctx)) {
+                if (!root_has(ctx->root, path))
+                        phase_would(ctx, "control-plane", "stored the key that encrypts Secrets in %s/%s",
+                                    dir, KEY_RING_DIR);
+                return 0;
+        }
+        if ((ctx->ring && (r = ring_store(ctx->root, dir, ctx->ring, e)) < 0) ||
+            (r = ring_install(ctx->root, dir, &keys, e)) < 0)
+                return r;
+        phase_report(ctx, "control-plane", r > 0, path);
+        return 0;
 }
 
 int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -91,7 +114,8 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
 
         if (ctx->config->witness)
                 return no_control_plane(ctx, e);
-        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0)
+        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
+            (r = store_keys(ctx, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))

@@ -5,9 +5,12 @@
 
 int join_files(struct join *j, struct error *e) {
         CLEANUP(enroll_bundle_done) struct enroll_bundle b = { 0 };
+        const struct key_state keys = key_state_of(j->config);
         int r = join_bundle_load(j, &b, e);
 
-        if ((r < 0 && r != -ENOENT) || (r = file_set_store(j->root, &b.files, e)) < 0)
+        if ((r < 0 && r != -ENOENT) || (r = ring_store(j->root, j->config->cert_dir, &b.keys, e)) < 0 ||
+            (r = ring_install(j->root, j->config->cert_dir, &keys, e)) < 0 ||
+            (r = file_set_store(j->root, &b.files, e)) < 0)
                 return r;
         if (r > 0)
                 printf("[join] stored %zu shared file%s in %s\n", b.files.n, b.files.n == 1 ? "" : "s",

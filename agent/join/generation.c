@@ -2,8 +2,9 @@
  * bundle has a fixed list of entries that masters of older releases share. */
 #include "agent/base/progress.h"
 #include "agent/clients/etcd_own.h"
-#include "agent/generation/record.h"
+#include "agent/generation/keys.h"
 #include "agent/join/etcd.h"
+#include "agent/keys/rules.h"
 #include "agent/render/live_config.h"
 #include <errno.h>
 #include <sys/stat.h>
@@ -37,6 +38,22 @@ static bool changed_since_enrollment(const json_t *generation) {
                at > st.st_mtime && at <= time(NULL);
 }
 
+static bool has_current_keys(const struct config *c, const struct declared *d) {
+        const struct key_state own = key_state_of(c);
+        struct key_state current;
+        struct error unused;
+
+        return !d->current_gen ||
+               (generation_keys(d->current_gen, c, &current, &unused) == 0 && key_may_join(&own, &current));
+}
+
+static int stale(struct error *e) {
+        error_set(e, EXIT_FAILED,
+                  "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
+                  "progress. Run `triarch reset` here, then join again");
+        return -ESTALE;
+}
+
 /* A rollout sees a joining master only once it is an etcd member, and pulling images before that can take
  * long. */
 int join_check_generation(struct join *j, struct error *e) {
@@ -50,15 +67,19 @@ int join_check_generation(struct join *j, struct error *e) {
         if ((r = load_declared(j, &d, e)) < 0 || !d.current_gen ||
             (r = generation_config(d.current_gen, c, &current_gen, e)) < 0)
                 return r;
-        if (!declared_wanted(&d) && !changed_since_enrollment(d.current_gen) &&
+        if (!declared_wanted(&d) && !changed_since_enrollment(d.current_gen) && has_current_keys(c, &d) &&
             live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(current_gen) ||
              config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
                 return 0;
-        error_set(e, EXIT_FAILED,
-                  "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
-                  "progress. Run `triarch reset` here, then join again");
-        return -ESTALE;
+        return stale(e);
+}
+
+int join_check_keys(struct join *j, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        int r = *j->root ? 0 : load_declared(j, &d, e);
+
+        return r < 0 || has_current_keys(j->config, &d) ? r : stale(e);
 }
 
 int join_patches(struct join *j, struct error *e) {

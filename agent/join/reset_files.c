@@ -1,5 +1,6 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/config/key_state.h"
 #include "agent/join/journal.h"
 #include "agent/join/reset.h"
 #include "agent/render/static_pod.h"
@@ -143,6 +144,10 @@ static int remove_pki(struct reset *r, struct error *e) {
         for (size_t i = 0; pki_triarch_path(i, path); i++)
                 if ((k = remove_file(r, path, e)) < 0)
                         return k;
+        snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
+        if ((k = empty_dir(r, path, e)) < 0)
+                return k;
+        remove_dir_if_empty(r, path);
         snprintf(path, sizeof path, "%.4000s/etcd", r->cert_dir);
         remove_dir_if_empty(r, path);
         remove_dir_if_empty(r, r->cert_dir);

@@ -108,6 +108,9 @@ int join_replace_and_add(struct join *j, struct error *e);
 int join_replace_end(struct join *j, struct error *e);
 /* Fails if the cluster's configuration has changed since this machine enrolled. */
 int join_check_generation(struct join *j, struct error *e);
+/* Checks only the encryption keys, once this machine is an etcd member. From then on a rollout waits for it.
+ */
+int join_check_keys(struct join *j, struct error *e);
 /* Writes the patches of the current generation to this machine, and adds them to its configuration. */
 int join_patches(struct join *j, struct error *e);
 /* Stores the shared files of the bundle, and checks the files that flags name. */

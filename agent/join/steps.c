@@ -47,7 +47,7 @@ static int step_etcd_add(struct join *j, struct error *e) {
                 return r;
         if ((r = join_replace_and_add(j, e)) < 0)
                 return r;
-        return external ? join_check_generation(j, e) : 0;
+        return external ? join_check_generation(j, e) : join_check_keys(j, e);
 }
 
 static int step_etcd_pod(struct join *j, struct error *e) {

@@ -9,6 +9,7 @@
 #define AGENT_RECOVER_JOB_H
 
 #include "agent/config/settings.h"
+#include "agent/keys/ring.h"
 #include "agent/recover/journal.h"
 #include "agent/recover/source.h"
 
@@ -32,6 +33,9 @@ struct recover {
         struct etcd_members own_members;
         struct snapshot_remarks warnings; /* about data that was not used, and why */
         struct recover_journal journal;
+        struct key_state keys; /* the state of encryption after the recovery; not set when resuming */
+        struct ring ring;      /* its keys */
+        bool keys_change;      /* this master's files have another state */
 };
 void recover_done(struct recover *x);
 

@@ -62,8 +62,11 @@ int recover_objects(struct recover *x, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = x->config->witness ? 0 : phase_kube_open(&ctx, &k, e);
 
-        if (r < 0 || (r = forget_lost(x, k, e)) < 0 || !k)
+        if (r < 0 || (r = forget_lost(x, k, e)) < 0)
                 return r;
+        recover_ring_rewrite(x, k);
+        if (!k)
+                return 0;
         for (const struct kube_ref *d = daemons; d < daemons + ARRAY_SIZE(daemons); d++) {
                 char what[64];
 

@@ -9,6 +9,7 @@
 void recover_done(struct recover *x) {
         config_free(x->config);
         source_free(x->source);
+        ring_done(&x->ring);
 }
 
 /* ---- selecting the source ---- */
@@ -184,7 +185,10 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
         char path[PATH_MAX] = "the API server's --encryption-provider-config", missing[ENCRYPTION_TEXT];
         int r;
 
-        if (flag && snapshot_files_on_host(api, flag, path)) {
+        if (!key_state_is_off(&x->keys)) {
+                have = ring_render(&x->ring, &x->keys);
+                had = NULL; /* a key's ID is its hash, so the same name means the same key */
+        } else if (flag && snapshot_files_on_host(api, flag, path)) {
                 if ((r = recover_check_readable(x, path, e)) < 0)
                         return r;
                 have = recover_file(x, path);
@@ -200,12 +204,14 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
                          had ? x->source->verdict.about.encryption : "");
 }
 
-static int check_compatible(const struct recover *x, struct error *e) {
+static int check_compatible(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         int r = check_cluster(x, e);
 
-        if (r < 0 || x->config->witness || (r = recover_pod(x, "kube-apiserver", &api, e)) < 0 ||
-            (r = check_version(x, &api, e)) < 0)
+        if (r == 0 && x->config->witness)
+                return recover_ring_plan(x, NULL, e);
+        if (r < 0 || (r = recover_pod(x, "kube-apiserver", &api, e)) < 0 ||
+            (r = check_version(x, &api, e)) < 0 || (r = recover_ring_plan(x, &api, e)) < 0)
                 return r;
         return check_keys(x, &api, e);
 }

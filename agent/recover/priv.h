@@ -32,6 +32,17 @@ int recover_refuse_quorum(const struct recover *x, struct error *e);
 int recover_find_lost(struct recover *x, struct error *e);
 bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m);
 
+/* ring.c */
+/* Fills in keys and ring. `api` is NULL on a witness. */
+int recover_ring_plan(struct recover *x, const struct static_pod *api, struct error *e);
+/* Stores the keys, and records the new state for recover_ring_apply(). Changes nothing that is in use. */
+int recover_ring_store(struct recover *x, struct error *e);
+/* Writes the new state into the configuration, and into the manifest of the stopped API server. */
+int recover_ring_apply(struct recover *x, struct error *e);
+/* Rewrites the Secrets with the active key. A failure is only a warning. `k` is NULL on a witness. */
+struct kube;
+void recover_ring_rewrite(const struct recover *x, struct kube *k);
+
 /* data.c */
 int recover_data_make(struct recover *x, struct error *e);
 int recover_data_swap(struct recover *x, struct error *e);

@@ -75,7 +75,9 @@ static int remove_lost(struct recover *x, struct error *e) {
 static int change_data(struct recover *x, struct error *e) {
         int r = recover_pods_stop(x, e);
 
-        return r < 0 || (r = recover_data_swap(x, e)) < 0 ? r : recover_lock_reset(x, e);
+        return r < 0 || (r = recover_ring_apply(x, e)) < 0 || (r = recover_data_swap(x, e)) < 0
+                       ? r
+                       : recover_lock_reset(x, e);
 }
 
 static int publish(struct recover *x, struct error *e) {
@@ -136,7 +138,8 @@ static int begin(struct recover *x, struct error *e) {
         if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
             (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, dir, "failed to create the directory");
-        if ((r = recover_machine_fill(x, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
+        if ((r = recover_machine_fill(x, e)) < 0 || (r = recover_ring_store(x, e)) < 0 ||
+            (r = gone_load(x->root, &gone, e)) < 0)
                 return r;
         x->journal.gone_before = (int64_t)gone.since;
         memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);

@@ -4,6 +4,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/kube.h"
+#include "agent/config/key_state.h"
 #include "agent/render/static_pod.h"
 #include "templates/cluster_config.h"
 #include <errno.h>
@@ -194,6 +195,19 @@ static void keep_v1beta4_fields(const struct config *c, const struct texts *t, s
         now->ca_certificate_validity_s = c->ca_certificate_validity_s;
 }
 
+/* Removes the argument that config_render_cluster() derives from the field `keys`. */
+static void drop_derived_argument(struct name_values *args) {
+        struct key_state unused;
+
+        for (size_t i = args->n; i-- > 0;)
+                if (!strcmp(args->items[i].name, KEY_FLAG) &&
+                    key_state_from_path(args->items[i].value, &unused)) {
+                        free(args->items[i].name);
+                        free(args->items[i].value);
+                        memmove(args->items + i, args->items + i + 1, (--args->n - i) * sizeof *args->items);
+                }
+}
+
 /* Parses the merged configuration. If `kubelet` is set, it includes the kubelet's ConfigMap. */
 static int combine(const struct config *c, const struct texts *t, bool kubelet, struct config **ret,
                    struct error *e) {
@@ -203,9 +217,12 @@ static int combine(const struct config *c, const struct texts *t, bool kubelet, 
 
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to assemble the cluster's live configuration");
-        if ((r = config_parse(text, size, NAME, NULL, ret, e)) == 0)
-                keep_v1beta4_fields(c, t, *ret);
-        return r;
+        if ((r = config_parse(text, size, NAME, NULL, ret, e)) < 0)
+                return r;
+        keep_v1beta4_fields(c, t, *ret);
+        if (t->cluster)
+                drop_derived_argument(&(*ret)->api_server.extra_args);
+        return 0;
 }
 
 /* Merges the ConfigMaps into `c`. Leaves *ret NULL if they match `c`. */

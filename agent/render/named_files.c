@@ -1,5 +1,6 @@
 #include "agent/render/named_files.h"
 #include "agent/base/rootpath.h"
+#include "agent/config/key_state.h"
 #include "agent/render/references.h"
 #include "agent/util/file.h"
 #include <sys/stat.h>
@@ -54,12 +55,16 @@ static struct named_file *append(const struct search *s, const char *by, const c
         return f;
 }
 
-/* Certificates and kubeconfigs are created later, and an external etcd's files have checks of their own. */
+/* Certificates, kubeconfigs and the key ring are created later, and an external etcd's files have checks of
+ * their own. */
 static bool is_generated(const struct config *c, const char *host) {
         const struct external_etcd *x = &c->etcd_external;
         const char *const external[] = { x->ca_file, x->cert_file, x->key_file };
         char path[PATH_MAX], clean[PATH_MAX];
+        struct key_state keys;
 
+        if (key_state_from_path(host, &keys))
+                return true;
         for (size_t i = 0; i < ARRAY_SIZE(external); i++)
                 if (external[i] && reference_resolve("/", external[i], clean) && !strcmp(clean, host))
                         return true;

@@ -1,5 +1,6 @@
 #include "agent/render/values.h"
 #include "agent/base/rootpath.h"
+#include "agent/config/key_state.h"
 #include "agent/config/patches.h"
 #include "agent/render/addon.h"
 #include "agent/render/file_set.h"
@@ -21,6 +22,7 @@ struct phase_values {
         char *etcd_servers, *register_taints;
         struct patches patches;
         char host_name[256];
+        char encryption_file[PATH_MAX];
 };
 
 extern char **environ;
@@ -240,6 +242,17 @@ static void mount_shared_files(const struct config *c, struct phase_values *v) {
         }
 }
 
+/* copy_pairs() has left room for one argument. The certificates directory is already mounted. */
+static void add_encryption(const struct config *c, struct phase_values *v) {
+        const struct key_state keys = key_state_of(c);
+        struct tmpl_extra *x = &v->v.apiserver;
+
+        if (!key_state_is_off(&keys) && !config_argument(&c->api_server.extra_args, KEY_FLAG) &&
+            key_state_path(&keys, c->cert_dir, v->encryption_file))
+                ((struct tmpl_pair *)x->args)[x->n_args++] =
+                        (struct tmpl_pair){ KEY_FLAG, v->encryption_file };
+}
+
 bool phase_external_ca(const struct phase_ctx *ctx, const char *name) {
         char base[PATH_MAX], file[PATH_MAX + 4];
 
@@ -340,6 +353,7 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
                 return error_set(e, EXIT_FAILED, "out of memory"), r;
         if ((r = copy_patches(c, v, e)) < 0)
                 return r;
+        add_encryption(c, v);
         mount_shared_files(c, v);
         *ret = TAKE_PTR(v);
         return 0;

@@ -108,6 +108,9 @@ int rollout_start(struct session *s, const struct proposal *p, const struct decl
 
         if (getrandom(&id, sizeof id, 0) != sizeof id)
                 return error_errno(e, -errno, NULL, "failed to generate a random ID for the change");
+        /* The other masters fetch a new key from this one, so it must survive a power loss. */
+        if ((r = ring_store("", s->own->cert_dir, &p->ring, e)) < 0)
+                return r;
         begin(&s->declared, p, options, shown, (id & INT64_MAX) | 1);
         clear_old_failures(s);
         if ((r = session_store(s, e)) < 0)

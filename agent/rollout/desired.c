@@ -1,6 +1,8 @@
 #include "agent/rollout/desired.h"
 #include "agent/base/paths.h"
+#include "agent/generation/keys.h"
 #include "agent/generation/merge.h"
+#include "agent/keys/rules.h"
 #include "agent/render/values.h"
 #include "agent/rollout/rendered.h"
 #include "agent/runtime/containerd_config.h"
@@ -40,6 +42,19 @@ int desired_set(char **text, const char *value) {
         free(*text);
         *text = copy;
         return 0;
+}
+
+int desired_keep_keys(struct desired *w, const json_t *generation, const struct config *own,
+                      struct error *e) {
+        struct key_state keys, given = key_state_of(w->config);
+        int r = generation_keys(generation, own, &keys, e);
+
+        if (r < 0)
+                return r;
+        if (!key_state_is_off(&keys) && config_argument(&w->config->api_server.extra_args, KEY_FLAG))
+                return error_set(e, EXIT_INPUT, KEY_FLAG_CONFLICT);
+        keys = key_kept(&keys, &given);
+        return key_state_put(&keys, w->config) < 0 ? error_memory(e) : 0;
 }
 
 static const struct ynode *given(const struct reading *x, const char *kind, const char *path) {

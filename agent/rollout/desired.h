@@ -11,6 +11,9 @@ struct desired {
         struct config *config;
         json_t *patches;       /* in the format of a generation; may be NULL */
         struct file_set files; /* empty unless the text gives files.directory */
+        /* Set it before proposal_route() to also enable the encryption of Secrets. That does nothing if they
+         * are encrypted already, with triarch's keys or with the operator's own configuration. */
+        bool encrypts;
 };
 void desired_done(struct desired *w);
 
@@ -27,6 +30,10 @@ int desired_parse(const char *text, const char *name, const json_t *current_gen,
  * configuration file, and the arguments and volumes in its manifests. */
 int desired_from_live(const struct declared *d, const struct config *own, struct desired *ret,
                       struct error *e);
+
+/* Gives the configuration the encryption keys of `generation`, whatever its source says. Fails if it also has
+ * an encryption configuration of the operator. */
+int desired_keep_keys(struct desired *w, const json_t *generation, const struct config *own, struct error *e);
 
 /* Replaces *text with a copy of `value`, which may be NULL. Returns 0 or -ENOMEM. */
 int desired_set(char **text, const char *value);

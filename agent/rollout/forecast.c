@@ -6,6 +6,7 @@
 enum {
         PREPARE_S = 5,
         SNAPSHOT_S = 3,
+        REWRITE_S = 10,
         PUBLISH_S = 3,
         ADDONS_S = 20,
         DRAIN_S = 10,
@@ -109,6 +110,9 @@ static bool describe(struct declared *d, const json_t *listed, const struct outl
                         ret->node = json_string_value(json_array_get(listed, i));
         if (d->stage == DECLARED_SNAPSHOT)
                 return is_step(ret, "take a snapshot", SNAPSHOT_S);
+        if (d->stage == DECLARED_REWRITE)
+                return is_step(ret, "rewrite the Secrets and compact etcd",
+                               REWRITE_S + wait_seconds_of(d, LOCK_SETTLE_HALF));
         if (d->stage == DECLARED_PUBLISH && d->back)
                 return is_step(ret, "roll back ConfigMaps and add-ons", PUBLISH_S);
         if (d->stage == DECLARED_PUBLISH)

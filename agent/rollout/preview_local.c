@@ -1,5 +1,6 @@
 #include "agent/rollout/preview_local.h"
 #include "agent/rollout/credentials.h"
+#include "agent/rollout/encryption.h"
 #include "agent/rollout/files.h"
 #include "agent/rollout/images.h"
 #include "agent/rollout/inspect.h"
@@ -60,6 +61,7 @@ static void run_checks(const struct hop *l, const struct preview_request *q, jso
         json_object_set_new(answer, "work", work_of_route(l, q->route, plan));
         json_object_set_new(answer, "files", change_files_inspect("", l, plan));
         inspect_plan(l, plan);
+        encryption_check(l, json_array_size(q->route) ? json_array_get(q->route, 0) : l->to, plan);
         if (change_images(l, q->route, q->archive, q->fetch, &e) < 0)
                 finding_add_error(l->findings, &e);
 }
@@ -73,6 +75,7 @@ json_t *answer_make(const struct config *own, const struct preview_request *q) {
 
         pool_answer(own, q->route, answer);
         json_object_set_new(answer, "waitsForWorkers", json_true());
+        encryption_answer(answer);
         if (answer)
                 run_checks(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
                                           json_object_get(answer, "findings") },

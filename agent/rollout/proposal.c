@@ -1,5 +1,6 @@
 #include "agent/rollout/proposal.h"
 #include "agent/base/jread.h"
+#include "agent/rollout/encryption.h"
 #include "agent/rollout/rendered.h"
 #include "agent/rollout/route.h"
 #include "agent/util/file.h"
@@ -7,6 +8,7 @@
 void proposal_done(struct proposal *p) {
         json_decref(p->route);
         json_decref(p->findings);
+        ring_done(&p->ring);
 }
 
 void proposal_file_done(struct proposal_file *f) {
@@ -41,7 +43,9 @@ int proposal_route(const struct session *s, bool overwrite, struct desired *w, s
         int r;
 
         p->files = &w->files;
-        if ((r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
+        if ((r = desired_keep_keys(w, d->current_gen, s->own, e)) < 0 ||
+            (r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
+            (w->encrypts && (r = encryption_route_if_off(s, w->config, p, e)) < 0) ||
             json_array_size(p->route) > 0 || !overwrite ||
             (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
                 return r;
@@ -58,6 +62,7 @@ static bool leads_to(const struct session *s, json_t *base, const struct proposa
 
         before.current_gen = base;
         if (proposal_parse(s, base, file, &w, NULL, &unused) < 0 ||
+            desired_keep_keys(&w, goal, s->own, &unused) < 0 ||
             route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
                 return false;
         last = json_array_get(route, json_array_size(route) - 1);
@@ -86,6 +91,7 @@ bool proposal_cancels_undo(const struct session *s, const struct proposal_file *
 
         return declared_wanted(d) && d->options.undoes &&
                proposal_parse(s, d->current_gen, file, &w, NULL, &unused) == 0 &&
+               desired_keep_keys(&w, d->current_gen, s->own, &unused) == 0 &&
                route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 

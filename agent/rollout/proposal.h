@@ -2,6 +2,7 @@
 #ifndef AGENT_ROLLOUT_PROPOSAL_H
 #define AGENT_ROLLOUT_PROPOSAL_H
 
+#include "agent/keys/ring.h"
 #include "agent/rollout/desired.h"
 #include "agent/rollout/session.h"
 
@@ -10,6 +11,7 @@ struct proposal {
         json_t *route, *findings; /* owned */
         bool undoes;
         const struct file_set *files; /* new shared files; borrowed, may be NULL */
+        struct ring ring;             /* a new key, which is stored only when the rollout starts */
 };
 void proposal_done(struct proposal *p);
 

@@ -6,6 +6,10 @@
 #include "agent/generation/record.h"
 #include "agent/rollout/finding.h"
 
+#define RENDERED_OTHER_KEYS                                                                                  \
+        "this master has other encryption keys than the cluster. Apply the output of `triarch config show` " \
+        "with --overwrite to repair it"
+
 /* A hop from one generation to another on this master. All fields are borrowed. */
 struct hop {
         const struct config *own; /* as currently in its configuration file */

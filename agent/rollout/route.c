@@ -3,8 +3,8 @@
 #include "agent/rollout/rendered.h"
 #include <errno.h>
 
-static int add(const struct declared *d, json_t *route, const struct config *c, json_t *patches,
-               struct error *e) {
+int route_add(const struct declared *d, json_t *route, const struct config *c, json_t *patches,
+              struct error *e) {
         json_t *g = NULL;
         int r;
 
@@ -103,10 +103,12 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
                 if (overlap(between, w->config) < 0)
                         return error_memory(e);
                 report_overlap(now, w->config, findings);
-                if (differs(now, patches, between, patches) && (r = add(d, route, between, patches, e)) < 0)
+                if (differs(now, patches, between, patches) &&
+                    (r = route_add(d, route, between, patches, e)) < 0)
                         return r;
         }
-        if (differs(now, patches, w->config, w->patches) && (r = add(d, route, w->config, w->patches, e)) < 0)
+        if (differs(now, patches, w->config, w->patches) &&
+            (r = route_add(d, route, w->config, w->patches, e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;
@@ -169,7 +171,7 @@ static int add_intermediate_versions(const struct declared *d, struct config *c,
                         continue;
                 r = desired_set(&c->etcd_image_tag, bridge) < 0
                             ? error_memory(e)
-                            : add(d, route, c, generation_patches(d->current_gen), e);
+                            : route_add(d, route, c, generation_patches(d->current_gen), e);
         }
         return r;
 }
@@ -211,7 +213,7 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                 return r;
         if (desired_set(&c->etcd_image_tag, tag) < 0 || desired_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
-        if ((r = add(d, route, c, generation_patches(d->current_gen), e)) < 0)
+        if ((r = route_add(d, route, c, generation_patches(d->current_gen), e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;

@@ -7,6 +7,10 @@
 #include "agent/rollout/desired.h"
 #include "agent/rollout/finding.h"
 
+/* Appends a generation with this configuration. `patches` is borrowed and may be NULL. */
+int route_add(const struct declared *d, json_t *route, const struct config *c, json_t *patches,
+              struct error *e);
+
 /* Computes the route to a configuration, which is empty if nothing differs. A new VIP or endpoint is
  * served and included in all certificates before any client gets it. The old one remains, and is added to
  * w->config. */

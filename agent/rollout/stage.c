@@ -1,9 +1,11 @@
 #include "agent/rollout/stage.h"
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/maintenance/defrag.h"
 #include "agent/maintenance/standby.h"
 #include "agent/rollout/addons_wait.h"
 #include "agent/rollout/drain.h"
+#include "agent/rollout/encryption.h"
 #include "agent/rollout/files.h"
 #include "agent/rollout/images.h"
 #include "agent/rollout/kubelet.h"
@@ -66,11 +68,14 @@ static int get_ready(struct stage *x, const struct hop *l, const struct plan *st
 
         if (plan_make(l, &plan, &x->why) < 0)
                 finding_add_error(l->findings, &x->why);
+        else
+                encryption_check(l, l->to, plan);
         if (finding_first_error(l->findings))
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
             finding_first_error(l->findings) || (r = rendered_remember_patches(l->own, &x->why)) < 0 ||
             (r = change_files_prepare("", l, &x->why)) < 0 ||
+            (r = encryption_prepare(x->etcd, plan, &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;
         plan->id = d->id;
@@ -115,6 +120,13 @@ static bool snapshot(struct stage *x, const char *of) {
         snprintf(text, sizeof text, "the snapshot taken %s is %s on %s", of, day.file, x->config->node_name);
         progress_note(x->declared, text);
         return true;
+}
+
+static enum stage_result rewrite_secrets(struct stage *x) {
+        enum purge_result r = purge_step(x->config, x->etcd, x->declared, x->purge, &x->why);
+
+        x->works = r == PURGE_WORKING;
+        return r == PURGE_DONE ? done(x) : STAGE_WAIT;
 }
 
 /* ---- this master's parts ---- */
@@ -243,6 +255,16 @@ static enum stage_result step(struct stage *x) {
         return STAGE_STEP;
 }
 
+/* It comes before the other steps, because a later step would end their watch for a late failure. */
+static enum stage_result defragment(struct stage *x) {
+        size_t n;
+
+        x->due = (struct lock_due){ .step = LOCK_STEP_DEFRAGMENT, .by_command = true };
+        n = stage_change_prefix(x->declared, x->due.change);
+        snprintf(x->due.change + n, sizeof x->due.change - n, "defragmentation");
+        return STAGE_STEP;
+}
+
 static enum stage_result wait_for(struct stage *x, const char *file, const char *text) {
         error_file(&x->why, 0, file, "%s", text);
         return STAGE_WAIT;
@@ -349,9 +371,11 @@ enum stage_result stage_next(struct stage *x) {
         switch (x->declared->stage) {
         case DECLARED_SNAPSHOT:
                 return snapshot(x, "before the version change") ? done(x) : STAGE_WAIT;
+        case DECLARED_REWRITE:
+                return rewrite_secrets(x);
         case DECLARED_MASTERS:
         case DECLARED_KUBELETS:
-                return move(x);
+                return purge_needs_defragment(x->config, x->declared) ? defragment(x) : move(x);
         case DECLARED_PUBLISH:
                 return publish(x);
         default:

@@ -5,6 +5,7 @@
 
 #include "agent/generation/progress.h"
 #include "agent/maintenance/lock_journal.h"
+#include "agent/rollout/encryption_purge.h"
 #include "agent/rollout/pace.h"
 
 enum stage_result {
@@ -24,11 +25,13 @@ struct stage {
         const json_t *listed;
         struct plan **plan; /* owned by the caller; set to the desired generation's plan */
         struct stage_memory *memory;
+        struct purge *purge;
         bool paused;
 
         struct lock_due due;
         struct pace_step pace; /* with `due` */
         bool rests;            /* with STAGE_WAIT: only a change of the record ends the wait */
+        bool works;            /* with STAGE_WAIT: call again at once */
         struct error why;
 };
 

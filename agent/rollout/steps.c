@@ -14,6 +14,7 @@ struct ops {
         struct step next; /* the step that the last probe found due */
         struct step_watch watch;
         struct stage_memory memory;
+        struct purge purge;
         uint64_t observed_until_us; /* the end of this master's watch for a late failure; 0: there is none */
 };
 
@@ -28,11 +29,17 @@ static bool is_ours(const struct lock_journal *j) {
         return j->due.step == LOCK_STEP_ROLLOUT && j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
 }
 
+static bool is_our_defragmentation(const struct lock_journal *j) {
+        return j->due.step == LOCK_STEP_DEFRAGMENT && stage_owns_change(j->due.change) &&
+               j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+}
+
 /* Returns true if no step has changed anything yet, so that the plan may still be replaced. */
 static bool is_open(const struct lock_journal *j, const struct lock_facts *f) {
         if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return true;
-        return is_ours(j) && j->phase <= LOCK_BEGUN && f->effect == LOCK_NOT_DONE;
+        return (is_ours(j) || is_our_defragmentation(j)) && j->phase <= LOCK_BEGUN &&
+               f->effect == LOCK_NOT_DONE;
 }
 
 static json_t *listed_of(const struct lock_facts *f) {
@@ -113,6 +120,7 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
         client.timeout_ms = PROBE_TIMEOUT_MS;
         x.etcd = &client;
         x.memory = &g->memory;
+        x.purge = &g->purge;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
                 if (declared_load(&client, &d, &x.why) < 0)
@@ -128,6 +136,12 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                 if (result == STAGE_RECORD && !store(g, etcd, &x))
                         result = STAGE_WAIT;
         }
+        if (is_our_defragmentation(j)) { /* etcd runs unchanged, so it cannot fail late */
+                f->settle = LOCK_SETTLE_BRIEF;
+                f->settle_us = (uint64_t)d.options.settle_us;
+        }
+        if (x.works)
+                g->base.rests_until_us = upkeep_now_us();
         if (x.rests || (g->observed_until_us != 0 && !g->base.active))
                 g->base.rests_until_us = g->observed_until_us ? g->observed_until_us : UINT64_MAX;
         g->base.active |= g->observed_until_us != 0;

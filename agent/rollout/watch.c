@@ -5,6 +5,7 @@
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/unit.h"
+#include "agent/generation/keys.h"
 #include "agent/health/kubelet_probe.h"
 #include "agent/render/file_set.h"
 #include "agent/rollout/preview.h"
@@ -73,13 +74,15 @@ static void wake(const char *unit) {
                 (void)unit_start(b, unit, START_S, NULL);
 }
 
-/* A joining master needs the patches, and after a recovery only this master has them. A rollback
- * needs the original shared files, even if they are edited on disk before the first change. */
+/* A joining master needs the patches and the IDs of the encryption keys, and after a recovery only this
+ * master has them. A rollback needs the original shared files, even if they are edited on disk before the
+ * first change. */
 static int restore(struct session *s, struct error *e) {
         int r;
 
         if (s->declared.revision > 0 ||
-            (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir)) ||
+            (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir) &&
+             !s->own->encryption_keys.active) ||
             declared_assume(&s->declared, s->own, e) < 0)
                 return 0;
         r = declared_store(&s->etcd.client, &s->declared, e);
@@ -100,7 +103,8 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
             (r = preview_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
                 return r;
         if (declared_wanted(d)) {
-                if ((r = session_list(s, e)) < 0)
+                if ((r = generation_keys_answer(&s->etcd.client, s->own, d, e)) < 0 ||
+                    (r = session_list(s, e)) < 0)
                         return r;
                 rest_ms = ROLLOUT_MS;
                 if (progress_concerns(d, s->listed, s->own->node_name) ||

@@ -1,6 +1,7 @@
 #include "agent/snapshot/files.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/render/encryption.h"
 #include "agent/render/named_files.h"
 #include "agent/render/references.h"
 #include "agent/snapshot/pack.h"
@@ -127,6 +128,12 @@ bool snapshot_files_on_host(const struct static_pod *p, const char *path, char o
         return static_pod_host_path(p, path, out) >= POD_MOUNT_FILE;
 }
 
+static int lacks_keys(const char *path, struct error *e) {
+        return error_file(e, -ENOENT, path,
+                          "failed to read the keys that encrypt etcd's data; a snapshot cannot be "
+                          "restored without them. Restore the file from another master");
+}
+
 static int add_named(struct find *x, const struct named_file *f, struct error *e) {
         int r;
 
@@ -135,9 +142,7 @@ static int add_named(struct find *x, const struct named_file *f, struct error *e
         if ((r = add_file(x, f->host)) > 0 && named_file_is_encryption(f))
                 snprintf(x->to->encryption, sizeof x->to->encryption, "%s", f->host);
         if (r == 0 && named_file_is_encryption(f))
-                return error_file(e, -ENOENT, f->host,
-                                  "failed to read the keys that encrypt etcd's data; a snapshot cannot be "
-                                  "restored without them. Restore the file from another master");
+                return lacks_keys(f->host, e);
         if (r == 0 && f->state != NAMED_PRESENT && !f->optional)
                 x->warn(f->host, "is required, but is missing on this master and therefore in the snapshot");
         return r;
@@ -173,6 +178,23 @@ static int add_control_plane(struct find *x, const struct config *c, struct erro
         for (size_t i = 0; i < list.n && r >= 0; i++)
                 r = add_named(x, &list.v[i], e);
         return r >= 0 && list.failed ? -ENOMEM : r;
+}
+
+/* The key ring is in the certificates directory, and so already in the list. */
+static int add_key_ring(struct find *x, const struct config *c, struct error *e) {
+        char path[PATH_MAX];
+        struct key_state keys;
+        int r;
+
+        if (!encryption_running(x->root, c, &keys) || key_state_is_off(&keys) ||
+            !key_state_path(&keys, c->cert_dir, path))
+                return 0;
+        snprintf(x->to->encryption, sizeof x->to->encryption, "%s", path);
+        r = add_file(x, path);
+        for (size_t i = 0; i < keys.n && r > 0; i++)
+                if (!key_id_is_identity(keys.v[i]) && ring_key_path(c->cert_dir, keys.v[i], path))
+                        r = add_file(x, path);
+        return r == 0 ? lacks_keys(path, e) : r;
 }
 
 static int add_configured(struct find *x, const struct config *c) {
@@ -290,8 +312,10 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
         *ret = (struct snapshot_files){ 0 };
         if (c->witness)
                 warn(KUBE_MANIFESTS_DIR "/kube-apiserver.yaml",
-                     "does not exist on a witness, so this snapshot lacks it and any encryption keys for "
-                     "Secrets. A master's snapshot contains both");
+                     c->encryption_keys.active ? "does not exist on a witness, so this snapshot lacks it"
+                                               : "does not exist on a witness, so this snapshot lacks it and "
+                                                 "any encryption keys for "
+                                                 "Secrets. A master's snapshot contains both");
         for (size_t i = 0; i < ARRAY_SIZE(trees) && r >= 0; i++) {
                 snprintf(path, sizeof path, "%s", trees[i] ? trees[i] : "");
                 for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
@@ -300,7 +324,8 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
         }
         for (size_t i = 0; i < ARRAY_SIZE(singles) && r >= 0; i++)
                 r = add_file(&x, singles[i]);
-        if (r >= 0 && (r = add_control_plane(&x, c, e)) >= 0 && (r = add_configured(&x, c)) >= 0)
+        if (r >= 0 && (r = add_control_plane(&x, c, e)) >= 0 && (r = add_key_ring(&x, c, e)) >= 0 &&
+            (r = add_configured(&x, c)) >= 0)
                 r = add_volumes(&x);
         if (r == -ENOMEM)
                 return error_memory(e);

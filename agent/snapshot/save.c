@@ -4,6 +4,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/etcd_snapshot.h"
 #include "agent/clients/etcd_status.h"
+#include "agent/config/key_state.h"
 #include "agent/render/static_pod.h"
 #include "agent/snapshot/data_lock.h"
 #include "version.h"
@@ -20,7 +21,8 @@ struct save {
         struct snapshot_metadata about;
         struct snapshot_pack *pack;
         struct snapshot_check *check;
-        struct error *e; /* receives errors from the callbacks of etcd's stream */
+        struct timespec ring; /* ring_changed() before the files were listed */
+        struct error *e;      /* receives errors from the callbacks of etcd's stream */
 };
 
 /* ---- archive members ---- */
@@ -154,13 +156,35 @@ static int describe(struct save *s, struct error *e) {
         return query_etcd(s, e);
 }
 
+/* Returns when the key ring last changed, or zeros if there is none. */
+static struct timespec ring_changed(const struct snapshot_job *job) {
+        char dir[PATH_MAX];
+        struct stat st;
+
+        return root_path_below(dir, job->root, job->config->cert_dir, KEY_RING_DIR) == 0 &&
+                               stat(dir, &st) == 0
+                       ? st.st_mtim
+                       : (struct timespec){ 0 };
+}
+
+/* A key reaches every master before it encrypts anything. So the data needs no other keys than those in the
+ * archive, unless one has arrived since the files were listed. */
+static int check_ring(const struct save *s, struct error *e) {
+        const struct timespec now = ring_changed(s->job);
+
+        if (now.tv_sec == s->ring.tv_sec && now.tv_nsec == s->ring.tv_nsec)
+                return 0;
+        return error_file(e, -EAGAIN, NULL,
+                          "the encryption keys changed while the snapshot was being taken. Try again");
+}
+
 static int write_all(struct save *s, const struct snapshot_files *files, struct error *e) {
         int r = add_metadata(s, e);
 
         for (size_t i = 0; i < files->n && r == 0; i++)
                 r = add_file(s, files->v[i], e);
-        if (r == 0)
-                r = add_database(s, e);
+        if (r == 0 && (r = add_database(s, e)) == 0)
+                r = check_ring(s, e);
         return r < 0 ? r : snapshot_pack_end(s->pack, e);
 }
 
@@ -197,6 +221,7 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
                 return error_set(
                         e, EXIT_FAILED,
                         "cannot take a snapshot: this machine runs only the agent and has no cluster");
+        s.ring = ring_changed(job);
         if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
                 return r;
         snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);

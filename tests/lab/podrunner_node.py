@@ -44,13 +44,13 @@ class Credentials:
             pair.flush()
             self.context.load_cert_chain(pair.name)
 
-    def call(self, method, path, body, content_type="application/json"):
+    def call(self, method, path, body, content_type="application/json", limit=300):
         connection = http.client.HTTPSConnection(self.server.hostname, self.server.port, timeout=TIMEOUT_S,
                                                  context=self.context)
         try:
             connection.request(method, path, json.dumps(body) if body else None, {"Content-Type": content_type})
             reply = connection.getresponse()
-            return reply.status, reply.read()[:300]
+            return reply.status, reply.read()[:limit]
         finally:
             connection.close()
 

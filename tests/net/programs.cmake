@@ -34,3 +34,7 @@ target_link_libraries(podcheck PRIVATE triarch-agent-cli)
 # Workers for a real API server, through agent/node.
 add_executable(simworkers net/simworkers.c)
 target_link_libraries(simworkers PRIVATE triarch-agent-cli)
+
+# The parts of a change of encryption keys that need no kubelet.
+add_executable(keystage net/keystage.c)
+target_link_libraries(keystage PRIVATE triarch-agent-cli)

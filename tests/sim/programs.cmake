@@ -41,3 +41,8 @@ target_link_libraries(turn_mutants PRIVATE triarch-flags)
 add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/certs/due.c ../agent/certs/verify_state.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
 target_link_libraries(leaf_sim PRIVATE triarch-flags)
+
+# The encryption of Secrets (agent/keys/rules.h). The two files with rules replace those in the libraries.
+add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent/keys/rules.c ../agent/generation/keys_wire.c)
+target_compile_definitions(key_sim PRIVATE KEY_SWITCHES)
+target_link_libraries(key_sim PRIVATE triarch-agent-generation)

@@ -150,6 +150,9 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_memory_equal(a->pool.v, b->pool.v, sizeof a->pool.v);
         assert_int_equal(a->service_class_only, b->service_class_only);
         expect_text(a->files_dir, b->files_dir);
+        expect_text(a->encryption_keys.active, b->encryption_keys.active);
+        expect_text(a->encryption_keys.next, b->encryption_keys.next);
+        expect_strings(&a->encryption_keys.previous, &b->encryption_keys.previous);
         expect_text(a->snapshot_copies, b->snapshot_copies);
         expect_text(a->snapshot_seal_to, b->snapshot_seal_to);
 }

@@ -48,6 +48,7 @@ static const struct syntax {
                                   "CharDevice", "BlockDevice") },
         { syntax_pin, .text = "`sha256:HEX`" },
         { syntax_repository, .text = "`HOST[:PORT][/PATH]`" },
+        { syntax_key_id, .text = "a key ID or `identity`" },
         { syntax_seal_key, .text = "`seal-...`" },
         { syntax_socket_path, .text = "absolute path" },
         { syntax_taint_effect, WORDS("NoSchedule", "PreferNoSchedule", "NoExecute") },

@@ -1,0 +1,134 @@
+#include "agent/cli/secrets_status.h"
+#include "agent/base/clean.h"
+#include "agent/cli/change_follow.h"
+#include "agent/cli/print_json.h"
+#include "agent/generation/keys.h"
+#include "agent/keys/census.h"
+#include "agent/render/encryption.h"
+#include "agent/rollout/encryption.h"
+#include "agent/rollout/encryption_purge.h"
+#include <errno.h>
+#include <inttypes.h>
+
+struct report {
+        struct census census;
+        const char *state;
+        bool changing;
+        json_t *secrets; /* only with `each` */
+};
+
+static void report_done(struct report *r) {
+        json_decref(r->secrets);
+}
+
+static int on_secret(void *userdata, const char *name, const char *provider) {
+        struct report *r = userdata;
+
+        census_add(&r->census, provider);
+        if (r->secrets &&
+            json_array_append_new(r->secrets, json_pack("{s:o, s:s}", "secret", finding_string(name),
+                                                        "provider", provider)) < 0)
+                return -ENOMEM;
+        return 0;
+}
+
+static int gather(const struct session *s, struct report *ret, struct error *e) {
+        const struct declared *d = &s->declared;
+        struct key_state keys, wanted, runs;
+        const bool managed = encryption_running("", s->own, &runs) &&
+                             !config_argument(&s->own->api_server.extra_args, KEY_FLAG);
+        char prefix[SECRETS_PREFIX];
+        int r;
+
+        if ((r = generation_keys(d->current_gen, s->own, &keys, e)) < 0)
+                return r;
+        ret->changing = encryption_changes(d->current_gen, d->route);
+        if (ret->changing && !d->back && (r = generation_keys(declared_wanted(d), s->own, &wanted, e)) == 0 &&
+            wanted.n > keys.n)
+                keys = wanted;
+        census_init(&ret->census, managed ? &keys : NULL);
+        ret->state = !managed                  ? "custom"
+                     : ret->changing           ? "changing"
+                     : keys.n > 1              ? "incomplete"
+                     : key_state_is_off(&keys) ? "disabled"
+                                               : "enabled";
+        purge_prefix(s->own, prefix);
+        r = r < 0 ? r : secrets_each(&(struct secrets_store){ &s->etcd.client, prefix }, on_secret, ret, e);
+        return r == -ENOMEM ? error_memory(e) : r;
+}
+
+static json_t *report_to_json(const struct report *r) {
+        json_t *providers = json_array();
+
+        for (const struct census_row *x = r->census.v; x < r->census.v + r->census.n; x++)
+                json_array_append_new(providers, json_pack("{s:s, s:s, s:I}", "provider", x->provider, "role",
+                                                           census_role_word(x->role), "secrets",
+                                                           (json_int_t)x->secrets));
+        return json_pack("{s:s, s:o, s:O*}", "state", r->state, "providers", providers, "secrets",
+                         r->secrets);
+}
+
+static void print_advice(const struct session *s, const struct report *r) {
+        const struct census_row *last = &r->census.v[0];
+        struct rollout_status now;
+        bool rotates = false;
+
+        if (r->changing) {
+                CLEANUP(jread_decref) json_t *status = NULL;
+
+                rollout_status_read(s, &now);
+                status = rollout_status_json(s, &now);
+                change_status_text(stdout, "", status);
+        } else if (!strcmp(r->state, "custom")) {
+                puts("The API server has your own --" KEY_FLAG ", which triarch does not change.");
+        } else if (!strcmp(r->state, "disabled")) {
+                puts("Run `triarch secrets-encrypt enable` to encrypt the Secrets.");
+        } else if (!strcmp(r->state, "incomplete")) {
+                for (const struct census_row *x = r->census.v; x < r->census.v + r->census.n; x++)
+                        if (x->role == CENSUS_NEXT) {
+                                rotates = strcmp(last->provider, KEY_IDENTITY) != 0;
+                                last = x;
+                        }
+                printf("Run `triarch secrets-encrypt %s` to complete the change.\n",
+                       !strcmp(last->provider, KEY_IDENTITY) ? "disable"
+                       : rotates                             ? "rotate"
+                                                             : "enable");
+        }
+}
+
+static void print_text(const struct session *s, const struct report *r) {
+        const json_t *secret;
+        size_t i;
+
+        printf("Encryption of Secrets: %s\n", r->state);
+        print_advice(s, r);
+        printf("\n%-24s %-9s %s\n", "PROVIDER", "ROLE", "SECRETS");
+        for (const struct census_row *x = r->census.v; x < r->census.v + r->census.n; x++)
+                printf("%-24s %-9s %" PRIu64 "\n",
+                       strcmp(x->provider, KEY_IDENTITY) ? x->provider : KEY_IDENTITY " (plain text)",
+                       census_role_word(x->role), x->secrets);
+        if (r->secrets)
+                printf("\n%-24s %s\n", "PROVIDER", "SECRET");
+        json_array_foreach(r->secrets, i, secret) {
+                clean_line(stdout, "%-24s %s", json_text(secret, "provider"), json_text(secret, "secret"));
+        }
+}
+
+int secrets_status(const struct session *s, bool json, bool each, struct error *e) {
+        CLEANUP(report_done) struct report r = { .secrets = each ? json_array() : NULL };
+        uint64_t unreadable;
+        int k = gather(s, &r, e);
+
+        if (k < 0 || (json && (k = print_json(report_to_json(&r), e)) < 0))
+                return k;
+        if (!json)
+                print_text(s, &r);
+        fflush(stdout);
+        if ((unreadable = census_count(&r.census, CENSUS_UNKNOWN)) == 0)
+                return 0;
+        return error_set(e, EXIT_FAILED,
+                         "the API servers do not accept the provider of %" PRIu64
+                         " Secret%s, so requests that "
+                         "list Secrets fail. Add -v to see the names",
+                         unreadable, unreadable == 1 ? "" : "s");
+}

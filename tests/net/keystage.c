@@ -1,0 +1,76 @@
+/* The parts of a pending change of encryption keys, for tests with a real API server and no kubelet.
+ *
+ * keystage fetch DIR    fetches the desired generation's keys for a master whose certificates are in DIR
+ * keystage enter N      does what a rollout does on this master's disk for generation N of the route, from 0
+ * keystage purge        rewrites the Secrets and compacts etcd for the last generation; prints the numbers of
+ *                       Secrets and seconds, and the peak memory in KiB */
+#include "agent/base/wait.h"
+#include "agent/cli/change.h"
+#include "agent/generation/keys.h"
+#include "agent/rollout/encryption.h"
+#include "agent/rollout/encryption_purge.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/resource.h>
+
+static int fetch(struct session *s, const char *dir, struct error *e) {
+        struct key_state keys;
+        int r = generation_keys(declared_wanted(&s->declared), s->own, &keys, e);
+
+        if (r < 0 || (r = desired_set(&s->own->cert_dir, dir)) < 0)
+                return r;
+        return generation_keys_fetch(&s->etcd.client, s->own, &keys, e);
+}
+
+static int enter(struct session *s, size_t n, struct error *e) {
+        const struct declared *d = &s->declared;
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        CLEANUP(plan_freep) struct plan *plan = NULL;
+        const struct hop l = { .own = s->own,
+                               .from = n ? json_array_get(d->route, n - 1) : d->current_gen,
+                               .to = json_array_get(d->route, n),
+                               .findings = findings };
+        int r = plan_make(&l, &plan, e);
+
+        if (r < 0)
+                return r;
+        encryption_check(&l, l.to, plan);
+        if (finding_first_error(findings))
+                return error_set(e, EXIT_FAILED, "%s", finding_first_error(findings));
+        if ((r = encryption_prepare(&s->etcd.client, plan, e)) < 0 ||
+            (r = plan_put_files(plan, PLAN_APISERVER, PLAN_NEW, e)) < 0)
+                return r;
+        return plan_put_files(plan, PLAN_AGENT, PLAN_NEW, e);
+}
+
+static int purge(struct session *s, struct error *e) {
+        const struct waiting clock = wait_begin(0, 0);
+        struct declared *d = &s->declared;
+        struct purge p = { 0 };
+        enum purge_result r;
+        struct rusage usage;
+
+        while (json_array_size(d->route) > 1)
+                json_array_remove(d->route, 0);
+        d->options.settle_us = 1;
+        while ((r = purge_step(s->own, &s->etcd.client, d, &p, e)) == PURGE_WORKING)
+                ;
+        if (r != PURGE_DONE || getrusage(RUSAGE_SELF, &usage) < 0)
+                return -EIO;
+        printf("%" PRIu64 " %.2f %ld\n", p.rewrite.rewritten, wait_seconds(&clock), usage.ru_maxrss);
+        return 0;
+}
+
+int main(int argc, char **argv) {
+        CLEANUP(session_done) struct session s = { 0 };
+        struct error e = { .status = EXIT_INPUT, .message = "usage: keystage fetch DIR | enter N | purge" };
+        int r = argc < 2 ? -EINVAL : change_open(&s, &e);
+
+        if (r == 0 && !declared_wanted(&s.declared))
+                r = error_set(&e, EXIT_FAILED, "no change is pending");
+        if (r == 0)
+                r = argc == 2                   ? purge(&s, &e)
+                    : !strcmp(argv[1], "fetch") ? fetch(&s, argv[2], &e)
+                                                : enter(&s, strtoul(argv[2], NULL, 10), &e);
+        return r < 0 ? error_print(&e) : 0;
+}

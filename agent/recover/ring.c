@@ -1,5 +1,6 @@
 /* The key ring in a recovery. The data may be under providers that this master no longer accepts, or not yet.
  * The master then accepts them too, and keeps its active provider (agent/keys/rules.h). */
+#include "agent/base/text_file.h"
 #include "agent/keys/rules.h"
 #include "agent/recover/priv.h"
 #include "agent/render/encryption.h"
@@ -120,13 +121,13 @@ static int put_manifest(const struct recover *x, const char *path, struct error 
         int r;
 
         if ((r = root_path(file, x->root, RECOVER_DIR MANIFEST)) < 0 ||
-            (r = plan_read_file(file, &old, e)) < 0 || !old ||
+            (r = text_file_read(file, &old, e)) < 0 || !old ||
             (r = static_pod_parse(old, strlen(old), file, &api, e)) < 0)
                 return r;
         if (!(new = with_flag(old, &api, path)))
                 return error_file(e, -EINVAL, file, "failed to edit the manifest. Add --" KEY_FLAG "=%s",
                                   path);
-        return plan_replace_file(file, 0600, new, e);
+        return text_file_replace(file, 0600, new, e);
 }
 
 static int put_config(struct recover *x, const struct key_state *keys, struct error *e) {
@@ -144,9 +145,9 @@ static int put_config(struct recover *x, const struct key_state *keys, struct er
         if (config_render(c, false, &plain, &size) < 0 || key_state_put(keys, c) < 0 ||
             key_state_put(keys, x->config) < 0 || config_render(c, false, &new, &size) < 0)
                 return error_memory(e);
-        if (strcmp(old, plain) != 0 && (r = plan_replace_file(copy, 0600, old, e)) < 0) /* it has comments */
+        if (strcmp(old, plain) != 0 && (r = text_file_replace(copy, 0600, old, e)) < 0) /* it has comments */
                 return r;
-        return plan_replace_file(file, 0640, new, e);
+        return text_file_replace(file, 0640, new, e);
 }
 
 int recover_ring_apply(struct recover *x, struct error *e) {
@@ -155,7 +156,7 @@ int recover_ring_apply(struct recover *x, struct error *e) {
         struct key_state keys;
         int r;
 
-        if ((r = root_path(file, x->root, STATE_FILE)) < 0 || (r = plan_read_file(file, &path, e)) < 0 ||
+        if ((r = root_path(file, x->root, STATE_FILE)) < 0 || (r = text_file_read(file, &path, e)) < 0 ||
             !path)
                 return r;
         if (!key_state_from_path(path, &keys))

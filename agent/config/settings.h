@@ -167,6 +167,13 @@ struct health_config {
 enum config_alg { ALG_ECDSA_P256, ALG_ECDSA_P384, ALG_RSA_2048, ALG_RSA_3072, ALG_RSA_4096 };
 enum config_cni { CNI_FLANNEL, CNI_NONE };
 enum flannel_backend { FLANNEL_VXLAN, FLANNEL_HOST_GW, FLANNEL_WIREGUARD };
+enum config_profile { PROFILE_DEFAULT, PROFILE_HARDENED };
+enum kubelet_certs {
+        KUBELET_CERTS_UNSET,
+        KUBELET_CERTS_UNMANAGED,
+        KUBELET_CERTS_SIGNED,
+        KUBELET_CERTS_VERIFIED
+};
 enum image_pull { IMAGE_PULL_IF_NOT_PRESENT, IMAGE_PULL_ALWAYS, IMAGE_PULL_NEVER };
 
 /* The discovery settings of a JoinConfiguration. They apply to one run and are never written. */
@@ -225,6 +232,8 @@ struct config {
         uint32_t token_ttl_s;                     /* 2 h for the token that init prints */
         struct join_config join;                  /* JoinConfiguration */
         /* AgentConfiguration */
+        enum config_profile profile;
+        enum kubelet_certs kubelet_certs; /* as given; profile.h has the value in effect */
         bool witness;         /* this machine votes in etcd and for the VIP, and has no control plane */
         struct vip_list vips; /* empty: the cluster uses an external load balancer */
         uint32_t members_generation; /* membersGeneration of the list in the file; default 1 */
@@ -263,7 +272,7 @@ struct config_flags {
         const char *node_name, *vip, *interface, *advertise_address, *control_plane_endpoint;
         const char *kubernetes_version, *image_repository, *pod_subnet, *service_subnet, *dns_domain;
         const char *cert_dir, *cri_socket, *cert_sans, *ignore_preflight_errors, *skip_phases, *token_ttl;
-        const char *bind_port, *patches, *service_addresses;
+        const char *bind_port, *patches, *service_addresses, *profile;
         const char *kubelet_version;       /* replaces the default kubernetesVersion if no version is given */
         const char *cni;                   /* for adopting a running cluster; no command has this flag */
         const char *allow_network_overlap; /* likewise */

@@ -7,7 +7,7 @@ foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.serv
              triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
              triarch-workers.service triarch-node-sync.service
-             triarch-services.service triarch-bundle@.service triarch-logs@.service)
+             triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)
 endforeach()

@@ -81,3 +81,40 @@ bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKE
         ERR_clear_error();
         return covers;
 }
+
+/* Returns true if the cluster's CA may sign a certificate for this type and size of key. */
+static bool key_is_supported(const EVP_PKEY *key) {
+        int bits = EVP_PKEY_get_bits(key);
+        char group[32];
+        size_t n;
+
+        if (EVP_PKEY_is_a(key, "RSA"))
+                return bits >= 2048 && bits <= 4096;
+        return EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_group_name(key, group, sizeof group, &n) == 1 &&
+               (!strcmp(group, SN_X9_62_prime256v1) || !strcmp(group, SN_secp384r1));
+}
+
+int pki_csr_parse(const char *pem, X509_REQ **ret, struct pki_error *e) {
+        CLEANUP(BIO_free_allp) BIO *bio = BIO_new_mem_buf(pem, -1);
+        CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
+        EVP_PKEY *key;
+
+        if (!bio)
+                return pki_fail_crypto(e, NULL, "read a certificate request");
+        request = PEM_read_bio_X509_REQ(bio, NULL, NULL, (void *)""); /* never ask for a password */
+        key = request ? X509_REQ_get0_pubkey(request) : NULL;
+        ERR_clear_error();
+        if (!key)
+                return pki_fail(e, -EINVAL, NULL, NULL, "failed to parse the certificate request");
+        if (!key_is_supported(key))
+                return pki_fail(e, -EINVAL, NULL, NULL,
+                                "unsupported key in the certificate request: expected RSA with 2048 to 4096 "
+                                "bits, or EC P-256 or P-384");
+        if (X509_REQ_verify(request, key) != 1) {
+                ERR_clear_error();
+                return pki_fail(e, -EINVAL, NULL, NULL,
+                                "the certificate request is not signed by its own key");
+        }
+        *ret = TAKE_PTR(request);
+        return 0;
+}

@@ -1,4 +1,4 @@
-/* Certificate signing requests (CSRs, PKCS#10) for an external CA. */
+/* Certificate signing requests (CSRs, PKCS#10) for an external CA, and from nodes. */
 #ifndef PKI_CSR_H
 #define PKI_CSR_H
 
@@ -13,5 +13,8 @@ bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKE
  * submitted. */
 int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
                   struct pki_error *e);
+/* Parses a CSR. Returns -EINVAL unless its own key signed it, and that key is RSA with 2048 to 4096 bits, EC
+ * P-256 or EC P-384. */
+int pki_csr_parse(const char *pem, X509_REQ **ret, struct pki_error *e);
 
 #endif

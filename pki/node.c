@@ -2,6 +2,7 @@
 #include "agent/util/file.h"
 #include "pki/check.h"
 #include "pki/conf.h"
+#include "pki/csr.h"
 #include "pki/fail.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
@@ -42,63 +43,27 @@ int pki_node_request(const char *key_pem, char **ret_csr_pem) {
         return request_to_pem(request, ret_csr_pem);
 }
 
-/* Returns true if the cluster's CA may sign a certificate for this type and size of key. */
-static bool key_is_supported(const EVP_PKEY *key) {
-        int bits = EVP_PKEY_get_bits(key);
-        char group[32];
-        size_t n;
-
-        if (EVP_PKEY_is_a(key, "RSA"))
-                return bits >= 2048 && bits <= 4096;
-        return EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_group_name(key, group, sizeof group, &n) == 1 &&
-               (!strcmp(group, SN_X9_62_prime256v1) || !strcmp(group, SN_secp384r1));
-}
-
-/* Returns the public key of a CSR, after verifying that this key signed the CSR. */
-static int request_key(const char *csr_pem, EVP_PKEY **ret, struct pki_error *e) {
-        CLEANUP(BIO_free_allp) BIO *bio = BIO_new_mem_buf(csr_pem, -1);
-        CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
-        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
-
-        if (!bio)
-                return pki_fail_crypto(e, NULL, "read a certificate request");
-        request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL);
-        key = request ? X509_REQ_get_pubkey(request) : NULL;
-        ERR_clear_error();
-        if (!key)
-                return pki_fail(e, -EINVAL, NULL, NULL, "failed to parse the certificate request");
-        if (!key_is_supported(key))
-                return pki_fail(e, -EINVAL, NULL, NULL,
-                                "unsupported key in the certificate request: expected RSA with 2048 to 4096 "
-                                "bits, or EC P-256 or P-384");
-        if (X509_REQ_verify(request, key) != 1) {
-                ERR_clear_error();
-                return pki_fail(e, -EINVAL, NULL, NULL,
-                                "the certificate request is not signed by its own key");
-        }
-        *ret = TAKE_PTR(key);
-        return 0;
-}
-
 int pki_node_issue(const struct pki_params *p, const char *csr_pem, const char *node_name, char **ret_crt_pem,
                    struct pki_error *e) {
         struct pki_params of_node = *p;
         const struct pki_run x = { .p = &of_node };
         CLEANUP(pki_item_done) struct pki_item t = { 0 };
         CLEANUP(pki_item_done) struct pki_item ca = { 0 };
-        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+        CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
         int r;
 
         of_node.node_name = node_name;
         of_node.leaf_s = 0;
         if ((r = pki_item_init(&x, pki_row_find("kubelet"), &t, e)) < 0 ||
-            (r = request_key(csr_pem, &key, e)) < 0 || (r = pki_ca_load(&x, PKI_CLUSTER_CA, &ca, e)) < 0)
+            (r = pki_csr_parse(csr_pem, &request, e)) < 0 ||
+            (r = pki_ca_load(&x, PKI_CLUSTER_CA, &ca, e)) < 0)
                 return r;
         if (!ca.pair.key)
                 return pki_fail_external(e, "the kubelet's client certificate", &ca.pair);
         t.spec.as_old_as_ca = false;
-        if (pki_cert_issue(&t.spec, key, ca.pair.crt, ca.pair.key, p->now, &crt) < 0 ||
+        if (pki_cert_issue(&t.spec, X509_REQ_get0_pubkey(request), ca.pair.crt, ca.pair.key, p->now, &crt) <
+                    0 ||
             pki_cert_to_pem(crt, ret_crt_pem) < 0)
                 return pki_fail_crypto(e, NULL, "issue a certificate");
         return 0;

@@ -114,7 +114,7 @@ int change_show(const struct session *s, const struct proposal *p, const struct 
         return check_preview(shown, e);
 }
 
-static int confirm(const struct change_flags *f, struct error *e) {
+int change_confirm(const struct change_flags *f, struct error *e) {
         FILE *out = f->json ? stderr : stdout;
         char answer[16] = "";
 
@@ -189,7 +189,7 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
         if (json_array_size(p->route) == 0)
                 return change_has_workers_left(s, f) ? change_rejoin_workers(s, f, e) : 0;
         report_steps(&reporter, json_object_get(shown, "steps"));
-        if ((r = confirm(f, e)) < 0 ||
+        if ((r = change_confirm(f, e)) < 0 ||
             (r = workers_begin(s, p->route, &workers,
                                survey_count_synced(json_object_get(shown, "workers")) > 0, e)) < 0 ||
             (r = rollout_start(s, p, &options, shown, e)) < 0)

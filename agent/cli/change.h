@@ -43,4 +43,7 @@ int change_roll_back(struct session *s, const struct change_flags *f, struct err
  * earlier `undo` is only followed, unless it has halted. */
 int change_undo(struct session *s, const struct change_flags *f, struct error *e);
 
+/* Asks the operator to continue, unless --yes is set. */
+int change_confirm(const struct change_flags *f, struct error *e);
+
 #endif

@@ -31,6 +31,7 @@ static int parse(int argc, char **argv, struct init *in, struct error *e) {
         const struct binding table[] = {
                 { "config", &in->config_file },
                 { "vip", &f->vip },
+                { "profile", &f->profile },
                 { "interface", &f->interface },
                 { "node-name", &f->node_name },
                 { "apiserver-advertise-address", &f->advertise_address },
@@ -261,8 +262,9 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         if (p && !placeless && (r = use_own_config(in, e)) < 0)
                 return r;
         if ((r = load(in, placeless, &c, e)) < 0 ||
-            (!placeless && ((r = file_set_import(ctx.root, c, &files, e)) < 0 ||
-                            (r = encryption_at_init(ctx.root, c, false, &ring, e)) < 0)))
+            (!placeless &&
+             ((r = file_set_import(ctx.root, c, &files, e)) < 0 ||
+              (r = encryption_at_init(ctx.root, c, c->profile == PROFILE_HARDENED, &ring, e)) < 0)))
                 return r;
         if (c->witness && !p)
                 return error_set(e, EXIT_INPUT,

@@ -4,6 +4,7 @@
 #include "agent/base/paths.h"
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
+#include "agent/cli/node_approve.h"
 #include "agent/cli/node_list.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
@@ -18,7 +19,7 @@ struct input {
         struct common common;
         struct workers_request request;
         const char *timeout;
-        bool wait, no_wait;
+        bool wait, no_wait, all, yes;
 };
 
 /* ---- on a master ---- */
@@ -71,6 +72,10 @@ static int rollout(const struct input *in, struct error *e) {
         return workers_continue_and_follow(&s, &in->request, in->no_wait, &reporter, e);
 }
 
+static int approve(const struct input *in, struct error *e) {
+        return node_approve(in->common.args + 1, (size_t)in->common.n_args - 1, in->all, in->yes, e);
+}
+
 static int coordinate(const struct input *in, struct error *e) {
         CLEANUP(session_done) struct session s = { 0 };
         int r = upkeep_config(&s.own, e);
@@ -115,6 +120,7 @@ static const struct verb {
         { "list", list, NULL, OPT_NO_ROOT, true },
         { "remove", remove_worker, "the name of one worker", OPT_NO_ROOT | OPT_NO_JSON, true },
         { "rollout", rollout, NULL, OPT_NO_ROOT, true },
+        { "approve", approve, NULL, OPT_NO_ROOT | OPT_NO_JSON, true },
         { "coordinate", coordinate, NULL, OPT_NO_ROOT | OPT_NO_JSON, true },
         { "sync", run_sync, NULL, OPT_NO_JSON, false },
         { "enable", enable, NULL, OPT_NO_ROOT | OPT_NO_JSON, false },
@@ -143,7 +149,7 @@ static int run(const struct input *in, const struct binding *table, struct error
                strcmp(v->name, c->args[0]) != 0) /* the parser has checked it */
                 v++;
         snprintf(name, sizeof name, "node %s", v->name);
-        if (c->n_args != (v->argument ? 2 : 1))
+        if (v->run != approve && c->n_args != (v->argument ? 2 : 1))
                 return error_set(e, EXIT_INPUT, "%s expects %s", name,
                                  v->argument ? v->argument : "no arguments");
         if ((r = opt_refuse(c, v->without, name, e)) < 0 || (r = refuse_other_options(name, table, e)) < 0)
@@ -164,6 +170,8 @@ int cmd_node(int argc, char **argv) {
                 { "no-wait", &in.no_wait },
                 { "timeout", &in.timeout },
                 { "wait", &in.wait },
+                { "all", &in.all },
+                { "yes", &in.yes },
                 { 0 },
         };
         int r = command_parse(argc, argv, "node", table, &in.common, &e);

@@ -96,6 +96,19 @@ const struct command tree_operate[] = {
                       "node rollout --again",
           .options = OPTIONS(FLAG("again", "retry a rollout that failed on a worker"), MAX_UNAVAILABLE,
                              DISABLE_EVICTION, FLAG("no-wait", "do not follow the rollout"), EVENTS) },
+        { .path = "node approve",
+          .summary = "approve a node's addresses for its serving certificate",
+          .usage = "[NAME... | --all] [OPTIONS]",
+          .description = "Shows the addresses that nodes report and that triarch has not verified, and "
+                         "approves them after a confirmation. Their kubelets then get serving certificates "
+                         "from the cluster's CA, if `kubeletServingCertificates` or the hardened profile is "
+                         "set. Without a name, it only lists the addresses.\n"
+                         "It refuses the addresses of the API server, of Services and of other nodes. Run it "
+                         "on a master.",
+          .examples = "# List the addresses that are not approved\ntriarch node approve\n# Approve those of "
+                      "one worker\ntriarch node approve host4",
+          .options = OPTIONS(FLAG("all", "approve the addresses of all nodes"),
+                             { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }) },
         { .path = "node enable",
           .summary = "make this worker follow the cluster",
           .usage = "",
@@ -325,5 +338,13 @@ const struct command tree_operate[] = {
                          "node from the kube-dns Service. It does nothing if `dns.disabled` is set. "
                          "triarch-dns.service runs it on every master.",
           .examples = "# Run the CoreDNS failover in the foreground\ntriarch upkeep dns" },
+        { .path = "upkeep approver",
+          .internal = true,
+          .summary = "approve the kubelets' serving certificates",
+          .usage = "",
+          .description = "Approves a kubelet's request for a serving certificate if it has only the name and "
+                         "the verified addresses of that node. It exits unless the cluster signs these "
+                         "certificates. triarch-approver.service runs it on every master.",
+          .examples = "# Run the approver in the foreground\ntriarch upkeep approver" },
         { 0 },
 };

@@ -21,6 +21,7 @@ static const struct command_option init_options[] = {
              "additional DNS names and IP addresses for the API server's certificate"),
         KUBERNETES_VERSION,
         IMAGE_REPOSITORY,
+        VALUE("profile", "default|hardened", "hardened: apply the settings of the CIS Kubernetes Benchmark"),
         VALUE("pod-network-cidr", "CIDR", "IP address range for pods"),
         VALUE("service-cidr", "CIDR", "IP address range for services"),
         VALUE("service-addresses", "RANGES",

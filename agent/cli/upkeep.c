@@ -1,3 +1,4 @@
+#include "agent/approver/service.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/upkeep_common.h"
@@ -55,6 +56,8 @@ static int dispatch(const struct common *common, bool force, bool watch, struct 
                 return watch_run(e);
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "dns"))
                 return dns_service_run(upkeep_holder_name, e);
+        if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "approver"))
+                return approver_run(e);
         if (r == 0 && status)
                 return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, watch, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
@@ -66,8 +69,8 @@ static int dispatch(const struct common *common, bool force, bool watch, struct 
                 }
         return r < 0 ? r
                      : error_set(e, EXIT_INPUT,
-                                 "upkeep: expected status [-o json], defragment, pause, resume, run, watch "
-                                 "or dns");
+                                 "upkeep: expected status [-o json], defragment, pause, resume, run, watch, "
+                                 "dns or approver");
 }
 
 int cmd_upkeep(int argc, char **argv) {

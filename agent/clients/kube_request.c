@@ -240,6 +240,21 @@ int kube_request_token(struct kube *k, const struct kube_ref *account, unsigned 
         return *ret ? 0 : no_memory(to.subject, e);
 }
 
+int kube_approve(struct kube *k, const json_t *csr, const char *reason, const char *message,
+                 struct error *e) {
+        const json_t *metadata = json_object_get(csr, "metadata");
+        const struct kube_ref ref = { "certificates.k8s.io/v1", "CertificateSigningRequest", NULL,
+                                      json_text(metadata, "name") };
+        CLEANUP(jread_decref)
+        json_t *body = json_pack("{s:{s:s}, s:{s:[{s:s, s:s, s:s, s:s}]}}", "metadata", "resourceVersion",
+                                 json_text(metadata, "resourceVersion"), "status", "conditions", "type",
+                                 "Approved", "status", "True", "reason", reason, "message", message);
+        struct target to = { .method = "PATCH" };
+        int r = body ? address(&ref, false, "/approval", &to, e) : no_memory(ref.kind, e);
+
+        return r < 0 ? r : send_to(k, &to, "application/merge-patch+json", body, NULL, e);
+}
+
 int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
         CLEANUP(jread_decref)
         json_t *body = json_pack("{s:s, s:s, s:{s:s, s:s}}", "apiVersion", "policy/v1", "kind", "Eviction",

@@ -1,5 +1,5 @@
-/* The requests that only a controller needs: lists without keeping the objects, watches, and tokens for a
- * ServiceAccount. Errors are as in kube.h. */
+/* The requests that only a controller needs: lists without keeping the objects, watches, tokens for a
+ * ServiceAccount, and approvals. Errors are as in kube.h. */
 #ifndef AGENT_CLIENTS_KUBE_WATCH_H
 #define AGENT_CLIENTS_KUBE_WATCH_H
 
@@ -18,6 +18,9 @@ int kube_each(struct kube *k, const struct kube_ref *ref, kube_object_fn fn, voi
 /* Requests a token that expires after `seconds`. *ret is malloc'ed and secret. */
 int kube_request_token(struct kube *k, const struct kube_ref *account, unsigned seconds, char **ret,
                        struct error *e);
+
+/* Approves a CertificateSigningRequest. Returns -EBUSY if it has changed since `csr` was read. */
+int kube_approve(struct kube *k, const json_t *csr, const char *reason, const char *message, struct error *e);
 
 /* A set of up to two watches, each on a connection of its own. */
 struct kube_watch;

@@ -119,6 +119,8 @@ void config_write_seconds(struct config_writer *w, const struct field *f, const 
 }
 
 void config_write_choice(struct config_writer *w, const struct field *f, const void *target) {
+        if (f->if_true && !*(const unsigned *)target)
+                return;
         for (const struct choice *c = f->choices; c->name; c++)
                 if (c->value == (int)*(const unsigned *)target) {
                         text(w, f, c->name);

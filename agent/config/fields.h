@@ -38,7 +38,7 @@ struct field {
         bool own;                                /* node-specific: omitted from the shared configuration */
         bool cluster;                            /* accepted, defaulted and written only in a cluster */
         bool once;                               /* for one run, or a secret: never written */
-        bool if_true;        /* an op_bool that older releases reject: false is not written */
+        bool if_true;        /* older releases reject it: false, or the choice 0, is not written */
         const char *refused; /* without ops: the reason and the alternative */
 };
 

@@ -33,6 +33,7 @@ static const struct config_flag {
         FLAG("--skip-phases", skip_phases, fields_init, "skipPhases"),
         FLAG("--patches", patches, fields_init, "patches.directory"),
         FLAG("--service-addresses", service_addresses, fields_agent, "serviceAddresses"),
+        FLAG("--profile", profile, fields_agent, "profile"),
         FLAG("cni", cni, fields_agent, "cni"),
         FLAG("allowNetworkOverlap", allow_network_overlap, fields_agent, "allowNetworkOverlap"),
 #undef FLAG

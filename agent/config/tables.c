@@ -111,6 +111,13 @@ static const struct field registry_fields[] = {
         { 0 },
 };
 
+static const struct choice profiles[] = { { "default", PROFILE_DEFAULT },
+                                          { "hardened", PROFILE_HARDENED },
+                                          { 0 } };
+static const struct choice kubelet_certs[] = { { "unmanaged", KUBELET_CERTS_UNMANAGED },
+                                               { "signed", KUBELET_CERTS_SIGNED },
+                                               { "verified", KUBELET_CERTS_VERIFIED },
+                                               { 0 } };
 static const struct choice cnis[] = { { "flannel", CNI_FLANNEL }, { "none", CNI_NONE }, { 0 } };
 static const struct choice flannel_backends[] = {
         { "vxlan", FLANNEL_VXLAN }, { "host-gw", FLANNEL_HOST_GW }, { "wireguard", FLANNEL_WIREGUARD }, { 0 }
@@ -141,6 +148,10 @@ const struct field fields_agent[] = {
         { "metrics", &op_local_port, AT(metrics_port), .def = "127.0.0.1:" PORT_TEXT(PORT_METRICS) },
         { "socket", &op_string, AT(socket_path), .def = TRIARCH_SOCKET, .check = syntax_socket_path },
         { "stateDir", &op_string, AT(state_dir), .check = syntax_path },
+        { "profile", &op_choice, AT(profile), .choices = profiles, .def = "default", .cluster = true,
+          .if_true = true },
+        { "kubeletServingCertificates", &op_choice, AT(kubelet_certs), .choices = kubelet_certs,
+          .cluster = true, .if_true = true },
         { "registryMirrors", FROM(registry_mirrors), KEYED(registry_mirror, mirror_fields), .cluster = true },
         { "registries", FROM(registries), KEYED(registry, registry_fields), .cluster = true },
         { "cni", &op_choice, AT(cni), .choices = cnis, .def = "flannel", .cluster = true },

@@ -1,6 +1,7 @@
 /* Warnings about cluster settings that are valid but questionable. */
 #include "agent/config/effective.h"
 #include "agent/config/fields.h"
+#include "agent/config/profile.h"
 #include "agent/config/warner.h"
 #include "templates/command.h"
 #include "templates/removed.h"
@@ -123,4 +124,5 @@ void config_warn_cluster(const struct warner *w, const struct config *c) {
         warn_endpoint(w, c);
         warn_own_addresses(w, c);
         warn_leaders(w, c);
+        profile_warnings(c, w->warn, w->userdata);
 }

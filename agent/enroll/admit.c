@@ -245,9 +245,22 @@ static int check_clock(struct session *x) {
         return refuse(x, ENROLL_CLOCK, 0, &e);
 }
 
-static int (*const checks[])(struct session *x) = { check_proof, check_address, check_role,
-                                                    check_token, check_pool,    check_successor,
-                                                    check_name,  check_change,  check_clock };
+/* Comes last, because it is the only one that writes. A master can join without it, because its own approver
+ * records the address later. */
+static int record_address(struct session *x) {
+        struct error e, why = { 0 };
+
+        if (!x->s->ops.record || x->s->ops.record(x->s->ops.userdata, x->q.node_name, x->peer, &why) == 0 ||
+            x->q.role != ENROLL_WORKER)
+                return 0;
+        error_set(&e, EXIT_FAILED, "failed to record the node's address for its serving certificate: %.900s",
+                  why.message);
+        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+}
+
+static int (*const checks[])(struct session *x) = { check_proof, check_address,   check_role, check_token,
+                                                    check_pool,  check_successor, check_name, check_change,
+                                                    check_clock, record_address };
 
 /* Building the bundle. */
 

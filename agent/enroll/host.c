@@ -1,3 +1,4 @@
+#include "agent/approver/addresses.h"
 #include "agent/base/jread.h"
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
@@ -6,6 +7,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/clients/etcd_tenant.h"
 #include "agent/clients/kube.h"
+#include "agent/config/profile.h"
 #include "agent/enroll/clock.h"
 #include "agent/enroll/server.h"
 #include "agent/generation/record.h"
@@ -76,23 +78,36 @@ static bool is_master(const json_t *node) {
 }
 
 /* Queries the local API server, because the VIP may be down or may not lead to this cluster. */
-static int host_node(void *userdata, const char *name, struct error *e) {
-        const struct enroll_host *h = userdata;
-        const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
-        CLEANUP(jread_decref) json_t *node = NULL;
-        CLEANUP(kube_freep) struct kube *k = NULL;
+static int open_kube(const struct enroll_host *h, struct kube **ret, struct error *e) {
         char own[CONFIG_URL_SIZE];
         int r;
 
         if (!h->config->advertise_address)
                 return error_set(e, EXIT_FAILED, "%s does not set advertiseAddress", TRIARCH_CONFIG_FILE);
-        if ((r = kube_open(h->admin_conf, config_api_url(h->config, own), &k, e)) < 0)
+        if ((r = kube_open(h->admin_conf, config_api_url(h->config, own), ret, e)) == 0)
+                kube_limits(*ret, API_TIMEOUT_MS, 0);
+        return r;
+}
+
+static int host_node(void *userdata, const char *name, struct error *e) {
+        const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
+        CLEANUP(jread_decref) json_t *node = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r = open_kube(userdata, &k, e);
+
+        if (r < 0)
                 return r;
-        kube_limits(k, API_TIMEOUT_MS, 0);
         r = kube_get(k, &ref, &node, e);
         if (r == -ENOENT)
                 return 0;
         return r < 0 ? r : is_ready(node) || is_master(node);
+}
+
+static int host_record(void *userdata, const char *name, const char *address, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r = open_kube(userdata, &k, e);
+
+        return r < 0 ? r : addresses_reset(k, name, address, e);
 }
 
 static int host_config(void *userdata, enum enroll_role role, char **ret, struct error *e) {
@@ -137,7 +152,8 @@ int enroll_host_init(struct enroll_host *h, const char *root, const struct confi
                                     .userdata = h,
                                     .config = host_config,
                                     .etcd = host_etcd,
-                                    .changes = host_changes };
+                                    .changes = host_changes,
+                                    .record = profile_signs_kubelets(c) ? host_record : NULL };
         return 0;
 }
 

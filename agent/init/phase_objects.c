@@ -7,7 +7,6 @@
 #include "agent/init/phase_kube.h"
 #include "agent/util/file.h"
 #include "pki/base64.h"
-#include "templates/cluster_config.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <time.h>
@@ -25,22 +24,10 @@ static bool wants(const char *sub, const char *name) {
 
 /* ---- upload-config ---- */
 
-static int cluster_configuration(const struct config *c, char **ret, struct error *e) {
-        CLEANUP(freep) char *text = NULL;
-        struct tmpl_error why = { 0 };
-        size_t size;
-        int r;
-
-        if ((r = config_render_cluster(c, &text, &size)) < 0)
-                return no_memory("ClusterConfiguration", e);
-        if ((r = tmpl_cluster_config(text, size, ret, &size, &why)) < 0)
-                return error_set(e, EXIT_FAILED, "failed to render kubeadm-config: %s", why.what), r;
-        return 0;
-}
-
 static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        int r = cluster_configuration(ctx->config, &text, e);
+        size_t size;
+        int r = phase_render_cluster(ctx->config, &text, &size, e);
 
         if (r < 0)
                 return r;
@@ -74,7 +61,7 @@ static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, struct error *e
                 return no_memory("kubelet-config", e);
         const struct tmpl_pair pairs[] = {
                 { "kubelet", text },
-                { "kubelet_hash", ctx->config->kubelet_config_text ? NULL : hash },
+                { "kubelet_hash", phase_values_get(v)->kubelet_config ? NULL : hash },
                 { 0 },
         };
 

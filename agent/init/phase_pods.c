@@ -5,6 +5,7 @@
 #include "agent/keys/ring.h"
 #include "agent/members/masters.h"
 #include "agent/render/file_set.h"
+#include "agent/render/profile_files.h"
 #include "agent/util/file.h"
 #include <errno.h>
 
@@ -116,6 +117,9 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
                 return no_control_plane(ctx, e);
         if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
             (r = store_keys(ctx, e)) < 0)
+                return r;
+        if ((!sub || !strcmp(sub, "all") || !strcmp(sub, "apiserver")) &&
+            (r = profile_files_put(ctx, "control-plane", e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))

@@ -4,6 +4,7 @@
 #include "agent/clients/unit.h"
 #include "agent/host/parts.h"
 #include "agent/init/phase.h"
+#include "agent/render/profile_files.h"
 #include "agent/util/file.h"
 #include <errno.h>
 
@@ -122,6 +123,9 @@ static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
         for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++)
                 if (phase_wanted(v, name) && (r = phase_put_template(ctx, "kubelet-start", v, name, e)) < 0)
                         return r;
+        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) &&
+            (r = profile_restrict_kubelet(ctx->root, e)) < 0)
+                return r;
         if (ctx->worker) /* its credentials came from enrollment */
                 return 0;
         return finalize(ctx, "kubelet-start", e);

@@ -1,8 +1,10 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/config/key_state.h"
+#include "agent/config/profile.h"
 #include "agent/join/journal.h"
 #include "agent/join/reset.h"
+#include "agent/render/profile_files.h"
 #include "agent/render/static_pod.h"
 #include "agent/util/file.h"
 #include "pki/kubelet.h"
@@ -131,7 +133,8 @@ static int remove_kubelet(struct reset *r, struct error *e) {
                 snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
                 remove_dir_if_empty(r, dir);
         }
-        return remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e);
+        k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-server-*.pem", e);
+        return k < 0 ? k : remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e);
 }
 
 static int remove_pki(struct reset *r, struct error *e) {
@@ -196,6 +199,10 @@ int reset_files(struct reset *r, struct error *e) {
                 return k;
         if (!r->worker)
                 remove_dir_if_empty(r, r->etcd_dir);
+        for (size_t i = 0; profile_file(i); i++)
+                if ((k = remove_file(r, profile_file(i), e)) < 0)
+                        return k;
+        remove_dir_if_empty(r, PROFILE_DIR);
         for (size_t i = 0; i < ARRAY_SIZE(own_files); i++)
                 if ((k = remove_file(r, own_files[i], e)) < 0)
                         return k;

@@ -18,6 +18,7 @@ const struct log_component log_components[] = {
         { .name = "triarch-services" },
         { .name = "triarch-workers" },
         { .name = "triarch-node-sync" },
+        { .name = "triarch-approver" },
         { .name = "triarch-adopt" },
         { .name = "triarch-bundle@" },
         { .name = "triarch-logs@", .on_request = true }, /* every query adds lines to it */

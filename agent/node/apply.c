@@ -7,6 +7,7 @@
 #include "agent/host/parts.h"
 #include "agent/node/sync_priv.h"
 #include "agent/render/kubeconfig_server.h"
+#include "agent/render/profile_files.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -138,6 +139,8 @@ int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e) {
                 return r;
         forget_programs(s);
         sync_clean_up(s);
+        if (j->applied.config->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet(s->root, e)) < 0)
+                return r;
         progress_print("[sync] this worker has generation %lld%s%s", (long long)j->generation,
                        *j->kept ? ", and " : "", j->kept);
         return 0;

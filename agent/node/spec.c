@@ -14,6 +14,7 @@ static const struct shared_field {
         const char *kind, *parent, *key;
         bool assumed; /* a worker of unknown origin is assumed to have it */
 } shared_fields[] = {
+        { "AgentConfiguration", NULL, "profile", false }, /* for the file modes */
         { "AgentConfiguration", NULL, "registryMirrors", false },
         { "AgentConfiguration", NULL, "registries", false },
         { "AgentConfiguration", "timeSync", "servers", false },

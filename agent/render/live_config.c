@@ -5,8 +5,8 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/kube.h"
 #include "agent/config/key_state.h"
+#include "agent/config/profile.h"
 #include "agent/render/static_pod.h"
-#include "templates/cluster_config.h"
 #include <errno.h>
 
 enum { API_TIMEOUT_MS = 4000 };
@@ -106,16 +106,6 @@ static int get_text(struct kube *k, const char *name, const char *key, char **re
         return (*ret = strdup(text)) ? 0 : -ENOMEM;
 }
 
-/* Renders the ClusterConfiguration that `c` would have uploaded. */
-static int cluster_text(const struct config *c, char **ret, size_t *ret_size) {
-        CLEANUP(freep) char *text = NULL;
-        struct tmpl_error unused;
-        size_t size;
-        int r = config_render_cluster(c, &text, &size);
-
-        return r < 0 ? r : tmpl_cluster_config(text, size, ret, ret_size, &unused);
-}
-
 static int kubelet_text(const struct config *c, const char *root, char **ret, size_t *ret_size) {
         const struct phase_ctx ctx = { .config = c, .root = root };
         CLEANUP(phase_values_freep) struct phase_values *v = NULL;
@@ -140,7 +130,7 @@ static int read_config_maps(const struct config *c, struct kube *k, struct texts
         if (get_text(k, "kubeadm-config", "ClusterConfiguration", &ret->cluster) == -ENOMEM ||
             (ret->cluster && get_text(k, "kubelet-config", "kubelet", &ret->kubelet) == -ENOMEM))
                 return -ENOMEM;
-        if (cluster_text(c, &cluster, &size) == 0)
+        if (phase_render_cluster(c, &cluster, &size, NULL) == 0)
                 drop_if_same(&ret->cluster, cluster, size);
         return 0;
 }
@@ -240,6 +230,8 @@ static int from_config_maps(const struct config *c, const char *root, struct kub
                 drop_if_same(&t.kubelet, kubelet, size);
         if (t.kubelet && (r = combine(c, &t, true, &both, e)) < 0)
                 return r;
+        if ((both || now) && profile_subtract(c, both ? both : now) < 0)
+                return error_memory(e);
         *ret = both ? TAKE_PTR(both) : TAKE_PTR(now);
         return 0;
 }

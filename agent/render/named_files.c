@@ -1,6 +1,7 @@
 #include "agent/render/named_files.h"
 #include "agent/base/rootpath.h"
 #include "agent/config/key_state.h"
+#include "agent/render/profile_files.h"
 #include "agent/render/references.h"
 #include "agent/util/file.h"
 #include <sys/stat.h>
@@ -67,6 +68,9 @@ static bool is_generated(const struct config *c, const char *host) {
                 return true;
         for (size_t i = 0; i < ARRAY_SIZE(external); i++)
                 if (external[i] && reference_resolve("/", external[i], clean) && !strcmp(clean, host))
+                        return true;
+        for (size_t i = 0; profile_file(i); i++)
+                if (!strcmp(profile_file(i), host))
                         return true;
         for (size_t i = 0; pki_path(c->cert_dir, KUBE_DIR, i, path); i++)
                 if (reference_resolve("/", path, clean) && !strcmp(clean, host))

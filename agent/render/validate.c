@@ -2,6 +2,7 @@
  * consistent with everything else that is derived from the configuration. */
 #include "agent/config/effective.h"
 #include "agent/render/anonymous.h"
+#include "agent/render/profile_files.h"
 #include "agent/render/startable.h"
 #include "agent/render/values.h"
 #include "templates/command.h"
@@ -146,7 +147,8 @@ int phase_validate(const struct phase_ctx *ctx, struct error *e) {
         const char *name;
         int r;
 
-        if ((r = phase_pki_params(ctx, &p, e)) < 0 || (r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = profile_validate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0 ||
+            (r = phase_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; r == 0; i++) {
                 CLEANUP(freep) char *text = NULL;

@@ -2,10 +2,12 @@
 #include "agent/base/rootpath.h"
 #include "agent/config/key_state.h"
 #include "agent/config/patches.h"
+#include "agent/config/profile.h"
 #include "agent/render/addon.h"
 #include "agent/render/file_set.h"
 #include "agent/render/no_proxy.h"
 #include "agent/util/file.h"
+#include "templates/cluster_config.h"
 #include <errno.h>
 #include <strings.h>
 
@@ -21,6 +23,7 @@ struct phase_values {
         struct tmpl_gate *gates;
         char *etcd_servers, *register_taints;
         struct patches patches;
+        struct profiled profiled;
         char host_name[256];
         char encryption_file[PATH_MAX];
 };
@@ -86,6 +89,7 @@ void phase_values_free(struct phase_values *v) {
         free(v->etcd_servers);
         free(v->register_taints);
         patches_done(&v->patches);
+        profiled_done(&v->profiled);
         free(v);
 }
 
@@ -303,7 +307,6 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .etcd_cert_file = c->etcd_external.cert_file,
                 .etcd_key_file = c->etcd_external.key_file,
                 .control_plane_timeout_s = (c->timeouts.control_plane_us + 999999) / 1000000,
-                .kubelet_config = c->kubelet_config_text,
                 .kube_proxy_config = c->kube_proxy_config_text,
         };
 }
@@ -337,7 +340,11 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
         if (!c->advertise_address)
                 return error_set(e, EXIT_INPUT,
                                  "failed to determine the node IP. Set --apiserver-advertise-address");
+        if ((r = profile_expand(c, &v->profiled)) < 0)
+                return error_errno(e, r, NULL, "failed to apply the profile");
+        c = &v->profiled.config;
         v->v = scalars(ctx);
+        v->v.kubelet_config = c->kubelet_config_text;
         find_host_name(ctx, v);
         find_ca_dirs(ctx, v);
         if ((r = copy_component(&c->api_server, &v->v.apiserver)) < 0 ||
@@ -381,6 +388,20 @@ int phase_render_objects(const char *name, const struct tmpl_pair *pairs, char *
 
         if (r < 0)
                 error_set(e, r == -ENOMEM ? EXIT_FAILED : EXIT_INPUT, "failed to render %s: %s", name,
+                          *why.what ? why.what : strerror(-r));
+        return r;
+}
+
+int phase_render_cluster(const struct config *c, char **ret, size_t *ret_size, struct error *e) {
+        CLEANUP(profiled_done) struct profiled all = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        struct tmpl_error why = { 0 };
+        size_t size;
+        int r;
+
+        if ((r = profile_expand(c, &all)) < 0 || (r = config_render_cluster(&all.config, &text, &size)) < 0 ||
+            (r = tmpl_cluster_config(text, size, ret, ret_size, &why)) < 0)
+                error_set(e, EXIT_FAILED, "failed to render kubeadm-config: %s",
                           *why.what ? why.what : strerror(-r));
         return r;
 }

@@ -33,6 +33,9 @@ size_t phase_pod_proxies(const struct static_pod *pod, const struct config *c, s
 /* Renders one template. *ret is malloc'ed. */
 int phase_render(const struct phase_values *v, const char *name, char **ret, size_t *ret_size,
                  struct error *e);
+/* Renders the ClusterConfiguration of the ConfigMap kubeadm-config. It includes the profile's settings, so
+ * that `kubeadm upgrade` keeps them. *ret is malloc'ed. */
+int phase_render_cluster(const struct config *c, char **ret, size_t *ret_size, struct error *e);
 /* Tells whether this configuration needs the file. For example, an external etcd needs no etcd pod. */
 bool phase_wanted(const struct phase_values *v, const char *name);
 /* Warns about input that is valid but differs from kubeadm's conventions: values in component

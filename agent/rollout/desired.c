@@ -130,6 +130,8 @@ static int parse(const struct reading *x, const char *endpoint, struct config **
                 flags.bind_port = port;
         if (!given(x, "AgentConfiguration", "cni") && x->current_gen->cni == CNI_NONE)
                 flags.cni = "none"; /* otherwise flannel would be added to the operator's network */
+        if (!given(x, "AgentConfiguration", "profile") && x->current_gen->profile == PROFILE_HARDENED)
+                flags.profile = "hardened"; /* usually given with `init --profile` */
         if (!given(x, "AgentConfiguration", "allowNetworkOverlap") && x->current_gen->allow_network_overlap)
                 flags.allow_network_overlap = "true";
         if (vip && !given(x, "AgentConfiguration", "vip")) {
@@ -377,6 +379,7 @@ int desired_parse(const char *text, const char *name, const json_t *current_gen,
             (r = read_files(&x, ret, e)) < 0)
                 return r;
         warn_node_specific(&x, findings);
+        ret->encrypts = ret->config->profile == PROFILE_HARDENED;
         if (!given(&x, "InitConfiguration", "patches.directory")) {
                 ret->patches = json_incref(generation_patches(current_gen));
                 return 0;

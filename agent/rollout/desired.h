@@ -20,9 +20,9 @@ void desired_done(struct desired *w);
 /* Parses the operator's file. Pure, except that it reads the directories of patches and shared files.
  *
  * Anything that the text omits keeps its value from `current_gen`: whole documents, the VIP, the pod network,
- * the patches, the shared files, and every immutable field. A changed immutable field is rejected with its
- * line (EXIT_INPUT), and so is a text that is based on another generation. Node-specific fields are
- * ignored and reported in `findings`, which may be NULL. */
+ * the profile, the patches, the shared files, and every immutable field. A changed immutable field is
+ * rejected with its line (EXIT_INPUT), and so is a text that is based on another generation. Node-specific
+ * fields are ignored and reported in `findings`, which may be NULL. */
 int desired_parse(const char *text, const char *name, const json_t *current_gen, const struct config *own,
                   struct desired *ret, json_t *findings, struct error *e);
 

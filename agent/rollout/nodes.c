@@ -1,4 +1,5 @@
 #include "agent/rollout/nodes.h"
+#include "agent/approver/addresses.h"
 #include "agent/base/progress.h"
 #include "agent/rollout/drain.h"
 #include "agent/rollout/rendered.h"
@@ -125,5 +126,5 @@ int node_remove(const struct config *own, const struct node_removal *q, struct e
                 progress_print("[drain] %s is not Ready, so it is not drained", q->name);
         else if ((r = drain(k, own, q, e)) < 0)
                 return r;
-        return kube_delete(k, &ref, e);
+        return (r = addresses_reset(k, q->name, NULL, e)) < 0 ? r : kube_delete(k, &ref, e);
 }

@@ -1,5 +1,6 @@
 #include "agent/rollout/route.h"
 #include "agent/render/live_config.h"
+#include "agent/rollout/profile.h"
 #include "agent/rollout/rendered.h"
 #include <errno.h>
 
@@ -89,6 +90,14 @@ static bool differs(const struct config *a, json_t *patches_a, const struct conf
                generation_new(1, b, patches_b, &y, NULL) < 0 || !generation_same(x, y);
 }
 
+/* Adds the goal with signed kubelet certificates that no API server verifies (profile.h). */
+static int add_signed_hop(const struct declared *d, json_t *route, const struct desired *w, struct error *e) {
+        struct config between = *w->config; /* a shallow copy */
+
+        between.kubelet_certs = KUBELET_CERTS_SIGNED;
+        return route_add(d, route, &between, w->patches, e);
+}
+
 int route_to_config(const struct declared *d, const struct config *own, struct desired *w, json_t **ret,
                     json_t *findings, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
@@ -107,6 +116,8 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
                     (r = route_add(d, route, between, patches, e)) < 0)
                         return r;
         }
+        if (profile_needs_signed_hop(now, w->config) && (r = add_signed_hop(d, route, w, e)) < 0)
+                return r;
         if (differs(now, patches, w->config, w->patches) &&
             (r = route_add(d, route, w->config, w->patches, e)) < 0)
                 return r;

@@ -10,6 +10,7 @@
 #include "agent/rollout/images.h"
 #include "agent/rollout/kubelet.h"
 #include "agent/rollout/no_return.h"
+#include "agent/rollout/profile.h"
 #include "agent/rollout/publish.h"
 #include "agent/rollout/step.h"
 #include "agent/rollout/workers.h"
@@ -75,6 +76,7 @@ static int get_ready(struct stage *x, const struct hop *l, const struct plan *st
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
             finding_first_error(l->findings) || (r = rendered_remember_patches(l->own, &x->why)) < 0 ||
             (r = change_files_prepare("", l, &x->why)) < 0 ||
+            (r = profile_prepare(x->etcd, d, l->own, &x->why)) < 0 ||
             (r = encryption_prepare(x->etcd, plan, &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;

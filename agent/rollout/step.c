@@ -8,6 +8,7 @@
 #include "agent/rollout/credentials.h"
 #include "agent/rollout/host.h"
 #include "agent/rollout/pod_restart.h"
+#include "agent/rollout/profile.h"
 #include "agent/rollout/readiness.h"
 #include "agent/rollout/step_priv.h"
 #include <errno.h>
@@ -153,7 +154,7 @@ static int put_settings(const struct plan *plan, enum plan_direction w, struct e
         if (r < 0 || (r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
                 return r;
         stop_enrollment();
-        return 0;
+        return profile_activate(plan->config[plan_other_direction(w)], plan->config[w], e);
 }
 
 static int put_contents(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {

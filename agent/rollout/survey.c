@@ -9,6 +9,7 @@
 #include "agent/rollout/desired.h"
 #include "agent/rollout/inspect.h"
 #include "agent/rollout/pool.h"
+#include "agent/rollout/profile.h"
 #include "agent/runtime/images.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/neighbour.h"
@@ -295,6 +296,7 @@ void survey_make(const struct session *s, const struct preview_request *q, struc
         }
         check_addresses(from.config, to.config, ret->findings);
         pool_survey(s->own, from.config, to.config, ret->findings);
+        profile_survey(s->own, from.config, to.config, ret->findings);
         check_storage(from.config, to.config, ret->findings);
         if (q->kind == DECLARED_UPGRADE)
                 check_external_etcd(s, to.config, ret->findings);

@@ -1,9 +1,14 @@
 #include "agent/rollout/workers_goal.h"
+#include "agent/rollout/profile.h"
 
 struct workers_goal workers_goal_of(const struct declared *d, const struct workers_options *o) {
         const json_t *last = json_array_get(d->route, json_array_size(d->route) - 1);
         struct workers_goal g = { .soon = last && !d->back && d->stage != DECLARED_HALTED, .options = *o };
 
+        if (g.soon && profile_waits_for_kubelets(d)) {
+                last = NULL;
+                g.soon = false;
+        }
         g.generation = g.soon ? last : d->current_gen;
         g.number = g.generation ? generation_number(g.generation) : 1;
         g.applies = !last || (g.soon && d->kind == DECLARED_DOWNGRADE && d->stage > DECLARED_SNAPSHOT);

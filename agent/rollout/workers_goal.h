@@ -1,7 +1,8 @@
 /* What the workers should have, as it follows from the masters' rollout and the operator's options.
  *
  * While the masters roll out a route, the workers prepare for its last generation, and they apply it when it
- * is current. A downgrade reverses that order, because no kubelet may be newer than an API server. */
+ * is current. A downgrade reverses that order, because no kubelet may be newer than an API server.
+ * Before the API servers begin to verify kubelets, the workers apply the current generation (profile.h). */
 #ifndef AGENT_ROLLOUT_WORKERS_GOAL_H
 #define AGENT_ROLLOUT_WORKERS_GOAL_H
 

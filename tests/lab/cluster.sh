@@ -5,6 +5,7 @@ source "$lab_dir/watch.sh"
 
 test_name=$(basename "$0" .sh)
 init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --kubernetes-version "${kube_version:-}" --config /root/lab/cluster.yaml)
+profile=default                         # see use_profile
 join_options=()
 loopback=127.0.0.1                      # where etcd listens; [::1] where the control plane is IPv6
 cluster_ca=$lab_state/host1/root/etc/kubernetes/pki/ca.crt
@@ -28,6 +29,13 @@ use_old_version() {
         kubelet_minor=$kube_old_minor flavor=old
         init_options+=(--kubernetes-version "$(kube_version_of "$kube_old_minor")")
 }
+
+# The clusters that this test creates get that profile.
+use_profile() { # PROFILE
+        profile=$1
+        init_options+=(--profile "$1")
+}
+[ -z "${LAB_PROFILE:-}" ] || use_profile "$LAB_PROFILE"
 
 # --- saying ----------------------------------------------------------------------------------
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
 # which is in standby for a maintenance at that moment, and a new master joins.
-# shellcheck source=tests/lab/changes.sh
-source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/hardened.sh
+source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
 
 pods() {
@@ -66,4 +66,5 @@ wait_clocks "$first"
 cluster_join "$first" "$survivor"
 cluster_settle 120 "$first" "$survivor"
 expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"
+expect_hardened "$first" "$survivor"
 finish

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A running master with CoreDNS on it is replaced without a lost query. Then its successor is destroyed and replaced.
-# shellcheck source=tests/lab/changes.sh
-source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/hardened.sh
+source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
 
 offer() { # MASTER WORD...: `master replace` there; sets words, the join command
@@ -49,4 +49,5 @@ machines=(host1 host2 host3)
 cluster_settle
 expect "all nodes are Ready" poll 60 nodes_ready "${machines[@]}" "$worker"
 expect "CoreDNS runs on two nodes again" poll 120 dns_is_spread
+expect_hardened "${machines[@]}"
 finish

@@ -2,8 +2,8 @@
 # One command upgrades three masters and two workers by one minor version from a bundle, while clients in a pod keep working. In a
 # full run the cluster is the one that test_upgrade.sh has left: the first release created it. host3 and host5 have a kubelet that
 # triarch installed and replaces; the other nodes wait for their package.
-# shellcheck source=tests/lab/changes.sh
-source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/hardened.sh
+source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh
 source "$lab_dir/bundles.sh"
 # shellcheck source=tests/lab/workers.sh
@@ -98,6 +98,7 @@ expect_pods_undisturbed
 expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
 timed on host1 kubeadm upgrade plan "$kube_version" "$kubeadm_overlooks"
 expect "kubeadm upgrade plan agrees" exited 0 "Cluster version: v?${kube_version#v}"
+expect_hardened "${machines[@]}"
 workload_unprotect
 return_to_packages
 flavor=$stack # the cluster now has the default version

@@ -64,6 +64,8 @@ workload_report() {
 }
 
 clients_start() {
+        # The pod writes its log to a hostPath volume.
+        [ "$profile" = default ] || k label --overwrite namespace default pod-security.kubernetes.io/enforce=privileged >/dev/null
         k apply -f /root/lab/clients.yaml >/dev/null
         wait_until 120 clients_served || { workload_report; die "the clients in the pod get no answers"; }
 }

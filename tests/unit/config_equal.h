@@ -140,6 +140,8 @@ static inline void expect_registries(const struct config *a, const struct config
                 expect_text(a->registries.items[i].username, b->registries.items[i].username);
                 expect_text(a->registries.items[i].password_file, b->registries.items[i].password_file);
         }
+        assert_int_equal(a->profile, b->profile);
+        assert_int_equal(a->kubelet_certs, b->kubelet_certs);
         assert_int_equal(a->cni, b->cni);
         assert_int_equal(a->flannel_backend, b->flannel_backend);
         expect_text(a->flannel_image_repository, b->flannel_image_repository);

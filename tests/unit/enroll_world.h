@@ -105,8 +105,11 @@ static inline void world_pki(struct world *w) {
 }
 
 static inline void world_open(struct world *w, const char *root) {
-        const struct enroll_ops ops = { world_clock, world_members, world_node, world_audit,
-                                        w,           NULL,          NULL,       NULL };
+        const struct enroll_ops ops = { .clock_ns = world_clock,
+                                        .members = world_members,
+                                        .node = world_node,
+                                        .audit = world_audit,
+                                        .userdata = w };
         char path[PATH_MAX];
         struct error e = { 0 };
 

@@ -156,6 +156,47 @@ static void test_bound_token_signs_for_its_node_alone(void **state) {
         end(s);
 }
 
+/* Notes the call in the audit log. */
+static int record(void *userdata, const char *name, const char *address, struct error *e) {
+        char line[400];
+
+        (void)e;
+        snprintf(line, sizeof line, "recorded %s for %s", address, name);
+        world_audit(userdata, 0, line);
+        return 0;
+}
+
+static int fail_to_record(void *userdata, const char *name, const char *address, struct error *e) {
+        (void)userdata;
+        return error_set(e, EXIT_FAILED, "no answer about %s at %s", name, address);
+}
+
+static void test_address_is_recorded_only_for_an_admitted_worker(void **state) {
+        struct setup *s = begin(state, ENROLL_WORKER, ENROLL_WORKER);
+
+        s->w.server.ops.record = record;
+        s->w.node_result = 1;
+        expect_refusal(s, ENROLL_NAME_EXISTS, "the node name is in use");
+        assert_null(strstr(s->w.audit, "recorded"));
+        s->w.node_result = 0;
+        s->w.server.ops.record = fail_to_record;
+        expect_refusal(s, ENROLL_BUSY, "failed to record the node's address");
+        s->w.server.ops.record = record;
+        joining_run(&s->j, &s->w);
+        assert_int_equal(s->j.r, 0);
+        assert_non_null(strstr(s->w.audit, "recorded " JOINER_ADDRESS " for n2"));
+        end(s);
+}
+
+static void test_master_joins_without_the_record(void **state) {
+        struct setup *s = begin(state, ENROLL_MASTER, ENROLL_MASTER);
+
+        s->w.server.ops.record = fail_to_record;
+        joining_run(&s->j, &s->w);
+        assert_int_equal(s->j.r, 0);
+        end(s);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_worker_gets_its_certificate_and_no_key),
@@ -167,6 +208,8 @@ int main(void) {
                 tmp_test(test_master_with_the_name_of_a_node),
                 tmp_test(test_request_that_is_none_spends_no_use),
                 tmp_test(test_bound_token_signs_for_its_node_alone),
+                tmp_test(test_address_is_recorded_only_for_an_admitted_worker),
+                tmp_test(test_master_joins_without_the_record),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

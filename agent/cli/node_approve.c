@@ -1,0 +1,56 @@
+#include "agent/cli/node_approve.h"
+#include "agent/approver/claims.h"
+#include "agent/base/clean.h"
+#include "agent/cli/change.h"
+#include "agent/cli/upkeep_common.h"
+#include "agent/rollout/rendered.h"
+
+static int wider(int width, const char *text) {
+        return (int)strlen(text) > width ? (int)strlen(text) : width;
+}
+
+static void print_claims(const struct node_claims *claims) {
+        int node = wider(0, "NODE"), address = wider(0, "ADDRESS");
+
+        for (size_t i = 0; i < claims->n; i++) {
+                node = wider(node, claims->v[i].node);
+                address = wider(address, claims->v[i].address);
+        }
+        printf("%-*s  %-*s  STATE\n", node, "NODE", address, "ADDRESS");
+        for (const struct node_claim *c = claims->v; c < claims->v + claims->n; c++)
+                clean_line(stdout, "%-*s  %-*s  %s%s", node, c->node, address, c->address,
+                           *c->refusal ? "refused: the address " : "not approved", c->refusal);
+}
+
+int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct error *e) {
+        CLEANUP(node_claims_done) struct node_claims claims = { 0 };
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r;
+
+        if (all && n_names > 0)
+                return error_set(e, EXIT_INPUT, "node approve takes either node names or --all");
+        if ((r = upkeep_config(&c, e)) < 0 || (r = rendered_kube(c, &k, e)) < 0 ||
+            (r = node_claims_load(k, c, names, n_names, &claims, e)) < 0)
+                return r;
+        if (claims.n == 0) {
+                puts("No address needs approval.");
+                return 0;
+        }
+        print_claims(&claims);
+        fflush(stdout);
+        if (!all && n_names == 0) {
+                puts("\nCheck that each address belongs to its node, then run: triarch node approve NAME");
+                return 0;
+        }
+        if ((r = node_claims_check(&claims, e)) < 0)
+                return r;
+        if (!yes)
+                puts("\nThe nodes report these addresses themselves. Approve them only if they are correct.");
+        fflush(stdout);
+        if ((r = change_confirm(&(struct change_flags){ .yes = yes }, e)) < 0 ||
+            (r = node_claims_approve(k, &claims, e)) < 0)
+                return r;
+        printf("Approved %zu address%s.\n", claims.n, claims.n == 1 ? "" : "es");
+        return 0;
+}

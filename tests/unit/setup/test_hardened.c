@@ -1,0 +1,385 @@
+/* The hardened profile: the files of a new master against the CIS Benchmark and its manual page, the
+ * operator's own settings, and the route by which a running cluster changes its profile. */
+#include "agent/config/profile.h"
+#include "agent/generation/fields.h"
+#include "agent/render/values.h"
+#include "agent/rollout/pod_security.h"
+#include "agent/rollout/route.h"
+#include "agent/rollout/workers_goal.h"
+#include "templates/words.h"
+#include "tests/unit/cis_checks.h"
+#include "tests/unit/doc_page.h"
+#include "tests/unit/program.h"
+#include "tests/unit/tree_file.h"
+#include <fnmatch.h>
+#include <fts.h>
+#include <pwd.h>
+
+#define AGENT   "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"
+#define CLUSTER "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
+#define KUBELET "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+
+static char out[1 << 18];
+
+/* `option` may be NULL. */
+static int init(void *root, const char *text, const char *option) {
+        char file[PATH_MAX];
+        const char *words[] = { "triarch",
+                                "init",
+                                "--root",
+                                root,
+                                "--config",
+                                tmp_path(root, "/cluster.yaml", file),
+                                "--vip=192.0.2.100/24",
+                                "--interface=eth0",
+                                "--node-name=n1",
+                                "--apiserver-advertise-address=192.0.2.11",
+                                option,
+                                NULL };
+
+        tree_put(root, "/cluster.yaml", text);
+        tree_put(root, "/etc/hostname", "n1\n");
+        return program_run(words, out, sizeof out);
+}
+
+/* ---- the benchmark ---- */
+
+static bool file_passes(const struct cis_check *c, const struct stat *st) {
+        const struct passwd *user = getpwuid(st->st_uid);
+
+        if (c->test == CIS_ETCD)
+                return user && !strcmp(user->pw_name, "etcd");
+        if (c->test == CIS_ROOT)
+                return st->st_uid == geteuid() && st->st_gid == getegid();
+        return !(st->st_mode & 07777 & ~strtoul(c->value, NULL, 8));
+}
+
+static bool files_pass(void *root, const struct cis_check *c) {
+        char path[PATH_MAX];
+        FTS *tree =
+                fts_open((char *[]){ tmp_path(root, c->of, path), NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+        size_t seen = 0, passed = 0;
+
+        for (const FTSENT *f; (f = fts_read(tree));)
+                if (f->fts_info != FTS_NS &&
+                    (c->key ? fnmatch(c->key, f->fts_name, 0) == 0 : f->fts_level == 0)) {
+                        seen++;
+                        passed += file_passes(c, f->fts_statp);
+                }
+        fts_close(tree);
+        assert_true(seen > 0);
+        return passed == seen;
+}
+
+static char *render(void *root, const char *name) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(config_freep) struct config *c = NULL;
+        char path[PATH_MAX], *text = NULL;
+        size_t size;
+
+        assert_int_equal(config_load(tmp_path(root, TRIARCH_CONFIG_FILE, path), NULL, &c, NULL), 0);
+        assert_int_equal(phase_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, NULL), 0);
+        assert_int_equal(phase_render(v, name, &text, &size, NULL), 0);
+        return text;
+}
+
+/* Returns a field of a YAML text, with a list joined by commas, or NULL. */
+static char *field(const char *text, const char *path) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const struct ynode *n;
+        char value[1024];
+
+        assert_int_equal(ydocs_parse(text, strlen(text), "", &docs, NULL), 0);
+        if (!(n = fields_value(docs.items[0], path)))
+                return NULL;
+        snprintf(value, sizeof value, "%s", field_text(n));
+        for (size_t i = 0; i < n->n; i++) {
+                const struct ynode *item = n->items[i];
+
+                snprintf(value + strlen(value), sizeof value - strlen(value), "%s%s", i ? "," : "",
+                         field_text(item->kind == YNODE_MAP ? item->keys[0] : item));
+        }
+        return strdup(value);
+}
+
+/* Returns a flag or a field of a program, or NULL. */
+static char *setting(void *root, const char *of, const char *key) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        CLEANUP(freep) char *text = NULL;
+
+        if (!strcmp(of, "kubelet-flags"))
+                return strstr(text = tree_get(root, "/var/lib/kubelet/kubeadm-flags.env"), key) ? strdup("")
+                                                                                                : NULL;
+        if (!strcmp(of, "kubelet"))
+                return field(text = tree_get(root, "/var/lib/kubelet/config.yaml"), key);
+        if (!strcmp(of, "kube-proxy"))
+                return field(text = render(root, "kube-proxy-config"), key);
+        assert_int_equal(static_pod_load(root, of, &pod, NULL), 0);
+        return static_pod_flag(&pod, key) ? strdup(static_pod_flag(&pod, key)) : NULL;
+}
+
+static bool all_among(const char *list, const char *allowed) {
+        for (const char *s = list; s; s = words_next(s))
+                if (!words_contain(allowed, s, strcspn(s, ",")))
+                        return false;
+        return true;
+}
+
+static bool provider_among(void *root, const char *file, const char *allowed) {
+        CLEANUP(freep) char *text = tree_get(root, file), *providers = field(text, "resources.providers");
+
+        return providers && words_contain(allowed, providers, strcspn(providers, ","));
+}
+
+static bool passes(void *root, const struct cis_check *c) {
+        CLEANUP(freep) char *v = *c->of == '/' ? NULL : setting(root, c->of, c->key);
+
+        if (*c->of == '/')
+                return files_pass(root, c);
+        if (!v)
+                return c->test == CIS_UNSET || c->test == CIS_MAY_BE || c->test == CIS_LACKS;
+        switch (c->test) {
+        case CIS_IS:
+        case CIS_MAY_BE:
+                return !strcmp(v, c->value);
+        case CIS_HAS:
+        case CIS_LACKS:
+                return words_have(v, c->value) == (c->test == CIS_HAS);
+        case CIS_AT_LEAST:
+                return strtoul(v, NULL, 10) >= strtoul(c->value, NULL, 10);
+        case CIS_AMONG:
+                return all_among(v, c->value);
+        case CIS_PROVIDER:
+                return provider_among(root, v, c->value);
+        default:
+                return c->test == CIS_SET;
+        }
+}
+
+/* Lists the failed checks as "ID ID ", and returns the number of all checks. */
+static unsigned evaluate(void *root, bool scored, char failed[512]) {
+        unsigned n = 0;
+
+        *failed = '\0';
+        for (const struct cis_check *c = cis_checks; c < cis_checks + ARRAY_SIZE(cis_checks); c++) {
+                if (c->scored != scored)
+                        continue;
+                n += c == cis_checks || strcmp(c[-1].id, c->id) != 0;
+                if (!passes(root, c))
+                        snprintf(failed + strlen(failed), 512 - strlen(failed), "%s ", c->id);
+        }
+        printf("%u %s checks; failed: %s\n", n, scored ? "scored" : "other", failed);
+        return n;
+}
+
+static void expect_listed(const char *heading, const char *failed) {
+        CLEANUP(freep) char *page = doc_read("docs/reference/cis-benchmark.md");
+        const char *end, *row = doc_table(page, heading, &end);
+        char listed[512] = "", id[16];
+
+        for (; row < end; row = strchr(row, '\n') + 1)
+                if (sscanf(row, "| %15[0-9.] |", id) == 1)
+                        snprintf(listed + strlen(listed), sizeof listed - strlen(listed), "%s ", id);
+        assert_string_equal(listed, failed);
+}
+
+static void test_the_default_profile_is_kubeadms(void **state) {
+        CLEANUP(freep) char *config = NULL;
+        char failed[512], path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT, "--profile=default"), 0);
+        assert_int_equal(evaluate(*state, true, failed), 65);
+        assert_string_equal(
+                failed, "1.1.12 1.2.5 1.2.15 1.2.16 1.2.17 1.2.18 1.2.19 1.2.30 1.3.2 1.4.1 4.1.1 4.1.9 ");
+        config = tree_get(*state, TRIARCH_CONFIG_FILE); /* older releases must still read it */
+        assert_null(strstr(config, "profile"));
+        assert_null(strstr(config, "kubeletServingCertificates"));
+        assert_int_equal(access(tmp_path(*state, PROFILE_DIR, path), F_OK), -1);
+}
+
+static void test_the_manual_lists_the_failed_checks(void **state) {
+        CLEANUP(freep) char *config = NULL;
+        char failed[512];
+
+        assert_int_equal(init(*state, AGENT, "--profile=hardened"), 0);
+        assert_null(strstr(out, "FileRequired"));
+        assert_int_equal(evaluate(*state, true, failed), 65);
+        expect_listed("Scored checks that fail", failed);
+        evaluate(*state, false, failed);
+        expect_listed("Other checks that fail", failed);
+        config = tree_get(*state, TRIARCH_CONFIG_FILE); /* older releases reject the field */
+        assert_contains(config, "\nprofile: hardened\n");
+        assert_int_equal(init(*state, AGENT "profile: hardened\n", NULL), 0);
+        assert_contains(out, "nothing was changed");
+}
+
+/* ---- the operator's settings ---- */
+
+static void expect_setting(void *root, const char *of, const char *key, const char *value) {
+        CLEANUP(freep) char *found = setting(root, of, key);
+
+        assert_string_equal(found ? found : "unset", value);
+}
+
+static void test_own_settings_win(void **state) {
+        CLEANUP(freep) char *api = NULL;
+
+        assert_int_equal(
+                init(*state,
+                     AGENT
+                     "profile: hardened\n" CLUSTER
+                     "etcd: {local: {extraArgs: [{name: tls-min-version, value: TLS1.3}]}}\n"
+                     "apiServer: {extraArgs: [{name: profiling, value: 'true'}, {name: audit-log-path, "
+                     "value: '-'},"
+                     " {name: admission-control-config-file, value: /etc/own.yaml}]}\n" KUBELET
+                     "serverTLSBootstrap: no\ntlsCipherSuites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256]\n",
+                     NULL),
+                0);
+        assert_contains(out, "will not verify kubelets");
+        assert_contains(out, "replaces the file that enforces the baseline");
+        api = tree_get(*state, KUBE_MANIFESTS_DIR "/" API ".yaml");
+        assert_null(strstr(api, "profiling=false"));
+        assert_null(strstr(api, PROFILE_AUDIT_DIR));
+        expect_setting(*state, API, "profiling", "true");
+        expect_setting(*state, API, "audit-policy-file", PROFILE_AUDIT_POLICY);
+        expect_setting(*state, API, "kubelet-certificate-authority", "unset");
+        expect_setting(*state, KCM, "profiling", "false");
+        expect_setting(*state, "etcd", "cipher-suites", "unset");
+        expect_setting(*state, "kubelet", "tlsCipherSuites", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+}
+
+static void test_signed_kubelets_without_the_profile(void **state) {
+        char path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT "kubeletServingCertificates: verified\n", NULL), 0);
+        expect_setting(*state, "kubelet", "serverTLSBootstrap", "true");
+        expect_setting(*state, API, "kubelet-certificate-authority", KUBE_CA_CRT);
+        expect_setting(*state, API, "profiling", "unset");
+        assert_int_equal(unlink(tmp_path(*state, KUBE_PKI_DIR "/ca.key", path)), 0);
+        assert_int_equal(init(*state, AGENT "kubeletServingCertificates: verified\n", NULL), EXIT_INPUT);
+        assert_contains(out, "its CA is external");
+        assert_int_equal(init(*state, AGENT, "--profile=hard"), EXIT_INPUT);
+        assert_contains(out, "hardened");
+}
+
+/* ---- a running cluster ---- */
+
+static struct config *parse(const char *text) {
+        const struct config_flags flags = {
+                .cluster = true, .node_name = "n1", .vip = "192.0.2.100/24", .advertise_address = "192.0.2.1"
+        };
+        struct config *c = NULL;
+
+        assert_int_equal(config_parse(text, strlen(text), "F", &flags, &c, NULL), 0);
+        return c;
+}
+
+static void test_kubeadm_keeps_the_settings(void **state) {
+        CLEANUP(config_freep)
+        struct config *c = parse(AGENT "profile: hardened\n" CLUSTER
+                                       "scheduler: {extraArgs: [{name: profiling, value: 'false'}]}\n");
+        CLEANUP(config_freep) struct config *live = NULL;
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        (void)state;
+        assert_int_equal(phase_render_cluster(c, &text, &size, NULL), 0);
+        assert_contains(text, "kubelet-certificate-authority");
+        assert_contains(text, "mountPath: " PROFILE_DIR);
+        live = parse(text);
+        assert_int_equal(profile_subtract(c, live), 0);
+        assert_int_equal(live->api_server.extra_args.n + live->api_server.extra_volumes.n +
+                                 live->etcd.extra_args.n,
+                         0);
+        assert_int_equal(live->scheduler.extra_args.n, 1);
+}
+
+/* Describes each generation: d or h for the profile, and u, s or v for the kubelets. */
+static void expect_route(const char *from, const char *to, const char *expected) {
+        CLEANUP(config_freep) struct config *own = parse(from);
+        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(jread_decref) json_t *route = NULL;
+        char found[64] = "";
+        struct error e;
+
+        assert_int_equal(declared_assume(&d, own, &e), 0);
+        assert_int_equal(desired_parse(to, "F", d.current_gen, own, &w, NULL, &e), 0);
+        assert_int_equal(route_to_config(&d, own, &w, &route, NULL, &e), 0);
+        for (size_t i = 0; i < json_array_size(route); i++) {
+                CLEANUP(config_freep) struct config *c = NULL;
+
+                assert_int_equal(generation_config(json_array_get(route, i), own, &c, &e), 0);
+                snprintf(found + strlen(found), sizeof found - strlen(found), "%c%c ", "dh"[c->profile],
+                         "-usv"[profile_kubelet_certs(c)]);
+        }
+        assert_string_equal(found, expected);
+}
+
+static void test_routes(void **state) {
+        (void)state;
+        expect_route(AGENT, AGENT "profile: hardened\n", "hs hv ");
+        expect_route(AGENT, AGENT "kubeletServingCertificates: verified\n", "ds dv ");
+        expect_route(AGENT, AGENT "kubeletServingCertificates: signed\n", "ds ");
+        expect_route(AGENT "profile: hardened\n", AGENT "profile: default\n", "ds du ");
+        expect_route(AGENT "profile: hardened\n", AGENT, ""); /* an omitted profile stays */
+}
+
+/* Otherwise the masters would wait for certificates that the workers request only after the masters' rollout.
+ */
+static void test_workers_go_before_the_verification(void **state) {
+        CLEANUP(config_freep)
+        struct config *own = parse(AGENT "kubeletServingCertificates: signed\n"),
+                      *goal = parse(AGENT "profile: hardened\n");
+        CLEANUP(declared_done) struct declared d = { .route = json_array() };
+        const struct workers_options options = WORKERS_DEFAULTS;
+
+        (void)state;
+        assert_int_equal(declared_assume(&d, own, NULL), 0);
+        assert_int_equal(route_add(&d, d.route, goal, NULL, NULL), 0);
+        assert_true(workers_goal_of(&d, &options).applies);
+        assert_int_equal(workers_goal_of(&d, &options).number, 1);
+        d.stage = DECLARED_MASTERS;
+        assert_false(workers_goal_of(&d, &options).applies);
+        assert_int_equal(workers_goal_of(&d, &options).number, 2);
+}
+
+/* tests/net/test_hardened.sh compares the other rules with a real API server. */
+static void test_pod_security_by_version(void **state) {
+        static const struct {
+                const char *spec;
+                unsigned rejected, accepted; /* adjacent minor versions */
+        } cases[] = {
+                { "{\"securityContext\": {\"seLinuxOptions\": {\"type\": \"container_engine_t\"}}}", 30, 31 },
+                { "{\"securityContext\": {\"sysctls\": [{\"name\": \"net.ipv4.tcp_rmem\"}]}}", 31, 32 },
+                { "{\"containers\": [{\"livenessProbe\": {\"httpGet\": {\"host\": \"a\"}}}]}", 34, 33 },
+                { "{\"hostUsers\": false, \"containers\": [{\"securityContext\": {\"procMount\": "
+                  "\"Unmasked\"}}]}",
+                  34, 35 },
+        };
+        char reasons[POD_SECURITY_TEXT];
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(jread_decref)
+                json_t *pod = json_pack("{s:o}", "spec", json_loads(cases[i].spec, 0, NULL));
+
+                assert_true(pod_security_rejects(pod, cases[i].rejected, reasons));
+                assert_false(pod_security_rejects(pod, cases[i].accepted, reasons));
+        }
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                tmp_test(test_the_default_profile_is_kubeadms),
+                tmp_test(test_the_manual_lists_the_failed_checks),
+                tmp_test(test_own_settings_win),
+                tmp_test(test_signed_kubelets_without_the_profile),
+                cmocka_unit_test(test_kubeadm_keeps_the_settings),
+                cmocka_unit_test(test_routes),
+                cmocka_unit_test(test_workers_go_before_the_verification),
+                cmocka_unit_test(test_pod_security_by_version),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

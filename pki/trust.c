@@ -97,6 +97,13 @@ static int merge(const struct bundle *ca, const struct bundle *copy, char **ret)
         return ok ? pki_bio_text(bio, ret) : pki_result(false, -ENOMEM);
 }
 
+int pki_trust_read(const char *ca_path, char **ret_pem) {
+        CLEANUP(bundle_done) struct bundle ca = { 0 };
+        int r = bundle_load(ca_path, &ca);
+
+        return r < 0 ? r : merge(&ca, &(struct bundle){ 0 }, ret_pem);
+}
+
 int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem) {
         CLEANUP(bundle_done) struct bundle ca = { 0 }, copy = { 0 };
         enum pki_trust_state state;

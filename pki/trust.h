@@ -8,6 +8,10 @@
  * same subject that the file still lists, as it does during a CA rotation. */
 bool pki_trust_issued(const char *ca_path, X509 *crt);
 
+/* Returns the file's certificates as malloc'ed PEM, without any other text. Returns -EINVAL if there are
+ * none. */
+int pki_trust_read(const char *ca_path, char **ret_pem);
+
 enum pki_trust_state {
         PKI_TRUST_CURRENT,    /* the copy has all of ca.crt, or only unrelated CAs, such as a proxy's */
         PKI_TRUST_INCOMPLETE, /* it has the signing CA, but lacks other certificates of ca.crt */

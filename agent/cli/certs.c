@@ -1,4 +1,5 @@
 /* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
+#include "agent/cli/certs_kubeconfig.h"
 #include "agent/cli/command.h"
 #include "agent/cli/help.h"
 
@@ -8,6 +9,7 @@ static const struct verb {
 } verbs[] = {
         { "check-expiration", certs_check_expiration },
         { "renew", certs_renew },
+        { "kubeconfig", certs_kubeconfig },
         { "generate-csr", certs_generate_csr },
 };
 

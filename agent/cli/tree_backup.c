@@ -51,6 +51,21 @@ const struct command tree_backup[] = {
                      "controller-manager.conf|enroll|etcd-healthcheck-client|etcd-peer|etcd-server|"
                      "front-proxy-client|healthcheck-client|kubelet-server|kubelet.conf|scheduler.conf|"
                      "super-admin.conf" },
+        { .path = "certs kubeconfig",
+          .summary = "print a new kubeconfig for an administrator",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Prints a kubeconfig with a new key, a new certificate and the cluster's current CAs. "
+                  "It has the same user and rights as admin.conf, and connects to the control plane "
+                  "endpoint. Run the command as root on a master. It changes no file, and needs neither "
+                  "etcd nor the API server.\n"
+                  "Kubernetes cannot revoke a certificate, so choose a short lifetime.",
+          .examples = "# Create a kubeconfig that is valid for 30 days\ntriarch certs kubeconfig --ttl 30d > "
+                      "admin.kubeconfig",
+          .options =
+                  OPTIONS(VALUE("ttl", "DURATION",
+                                "lifetime from 1m to 3650d; default: certificateValidityPeriod (one year)"),
+                          CONFIG, ROOT) },
         { .path = "certs generate-csr",
           .summary = "generate keys and certificate signing requests for an external CA",
           .usage = "[OPTIONS]",

@@ -123,6 +123,10 @@ python3 - >"$dir/objects.json" <<-'END'
 END
 kubectl create --validate=false -f "$dir/objects.json" >/dev/null &&
 	kubectl patch pod web-0 --subresource status -p '{"status": {"message": "core\u0000dumped"}}' >/dev/null || exit 1
+"$triarch" certs kubeconfig --ttl 1h >"$dir/new.conf" 2>"$dir/new.log" || bad "certs kubeconfig" "$(<"$dir/new.log")"
+is_admin() { out=$(kubectl --kubeconfig "$dir/new.conf" auth can-i '*' '*' 2>&1); }
+until_ok 60 is_admin # the authorizer may not know the binding yet
+expect "a new kubeconfig has an administrator's rights" '^yes$'
 all_evicted() {
 	check drain
 	[ "$(kubectl get pods --no-headers | grep -c Terminating)" = 6 ]

@@ -1,6 +1,9 @@
-/* `triarch certs renew` on a tree, as people run it. */
+/* `triarch certs renew` and `certs kubeconfig` on a tree, as people run it. */
 #include "agent/base/jread.h"
 #include "agent/util/macros.h"
+#include "pki/key.h"
+#include "pki/kubeconfig.h"
+#include "pki/signer.h"
 #include "tests/unit/pki_misfit.h"
 #include "tests/unit/program.h"
 
@@ -99,12 +102,78 @@ static void test_nothing_to_do_here(void **state) {
         assert_non_null(strstr(out, "configures a VIP for other services, without Kubernetes"));
 }
 
+/* Runs `certs kubeconfig`, and returns the lifetime of the certificate from about now. */
+static time_t new_kubeconfig(void *state, const char *ttl, struct pki_kubeconfig *ret) {
+        CLEANUP(X509_freep) X509 *ca = fixture_cert(state, CERT_DIR "/ca.crt"), *crt = NULL;
+        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+        const time_t before = time(NULL);
+        const char *note;
+        char why[200];
+        struct tm tm;
+
+        assert_int_equal(run(state, "certs", "kubeconfig", ttl, NULL), 0);
+        assert_non_null(note = strstr(out, "This kubeconfig has full access to the cluster until 20"));
+        pki_kubeconfig_done(ret);
+        assert_int_equal(pki_kubeconfig_parse(out, (size_t)(note - out), ret, why), 0);
+        assert_int_equal(pki_cert_from_pem(ret->crt_pem, strlen(ret->crt_pem), &crt), 0);
+        assert_int_equal(pki_key_from_pem(ret->key_pem, strlen(ret->key_pem), &key), 0);
+        assert_int_equal(X509_check_private_key(crt, key), 1);
+        assert_true(pki_signed_by(crt, ca));
+        assert_string_equal(X509_NAME_oneline(X509_get_subject_name(crt), why, sizeof why),
+                            "/O=kubeadm:cluster-admins/CN=kubernetes-admin");
+        assert_int_equal(ASN1_TIME_to_tm(X509_get0_notAfter(crt), &tm), 1);
+        return timegm(&tm) - before;
+}
+
+static void test_kubeconfig(void **state) {
+        enum { HOUR = 3600, SLACK = 600 };
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 }, second = { 0 };
+        CLEANUP(freep) char *ca = NULL, *other = NULL, *both = NULL, *commented = NULL;
+
+        make_master(*state);
+        assert_in_range(new_kubeconfig(*state, NULL, &k), 365 * DAY, 365 * DAY + SLACK);
+        assert_string_equal(k.server, "https://172.18.0.192:6443");
+        assert_in_range(new_kubeconfig(*state, "--ttl=30d", &second), 30 * DAY, 30 * DAY + SLACK);
+        assert_string_not_equal(k.key_pem, second.key_pem);
+
+        ca = slurp(*state, CERT_DIR "/ca.crt");
+        other = slurp(*state, CERT_DIR "/etcd/ca.crt");
+        assert_true(asprintf(&both, "%s%s", ca, other) > 0);
+        assert_true(asprintf(&commented, "%s# a second CA\n%s", ca, other) > 0);
+        put(*state, CERT_DIR "/ca.crt", commented, 0644);
+        assert_in_range(new_kubeconfig(*state, "--ttl=8h", &k), 8 * HOUR, 8 * HOUR + SLACK);
+        assert_string_equal(k.ca_pem, both);
+        assert_null(strstr(out, "CA expires"));
+}
+
+static void test_kubeconfig_limits(void **state) {
+        static const char *const wrong[] = { "",    "30",    "d",      "0d", "59s",
+                                             "-1h", "3651d", "87601h", "1y", "99999999999999999999d" };
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+        struct pki_params p = fixture_params(*state);
+        char path[PATH_MAX];
+
+        p.now = time(NULL) - (time_t)250 * DAY;
+        assert_int_equal(pki_certs_ensure(&p, "ca", NULL, NULL, NULL), 0);
+        make_master(*state);
+        for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
+                assert_int_equal(run(*state, "certs", "kubeconfig", "--ttl", wrong[i]), 3);
+                assert_non_null(strstr(out, "--ttl"));
+        }
+        new_kubeconfig(*state, "--ttl=3650d", &k);
+        assert_non_null(strstr(out, "UTC, when the cluster's CA expires."));
+
+        snprintf(path, sizeof path, "%s" CERT_DIR "/ca.key", (const char *)*state);
+        assert_int_equal(unlink(path), 0);
+        assert_int_equal(run(*state, "certs", "kubeconfig", NULL, NULL), 1);
+        assert_non_null(strstr(out, "ca.key: the key of the cluster's CA is not on this machine"));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_only_what_is_due),
-                tmp_test(test_json),
-                tmp_test(test_one_that_fails),
-                tmp_test(test_nothing_to_do_here),
+                tmp_test(test_only_what_is_due), tmp_test(test_json),
+                tmp_test(test_one_that_fails),   tmp_test(test_nothing_to_do_here),
+                tmp_test(test_kubeconfig),       tmp_test(test_kubeconfig_limits),
         };
 
         return cmocka_run_group_tests_name("certs_renew", tests, NULL, NULL);

@@ -1,0 +1,86 @@
+#include "agent/cli/certs_kubeconfig.h"
+#include "agent/base/duration.h"
+#include "agent/base/paths.h"
+#include "agent/base/rootpath.h"
+#include "agent/base/time_text.h"
+#include "agent/certs/leaves.h"
+#include "agent/cli/parse.h"
+#include "agent/util/file.h"
+#include "pki/admin.h"
+#include <errno.h>
+
+enum { DAY_S = 86400, TTL_MIN_S = 60, TTL_MAX_DAYS = 3650 };
+
+/* Accepts days besides Go's units, because lifetimes are usually stated in days. */
+static int parse_ttl(const char *text, unsigned *ret_s, struct error *e) {
+        size_t digits = strspn(text, "0123456789");
+        uint64_t s = 0, us;
+
+        if (digits > 0 && digits < 10 && !strcmp(text + digits, "d"))
+                s = strtoull(text, NULL, 10) * DAY_S;
+        else if (duration_parse(text, &us) == 0)
+                s = us / 1000000;
+        if (s < TTL_MIN_S || s > (uint64_t)TTL_MAX_DAYS * DAY_S)
+                return error_set(
+                        e, EXIT_INPUT,
+                        "invalid --ttl \"%.60s\": expected a duration from 1m to %dd, such as 8h or 30d",
+                        text, TTL_MAX_DAYS);
+        *ret_s = (unsigned)s;
+        return 0;
+}
+
+static int load(const char *root, const char *config_file, struct config **ret, struct error *e) {
+        const struct config_flags flags = { .runs = true, .any_address = true };
+        char file[PATH_MAX];
+        int r;
+
+        if (root_path(file, root, config_file) < 0)
+                return error_set(e, EXIT_INPUT, "--root: the path is too long");
+        if ((r = config_load(file, &flags, ret, e)) < 0)
+                return r;
+        if (!(*ret)->cluster)
+                return error_set(
+                        e, EXIT_INPUT,
+                        "cannot create a kubeconfig: %s configures a VIP for other services, without "
+                        "Kubernetes",
+                        file);
+        /* Without an endpoint, the server is the node IP. */
+        return (*ret)->endpoint_host || (*ret)->advertise_address ? 0 : config_resolve(*ret, e);
+}
+
+static int run(const char *root, const char *config_file, const char *ttl, struct error *e) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
+        struct pki_error why = { 0 };
+        char date[TIME_TEXT_SIZE];
+        struct pki_params p;
+        unsigned ttl_s = 0;
+        time_t ends;
+        int r;
+
+        if ((ttl && (r = parse_ttl(ttl, &ttl_s, e)) < 0) || (r = load(root, config_file, &c, e)) < 0)
+                return r;
+        p = leaves_params(root, c);
+        p.leaf_s = ttl_s ? ttl_s : p.leaf_s;
+        if (pki_admin_kubeconfig(&p, &text, &ends, &why) < 0)
+                return error_from_pki(e, EXIT_FAILED, &why);
+        if (fputs(text, stdout) == EOF || fflush(stdout) == EOF)
+                return error_errno(e, -errno, NULL, "failed to write the kubeconfig");
+        time_text((struct timespec){ .tv_sec = ends }, date);
+        fprintf(stderr,
+                "This kubeconfig has full access to the cluster until %.10s %.5s UTC%s. Keep it secret.\n",
+                date, date + 11, ends < p.now + p.leaf_s ? ", when the cluster's CA expires" : "");
+        return 0;
+}
+
+int certs_kubeconfig(int argc, char **argv) {
+        const char *config_file = TRIARCH_CONFIG_FILE, *ttl = NULL;
+        const struct binding table[] = { { "ttl", &ttl }, { "config", &config_file }, { 0 } };
+        struct common common = { .without = OPT_NO_JSON };
+        struct error e = { .status = EXIT_FAILED };
+        int r = command_parse_only(argc, argv, "certs kubeconfig", table, &common, &e);
+
+        if (r == 0)
+                r = run(common.root, config_file, ttl, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

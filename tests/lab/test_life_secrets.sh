@@ -1,18 +1,18 @@
 #!/bin/bash
-# Encryption of Secrets is enabled while a client reads and writes Secrets through the VIP.
-# TEST_LONG=1: then a rotation with a join and with a power loss in each stage, and a recovery from a snapshot that was
-# taken before it.
+# A client reads and writes Secrets through the VIP while encryption is enabled, and during a rotation with a join and
+# with a power loss in each stage. Then a snapshot from before the rotation is restored, and encryption is disabled.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
 requests=$lab_out/$test_name.requests
+losses=() # the times of the power losses
 
 client_start() {
         cp "$lab_state/host1/root/etc/kubernetes/admin.conf" "$lab_state/admin.conf"
         nsenter --net=/run/netns/client -- "$lab_dir/secrets_client.py" "$lab_state/admin.conf" >"$requests" 2>&1 &
         client=$!
-        trap 'kill "$client"' EXIT
+        trap 'kill "$client" 2>/dev/null || true; watch_end' EXIT
         wait_until 30 grep -q ' ok$' "$requests" || die "the client has no answer: $(tail -n 3 "$requests")"
 }
 
@@ -20,15 +20,21 @@ outcomes() { # OUTCOME: the client's attempts since `mark`
         awk -v from="$mark_ns" -v outcome="$1" '$1 >= from && $2 == outcome' "$requests"
 }
 
+# A power loss fails the requests that are on their way, and those that arrive before etcd has a new leader.
+without_power_losses() {
+        awk -v losses="${losses[*]}" 'BEGIN { n = split(losses, at) }
+                { for (i = 1; i <= n; i++) if ($1 >= at[i] && $1 < at[i] + 20e9) next; print }'
+}
+
 client_is_served() {
         [ "$(tail -n 1 "$requests" | cut -d' ' -f2)" = ok ] && kill -0 "$client"
 }
 
-expect_client() { # TEXT OUTCOME...: none of these occurred
+expect_client() {
         local outcome
 
         say "  the client: $(for outcome in ok reconnect error wrong; do echo "$(outcomes $outcome | wc -l) $outcome"; done | xargs)"
-        for outcome in "${@:2}"; do outcomes "$outcome"; done >"$lab_out/$test_name.failed"
+        { outcomes wrong && outcomes error | without_power_losses; } >"$lab_out/$test_name.failed"
         head -n 5 "$lab_out/$test_name.failed"
         expect "$1" [ ! -s "$lab_out/$test_name.failed" ]
         expect "the client is served" wait_until 60 client_is_served
@@ -62,27 +68,31 @@ report_rollout() {
                 on "$name" journalctl -q -n 25 -u triarch-upkeep -u triarch-watch -o short-precise || true
         done
         fail "$1"
-        finish
 }
 
 cluster_ensure
 k create secret generic client --from-literal value=plain-text >/dev/null
 k create secret generic resting --from-literal value=plain-text >/dev/null
+# They make the rewrite last long enough for a power loss.
+k create namespace many >/dev/null
+for number in {1..200}; do
+        printf '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s%s"}, "stringData": {"value": "plain-text"}}\n' "$number"
+done >"$lab_state/host1/root/root/many.json"
+on host1 kubectl --kubeconfig /etc/kubernetes/admin.conf create -n many --validate=false -f /root/many.json >/dev/null
 capture_start
 probe_start 50
 client_start
 expect "the database has the plain text" wait_until 10 in_database host3 plain-text
 mark
-shown=$((${TEST_LONG:-0} ? 100 : 4)) run host2 secrets-encrypt enable "${quickly[@]}"
+shown=100 run host2 secrets-encrypt enable "${quickly[@]}"
 exited 0 'all Secrets are encrypted with the key' || report_rollout "enable succeeds"
 first=$(active_key host1)
 expect_only_key "$first" plain-text "${machines[@]}"
-expect_client "no request failed" error wrong
+expect_client "no request failed"
 no_gap 1000
 expect "kubeadm-config has the flag" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config "encryption-$first.yaml"
 shown=0 run host1 config undo "${quickly[@]}"
 expect "config undo leaves the keys alone" exited 0 'nothing to change'
-[ "${TEST_LONG:-0}" = 1 ] || finish
 
 # ---- a rotation ----
 
@@ -93,9 +103,10 @@ sys.exit(not eval(sys.argv[1], {"r": json.load(sys.stdin)}))' "$1"
 }
 
 power_loss() { # STAGE MASTER CONDITION...
-        wait_until 200 "${@:3}" || report_rollout "the rollout reaches the $1 stage"
+        wait_until 200 "${@:3}" || { report_rollout "the rollout reaches the $1 stage" && return; }
+        losses+=("$(now_ns)")
         machine_kill "$2"
-        say "  $2 lost power in the $1 stage"
+        say "  $2 lost power in the $1 stage, at $SECONDS s"
         machine_boot "$2"
 }
 
@@ -104,7 +115,8 @@ has_manifest() { # MASTER IDS
 }
 
 rollout_ends() {
-        poll 400 record 'not r["route"] and r["result"] == "proven"' || report_rollout "the rollout completes without the operator"
+        poll 400 record 'not r["route"] or r["stage"] == "halted"' || true
+        record 'not r["route"] and r["result"] == "proven"' || report_rollout "the rollout completes without the operator"
 }
 
 run host1 snapshot save /root/before-rotation --force
@@ -118,12 +130,12 @@ shown=6 run host1 secrets-encrypt status
 expect "the held rotation has a next key" exited 0 incomplete ' next +0$'
 second=$(awk '$2 == "next" { print $1 }' "$log")
 
-shown=1 run host3 reset --force
+shown=2 run host3 reset --force
 cluster_join host3
 cluster_settle
 expect "a master that joins in between accepts both keys" has_flag kube-apiserver "encryption-$first-$second.yaml" host3
 
-run host1 secrets-encrypt rotate --no-wait --yes --settle 10s
+run host1 secrets-encrypt rotate --no-wait --yes --settle 2s
 power_loss write host2 has_manifest host2 "$second-$first"
 power_loss rewrite host1 record 'r["stage"] == "rewrite"'
 asked=host1
@@ -131,12 +143,11 @@ power_loss close host3 has_manifest host3 "$second"
 rollout_ends
 cluster_settle
 expect_only_key "$second" "secretbox:v1:$first" "${machines[@]}"
-expect_client "every Secret stayed readable" wrong
+expect_client "every Secret stayed readable, and only the power losses failed requests"
 
 # ---- a recovery of the data from before the rotation ----
 
 kill "$client"
-trap - EXIT
 masters='' kubectl_on=host1
 machine_wipe host2
 machine_wipe host3

@@ -6,6 +6,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/clients/unit.h"
+#include "agent/config/key_state.h"
 #include "agent/dns/move.h"
 #include "agent/init/phase.h"
 #include <errno.h>
@@ -70,6 +71,27 @@ static int reset_tree(struct reset *r, struct error *e) {
         return k < 0 ? k : reset_machine(r, NULL, e);
 }
 
+static void print_key_advice(const struct reset *r) {
+        const char *active = r->config ? r->config->encryption_keys.active : NULL;
+
+        if (r->kept_ring)
+                clean_line(
+                        stdout,
+                        "The encryption keys were kept in %s%s/" KEY_RING_DIR
+                        " because Secrets in an external etcd cannot be read without them%s%s. Delete that "
+                        "directory when you no longer need the data.",
+                        r->root, r->cert_dir, active ? ". The active key is " : "", active ? active : "");
+        if (!r->removed || r->worker || !r->left)
+                return;
+        puts("Anyone with a copy of this master's keys can still access the cluster. If you no longer trust "
+             "this machine, run `triarch vip rotate-key` on another master. Its etcd credentials and CA keys "
+             "remain valid until you replace the CAs.");
+        if (active)
+                puts("This master also had the key that encrypts the Secrets. To replace that key, run "
+                     "`triarch "
+                     "secrets-encrypt rotate` on another master.");
+}
+
 static int reset_run(const struct common *common, const char *cert_dir, bool force, struct error *e) {
         CLEANUP(reset_done) struct reset r;
         CLEANUP(closep) int lock = -1;
@@ -98,10 +120,7 @@ static int reset_run(const struct common *common, const char *cert_dir, bool for
                 printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
                        "node %s\n",
                        r.node_name);
-        if (r.removed && !r.worker && r.left)
-                puts("Anyone with a copy of this master's keys can still access the cluster. If you no "
-                     "longer trust this machine, run `triarch vip rotate-key` on another master. Its etcd "
-                     "credentials and CA keys remain valid until you replace the CAs.");
+        print_key_advice(&r);
         return 0;
 }
 

@@ -16,6 +16,7 @@ struct reset {
         bool worker;      /* according to the join journal */
         bool last_master; /* all other members are witnesses */
         bool left;        /* no longer a member of the remaining etcd cluster */
+        bool kept_ring;   /* Secrets in an external etcd may need the encryption keys */
         char node_name[254];
         char *found; /* owned; what to keep, in JOIN_FOUND's format, or NULL */
         unsigned removed, warnings;

@@ -137,6 +137,26 @@ static int remove_kubelet(struct reset *r, struct error *e) {
         return k < 0 ? k : remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e);
 }
 
+/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
+ * repeated reset finds no configuration, and must not delete what the first one has kept. */
+static bool ring_stays(const struct reset *r) {
+        if (r->left || root_has(r->root, TRIARCH_RETIRED_FILE))
+                return false;
+        return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
+}
+
+static int remove_ring(struct reset *r, struct error *e) {
+        char path[PATH_MAX];
+        int k = 0;
+
+        snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
+        if (!ring_stays(r))
+                k = empty_dir(r, path, e);
+        remove_dir_if_empty(r, path);
+        r->kept_ring = ring_stays(r) && root_has(r->root, path);
+        return k;
+}
+
 static int remove_pki(struct reset *r, struct error *e) {
         char path[PATH_MAX];
         int k;
@@ -147,10 +167,8 @@ static int remove_pki(struct reset *r, struct error *e) {
         for (size_t i = 0; pki_triarch_path(i, path); i++)
                 if ((k = remove_file(r, path, e)) < 0)
                         return k;
-        snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
-        if ((k = empty_dir(r, path, e)) < 0)
+        if ((k = remove_ring(r, e)) < 0)
                 return k;
-        remove_dir_if_empty(r, path);
         snprintf(path, sizeof path, "%.4000s/etcd", r->cert_dir);
         remove_dir_if_empty(r, path);
         remove_dir_if_empty(r, r->cert_dir);

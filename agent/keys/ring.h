@@ -4,8 +4,8 @@
  *      encryption-ID-ID.yaml     the EncryptionConfiguration of one state, derived from the keys
  *
  * Files are only added, so a power loss leaves every earlier state usable, and a backup of any age can be
- * restored. Only `triarch reset` removes them. Between masters, keys travel as {"encryption": [HEX, ...]}.
- * Other kinds of keys can be added with another prefix and another field. */
+ * restored. Only `triarch reset` removes them (agent/join/reset_files.c). Between masters, keys travel as
+ * {"encryption": [HEX, ...]}. Other kinds of keys can be added with another prefix and another field. */
 #ifndef AGENT_KEYS_RING_H
 #define AGENT_KEYS_RING_H
 

@@ -247,5 +247,8 @@ int removal_finish(struct removal *r, const struct leaver *old, struct error *e)
                 say("the disk of %s still contains the CA keys and all Secrets. Wipe it, or run `triarch "
                     "reset` on that machine",
                     old->name);
+        if (!old->destroyed && r->x.config->encryption_keys.active)
+                say("it also contains the key that encrypts the Secrets. To replace that key, run `triarch "
+                    "secrets-encrypt rotate`");
         return 0;
 }

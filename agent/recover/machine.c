@@ -2,6 +2,7 @@
  * machine, which has no configuration or no CA, gets files from the snapshot. It then becomes the master
  * on which the snapshot was taken. */
 #include "agent/clients/etcd_own.h"
+#include "agent/config/key_state.h"
 #include "agent/init/phase.h"
 #include "agent/recover/priv.h"
 #include "agent/snapshot/files.h"
@@ -184,10 +185,11 @@ static int restore_file(const struct recover *x, const struct source_file *f, gi
         bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
                      recover_pod_is_stopped(strrchr(f->path, '/') + 1);
         bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
+        const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/encryption-") ? 0700 : 0755;
         char path[PATH_MAX], dir[PATH_MAX];
         int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
 
-        if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), 0755)) == 0)
+        if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), dir_mode)) == 0)
                 r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
         return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write") : 0;
 }

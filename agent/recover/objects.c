@@ -74,6 +74,8 @@ int recover_objects(struct recover *x, struct error *e) {
                 if (restart(x, k, d, e) < 0)
                         leave_to_operator(e, "kubectl rollout restart daemonset", what);
         }
+        if (recover_ring_publish(x, k, e) < 0)
+                leave_to_operator(e, "triarch init phase", "upload-config kubeadm");
         if (mark(&ctx, k, e) < 0)
                 leave_to_operator(e, "triarch init phase", "mark-control-plane");
         if (phase_kubelet_access(&ctx, "recover", e) < 0)

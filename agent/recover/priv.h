@@ -39,8 +39,10 @@ int recover_ring_plan(struct recover *x, const struct static_pod *api, struct er
 int recover_ring_store(struct recover *x, struct error *e);
 /* Writes the new state into the configuration, and into the manifest of the stopped API server. */
 int recover_ring_apply(struct recover *x, struct error *e);
-/* Rewrites the Secrets with the active key. A failure is only a warning. `k` is NULL on a witness. */
+/* Updates the encryption flag in kubeadm-config, because `kubeadm upgrade` would bring the old one back. */
 struct kube;
+int recover_ring_publish(const struct recover *x, struct kube *k, struct error *e);
+/* Rewrites the Secrets with the active key. A failure is only a warning. `k` is NULL on a witness. */
 void recover_ring_rewrite(const struct recover *x, struct kube *k);
 
 /* data.c */

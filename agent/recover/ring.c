@@ -1,9 +1,11 @@
 /* The key ring in a recovery. The data may be under providers that this master no longer accepts, or not yet.
  * The master then accepts them too, and keeps its active provider (agent/keys/rules.h). */
 #include "agent/base/text_file.h"
+#include "agent/init/phase.h"
 #include "agent/keys/rules.h"
 #include "agent/recover/priv.h"
 #include "agent/render/encryption.h"
+#include "agent/render/live_config.h"
 #include "agent/rollout/encryption_purge.h"
 #include "agent/rollout/plan.h"
 #include "agent/util/file.h"
@@ -166,6 +168,27 @@ int recover_ring_apply(struct recover *x, struct error *e) {
 }
 
 /* ---- after the API server has started ---- */
+
+/* The other settings in the ConfigMap stay as the data has them. */
+int recover_ring_publish(const struct recover *x, struct kube *k, struct error *e) {
+        static const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kubeadm-config" };
+        const struct key_state keys = key_state_of(x->config);
+        CLEANUP(config_freep) struct config *live = NULL;
+        CLEANUP(jread_decref) json_t *map = NULL;
+        char path[PATH_MAX];
+        const char *text;
+        int r = kube_get(k, &ref, &map, e);
+
+        if (r < 0 || !(text = kube_string(map, "data", "ClusterConfiguration", NULL)))
+                return r == -ENOENT ? 0 : r;
+        if (key_state_is_off(&keys) ? !strstr(text, "/" KEY_RING_DIR "/encryption-")
+                                    : key_state_path(&keys, x->config->cert_dir, path) && strstr(text, path))
+                return 0;
+        if ((r = live_config_by(x->config, x->root, k, &live, e)) < 0)
+                return r;
+        return phase_upload_config(&(struct phase_ctx){ .config = live ? live : x->config, .root = x->root },
+                                   "kubeadm", e);
+}
 
 void recover_ring_rewrite(const struct recover *x, struct kube *k) {
         const struct key_state keys = key_state_of(x->config);

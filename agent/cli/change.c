@@ -73,6 +73,8 @@ static int make_preview(const struct session *s, const struct proposal *p, const
                                             e);
         if (r < 0 || (r = preview_make(s, &q, p->findings, ret, e)) < 0)
                 return r;
+        if (f->masters_only)
+                json_object_set_new(*ret, "workers", json_array());
         json_object_set_new(
                 *ret, "workerBatch",
                 json_integer(f->skip_workers ? 0
@@ -149,7 +151,8 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
         if (declared_wanted(&s->declared))
                 reporter_say(&reporter, "note",
                              "the rollout continues in the background even if you interrupt this command");
-        if ((r = change_follow(s, &reporter, e)) < 0 || s->declared.result != DECLARED_VERIFIED)
+        if ((r = change_follow(s, &reporter, e)) < 0 || s->declared.result != DECLARED_VERIFIED ||
+            f->masters_only)
                 return r;
         workers = shown ? json_incref(json_object_get(shown, "workers")) : survey_workers_due(s);
         reporter_event(&reporter, "workers", json_pack("{s:O}", "workers", workers));
@@ -170,11 +173,19 @@ static void announce_undo(const struct declared *d, const struct proposal *p, st
                 reporter_say(r, "note", "%s", rollout_reverts(d->current_gen, goal, reverts));
 }
 
+static int begin_workers(const struct session *s, const struct proposal *p, const struct change_flags *f,
+                         const json_t *shown, struct error *e) {
+        const struct workers_request q = workers_request_of(f);
+
+        if (f->masters_only)
+                return workers_leave(s, p->route, e);
+        return workers_begin(s, p->route, &q, survey_count_synced(json_object_get(shown, "workers")) > 0, e);
+}
+
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
         CLEANUP(jread_decref) json_t *shown = NULL;
         struct reporter reporter = reporter_of(f);
         struct declared_options options = { 0 };
-        const struct workers_request workers = workers_request_of(f);
         int r;
 
         if (p->undoes || p->kind == DECLARED_DOWNGRADE)
@@ -189,9 +200,7 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
         if (json_array_size(p->route) == 0)
                 return change_has_workers_left(s, f) ? change_rejoin_workers(s, f, e) : 0;
         report_steps(&reporter, json_object_get(shown, "steps"));
-        if ((r = change_confirm(f, e)) < 0 ||
-            (r = workers_begin(s, p->route, &workers,
-                               survey_count_synced(json_object_get(shown, "workers")) > 0, e)) < 0 ||
+        if ((r = change_confirm(f, e)) < 0 || (r = begin_workers(s, p, f, shown, e)) < 0 ||
             (r = rollout_start(s, p, &options, shown, e)) < 0)
                 return r;
         return follow_rollout(s, f, shown, e);
@@ -217,7 +226,8 @@ int change_rejoin(struct session *s, const struct change_flags *f, struct error 
         const struct workers_request workers = workers_request_of(f);
         int r;
 
-        if ((r = workers_amend(s, &workers, e)) < 0 || (r = rollout_update(s, request_retry, f, e)) < 0)
+        if ((r = f->masters_only ? 0 : workers_amend(s, &workers, e)) < 0 ||
+            (r = rollout_update(s, request_retry, f, e)) < 0)
                 return r;
         report_steps_left(s, f);
         return follow_rollout(s, f, NULL, e);

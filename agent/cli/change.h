@@ -9,6 +9,7 @@
 /* The command-line options. The strings are borrowed. */
 struct change_flags {
         bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull, diff, verbose, skip_workers;
+        bool masters_only; /* the change neither updates the workers nor waits for them */
         const char *settle, *archive, *max_unavailable;
         const char *next;   /* for `upgrade plan`: the command that starts the upgrade */
         const char *bundle; /* replaces `archive`: a reference of agent/rollout/bundle.h; may be NULL or "" */

@@ -60,15 +60,40 @@ static int conclude(const struct session *s, enum key_request request, const str
         return 0;
 }
 
-static int change(struct session *s, enum key_request request, const struct input *in, struct error *e) {
+/* A key that existed before a theft is no remedy for it. */
+static void warn_of_earlier_key(enum key_request request, const struct input *in) {
+        if (request == KEY_ROTATE)
+                reporter_say(
+                        &(struct reporter){ .out = stdout, .json = in->flags.json }, "note",
+                        "this command continues an earlier rotation, and creates no new key. If a master "
+                        "or a snapshot was stolen since that rotation began, rotate again afterwards");
+}
+
+static int rejoin(struct session *s, enum key_request request, const struct input *in, struct error *e) {
+        int r = in->hold ? rollout_update(s, encryption_hold, NULL, e) : 0;
+
+        if (r < 0)
+                return r;
+        warn_of_earlier_key(request, in);
+        return change_rejoin(s, &in->flags, e);
+}
+
+static int begin(struct session *s, enum key_request request, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .route = json_array(), .findings = json_array() };
         int r;
 
-        if (encryption_is_in_progress(s, request))
-                r = change_rejoin(s, &in->flags, e);
-        else if ((r = rollout_check_idle(s, e)) == 0 && (r = check_request(s, request, e)) == 0 &&
-                 (r = encryption_route(s, request, in->hold, &p, e)) == 0 && json_array_size(p.route) > 0)
-                r = change_apply(s, &p, &in->flags, e);
+        if ((r = rollout_check_idle(s, e)) < 0 || (r = check_request(s, request, e)) < 0 ||
+            (r = encryption_route(s, request, in->hold, &p, e)) < 0 || json_array_size(p.route) == 0)
+                return r;
+        if (p.ring.n == 0)
+                warn_of_earlier_key(request, in);
+        return change_apply(s, &p, &in->flags, e);
+}
+
+static int change(struct session *s, enum key_request request, const struct input *in, struct error *e) {
+        int r = encryption_is_in_progress(s, request, in->hold) ? rejoin(s, request, in, e)
+                                                                : begin(s, request, in, e);
+
         return r < 0 ? r : conclude(s, request, in, e);
 }
 
@@ -98,7 +123,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
 
 int cmd_secrets_encrypt(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
-        struct input in = { 0 };
+        struct input in = { .flags.masters_only = true };
         struct change_flags *f = &in.flags;
         struct common common;
         const struct binding table[] = {

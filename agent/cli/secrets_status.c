@@ -37,7 +37,6 @@ static int gather(const struct session *s, struct report *ret, struct error *e) 
         struct key_state keys, wanted, runs;
         const bool managed = encryption_running("", s->own, &runs) &&
                              !config_argument(&s->own->api_server.extra_args, KEY_FLAG);
-        char prefix[SECRETS_PREFIX];
         int r;
 
         if ((r = generation_keys(d->current_gen, s->own, &keys, e)) < 0)
@@ -52,8 +51,7 @@ static int gather(const struct session *s, struct report *ret, struct error *e) 
                      : keys.n > 1              ? "incomplete"
                      : key_state_is_off(&keys) ? "disabled"
                                                : "enabled";
-        purge_prefix(s->own, prefix);
-        r = r < 0 ? r : secrets_each(&(struct secrets_store){ &s->etcd.client, prefix }, on_secret, ret, e);
+        r = r < 0 ? r : purge_scan(s->own, &s->etcd.client, on_secret, ret, e);
         return r == -ENOMEM ? error_memory(e) : r;
 }
 

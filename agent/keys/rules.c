@@ -15,6 +15,16 @@ bool key_goal(const struct key_state *now, enum key_request request, struct key_
         return true;
 }
 
+bool key_continues(const struct key_state *now, struct key_id goal, enum key_request request) {
+        bool replaces_key = false;
+
+        if (key_id_is_identity(goal) || request != KEY_ROTATE)
+                return key_id_is_identity(goal) == (request == KEY_DISABLE);
+        for (size_t i = 0; i < now->n - now->has_next; i++)
+                replaces_key |= !key_id_is_identity(now->v[i]) && !key_id_same(now->v[i], goal);
+        return replaces_key;
+}
+
 static bool accept_all(struct key_state *s, const struct key_state *others) {
         for (size_t i = 0; i < others->n; i++)
                 if (!key_state_accept(s, others->v[i]))
@@ -57,7 +67,8 @@ bool key_drops(const struct key_state *from, const struct key_state *to) {
 }
 
 /* A master is at `to` when a halted stage is retried. A generation that keeps the state may always begin,
- * because that is how a master with another state is repaired. */
+ * because that is how a master with another state is repaired. The caller then checks that no Secret
+ * needs a provider that the repair drops. */
 bool key_may_begin(const struct key_state *runs, const struct key_state *from, const struct key_state *to) {
         return key_state_same(from, to) || key_state_same(runs, from) || key_state_same(runs, to) ||
                !KEY_RULE(AGREE);

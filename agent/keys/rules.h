@@ -49,6 +49,8 @@ extern uint64_t key_rules_off; /* one bit per enum key_rule; defined by the test
 enum key_request { KEY_ENABLE, KEY_ROTATE, KEY_DISABLE };
 /* Finds the provider that the request leads to. Returns false if it needs a new key. */
 bool key_goal(const struct key_state *now, enum key_request request, struct key_id *ret);
+/* Returns true if a change from `now` to the provider `goal` fulfills the request. */
+bool key_continues(const struct key_state *now, struct key_id goal, enum key_request request);
 
 enum { KEY_STAGES = 3 };
 /* Computes the states on the way to `goal` as the only provider. Returns their number, or -E2BIG if a state

@@ -1,5 +1,6 @@
 #include "agent/keys/secrets.h"
 #include "agent/base/jread.h"
+#include "agent/clients/etcd_kv.h"
 #include <errno.h>
 
 #define ENCRYPTED "k8s:enc:"
@@ -54,6 +55,18 @@ static int on_value(void *userdata, const char *key, const uint8_t *value, size_
                 return -EBADMSG;
         secrets_provider(value, size, provider);
         return v->fn(v->userdata, key + strlen(v->prefix), provider);
+}
+
+int secrets_check_empty(const struct secrets_store *store, struct kube *k, struct error *e) {
+        size_t n;
+        int r = kube_count(k, &(struct kube_ref){ .api_version = "v1", .kind = "Secret" }, &n, e);
+
+        if (r < 0 || n == 0 || (r = etcd_any(store->etcd, store->prefix, e)) != 0) /* one was just created */
+                return r < 0 ? r : 0;
+        return error_file(e, -ENODATA, NULL,
+                          "the API server has %zu Secret%s, but etcd has none below %.200s. Check the API "
+                          "server's --etcd-prefix, --etcd-servers and --etcd-servers-overrides",
+                          n, n == 1 ? "" : "s", store->prefix);
 }
 
 int secrets_each(const struct secrets_store *store, secrets_fn fn, void *userdata, struct error *e) {
@@ -131,7 +144,7 @@ int secrets_rewrite_page(const struct secrets_store *store, struct kube *k, stru
                 if ((r = rewrite(k, stale->v[i], e)) > 0)
                         w->rewritten++;
         }
-        if (r < 0)
+        if (r < 0 || (scan.end && scan.seen == 0 && (r = secrets_check_empty(store, k, e)) < 0))
                 return r;
         w->scan = scan;
         w->stale += stale->n;

@@ -22,6 +22,9 @@ struct secrets_store { /* all fields are borrowed */
 /* Calls fn for each Secret, with its "NAMESPACE/NAME". A negative result stops the scan and is returned. */
 typedef int (*secrets_fn)(void *userdata, const char *name, const char *provider);
 int secrets_each(const struct secrets_store *store, secrets_fn fn, void *userdata, struct error *e);
+/* Confirms a scan that has found no Secret, which may have looked in the wrong place. Returns -ENODATA if the
+ * API server has Secrets nevertheless. */
+int secrets_check_empty(const struct secrets_store *store, struct kube *k, struct error *e);
 
 /* The progress of a rewrite, which scans until it finds nothing to do. Zeros are the beginning. */
 struct secrets_rewrite {

@@ -1,10 +1,15 @@
 #include "agent/rollout/encryption.h"
+#include "agent/clients/etcd_own.h"
 #include "agent/generation/fields.h"
 #include "agent/generation/keys.h"
 #include "agent/render/encryption.h"
+#include "agent/rollout/encryption_purge.h"
 #include "agent/rollout/route.h"
+#include <inttypes.h>
 
 #define ANSWER_FIELD "keyRing"
+
+enum { SCAN_MS = 5000 };
 
 static const char *const keys_field[] = { "keys", NULL };
 
@@ -72,14 +77,33 @@ const char *encryption_stage(const json_t *from, const json_t *to, const struct 
         return key_drops(&before, &after) ? "close" : after.has_next ? "read" : "write";
 }
 
-bool encryption_is_in_progress(const struct session *s, enum key_request request) {
+bool encryption_is_in_progress(const struct session *s, enum key_request request, bool hold) {
         const struct declared *d = &s->declared;
-        struct key_state goal;
+        struct key_state now, last;
         struct error unused;
 
         return encryption_changes(d->current_gen, d->route) &&
-               generation_keys(last_of(d->route), s->own, &goal, &unused) == 0 &&
-               key_id_is_identity(goal.v[goal.has_next ? goal.n - 1 : 0]) == (request == KEY_DISABLE);
+               generation_keys(d->current_gen, s->own, &now, &unused) == 0 &&
+               generation_keys(last_of(d->route), s->own, &last, &unused) == 0 && (hold || !last.has_next) &&
+               key_continues(&now, last.v[last.has_next ? last.n - 1 : 0], request);
+}
+
+int encryption_hold(struct session *s, const void *userdata, struct error *e) {
+        json_t *route = s->declared.route;
+
+        (void)userdata;
+        for (size_t n = json_array_size(route); n > 0; n--) {
+                struct key_state keys;
+                int r = generation_keys(json_array_get(route, n - 1), s->own, &keys, e);
+
+                while (r == 0 && keys.has_next && json_array_size(route) > n)
+                        json_array_remove(route, n);
+                if (r < 0 || keys.has_next)
+                        return r;
+        }
+        return error_set(e, EXIT_FAILED,
+                         "--hold: the change in progress is past the read stage. Repeat the command without "
+                         "--hold to follow it, or run `triarch config undo` to return to the previous stage");
 }
 
 /* ---- one master ---- */
@@ -102,6 +126,49 @@ static void check_manifest(const struct hop *l, const struct plan *plan, const s
                         l->findings, FINDING_ERROR,
                         "--etcd-servers-overrides stores the Secrets in another etcd, where triarch cannot "
                         "verify their encryption. Use an encryption configuration of your own");
+}
+
+struct orphans { /* Secrets that an API server can read with the state `runs`, but not with `to` */
+        const struct key_state *runs, *to;
+        uint64_t n;
+        struct key_id provider; /* of the last one */
+        char name[SECRETS_NAME];
+};
+
+static int count_orphan(void *userdata, const char *name, const char *provider) {
+        struct orphans *o = userdata;
+        struct key_id id;
+
+        if (key_id_parse(provider, strlen(provider), &id) && key_state_accepts(o->runs, id) &&
+            !key_state_accepts(o->to, id)) {
+                o->n++;
+                o->provider = id;
+                snprintf(o->name, sizeof o->name, "%s", name);
+        }
+        return 0;
+}
+
+/* The repair of a master whose state differs from the cluster's rewrites no Secrets. */
+static void check_repair(const struct hop *l, const struct key_state *runs, const struct key_state *to) {
+        struct orphans o = { .runs = runs, .to = to };
+        struct etcd_client etcd;
+        struct etcd_files files;
+        struct error e;
+
+        if (l->own->witness || !key_drops(runs, to))
+                return;
+        if (etcd_own_client(l->own, "", SCAN_MS, &files, &etcd, &e) < 0 ||
+            purge_scan(l->own, &etcd, count_orphan, &o, &e) < 0)
+                finding_add(l->findings, FINDING_ERROR,
+                            "failed to check which encryption keys the Secrets need: %s", e.message);
+        else if (o.n)
+                finding_add(
+                        l->findings, FINDING_ERROR,
+                        "the change would make %" PRIu64 " Secret%s unreadable, such as %s, because this API "
+                        "server would no longer accept the provider %s. `triarch secrets-encrypt status "
+                        "-v` lists them. Save and delete them through this API server, repeat the change, "
+                        "and create them again",
+                        o.n, o.n == 1 ? "" : "s", o.name, o.provider.v);
 }
 
 static int planned_state(const struct plan *plan, struct rendered *ret_after, struct key_state *ret,
@@ -138,6 +205,8 @@ void encryption_check(const struct hop *l, const json_t *next, const struct plan
                             "secrets-encrypt` to change keys");
         else
                 check_manifest(l, plan, &planned);
+        if (key_state_same(&from, &to))
+                check_repair(l, &runs, &to);
 }
 
 int encryption_prepare(const struct etcd_client *c, const struct plan *plan, struct error *e) {

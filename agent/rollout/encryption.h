@@ -14,8 +14,10 @@ int encryption_route(const struct session *s, enum key_request request, bool hol
 /* Does the same for KEY_ENABLE, unless the Secrets are encrypted or `goal` has the operator's own flag. */
 int encryption_route_if_off(const struct session *s, const struct config *goal, struct proposal *p,
                             struct error *e);
-/* Returns true if the rollout in progress changes the encryption in the direction of the request. */
-bool encryption_is_in_progress(const struct session *s, enum key_request request);
+/* Returns true if the rollout in progress does at least what is requested. */
+bool encryption_is_in_progress(const struct session *s, enum key_request request, bool hold);
+/* Ends the route in progress after its read stage. It is a rollout_update_fn (control.h). */
+int encryption_hold(struct session *s, const void *userdata, struct error *e);
 
 /* Reports in l->findings what blocks the step to the generation `next` on this master. `plan` leads to l->to,
  * which is `next` or a later generation. */

@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
-enum { SLICE_MS = 5000, SCAN_MS = 20000, COMPACT_MS = 300000 };
+enum { SLICE_MS = 5000, SCAN_MS = 20000, COUNT_MS = 2000, COMPACT_MS = 300000 };
 
 void purge_prefix(const struct config *own, char out[SECRETS_PREFIX]) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
@@ -21,6 +21,22 @@ void purge_prefix(const struct config *own, char out[SECRETS_PREFIX]) {
                                ? static_pod_flag(&api, "etcd-prefix")
                                : config_argument(&own->api_server.extra_args, "etcd-prefix"),
                        out);
+}
+
+int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets_fn fn, void *userdata,
+               struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        char prefix[SECRETS_PREFIX];
+        const struct secrets_store store = { etcd, prefix };
+        int r;
+
+        purge_prefix(own, prefix);
+        if ((r = etcd_any(etcd, prefix, e)) != 0)
+                return r < 0 ? r : secrets_each(&store, fn, userdata, e);
+        if (own->witness || rendered_kube(own, &k, e) < 0)
+                return 0;
+        kube_limits(k, COUNT_MS, 0);
+        return secrets_check_empty(&store, k, e) == -ENODATA ? -ENODATA : 0;
 }
 
 static enum purge_result rewrite(const struct config *own, struct etcd_client etcd, const struct declared *d,

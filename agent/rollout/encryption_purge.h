@@ -25,5 +25,8 @@ bool purge_needs_defragment(const struct config *own, struct declared *d);
 
 /* Formats the prefix of the Secrets' keys in etcd, from this master's API server or its configuration. */
 void purge_prefix(const struct config *own, char out[SECRETS_PREFIX]);
+/* Calls secrets_each() with that prefix. If the API server responds, it must confirm an empty result. */
+int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets_fn fn, void *userdata,
+               struct error *e);
 
 #endif

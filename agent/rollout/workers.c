@@ -200,6 +200,22 @@ int workers_begin(const struct session *s, const json_t *route, const struct wor
         return store_request(s, &o, route, q, e);
 }
 
+int workers_leave(const struct session *s, const json_t *route, struct error *e) {
+        CLEANUP(workers_state_done) struct workers_state w = { 0 };
+        struct workers_options *o = &w.goal.options;
+        int r = workers_state_load(&s->etcd.client, &s->declared, &w, e);
+        /* A new rollout forgets that an add-on has failed. */
+        const bool paused =
+                s->declared.addons_failed && o->resumed != w.goal.number && workers_are_behind(&w);
+
+        if (r < 0 || !(w.goal.skipped || paused))
+                return r;
+        if (!w.goal.skipped)
+                o->skip_from = o->skip_to = w.goal.number;
+        skip(o, &s->declared, route);
+        return workers_options_store(&s->etcd.client, o, e);
+}
+
 int workers_amend(const struct session *s, const struct workers_request *q, struct error *e) {
         struct workers_options o;
         int r = workers_options_load(&s->etcd.client, &o, e);

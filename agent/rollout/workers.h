@@ -41,6 +41,9 @@ struct workers_request {
 /* Stores the options of a change that is about to begin. Unless `any` worker syncs, no key is created. */
 int workers_begin(const struct session *s, const json_t *route, const struct workers_request *q, bool any,
                   struct error *e);
+/* Replaces workers_begin() for a change that concerns only the masters. Workers that are held back from an
+ * earlier change stay so. */
+int workers_leave(const struct session *s, const json_t *route, struct error *e);
 /* Updates the options of the masters' rollout in progress. */
 int workers_amend(const struct session *s, const struct workers_request *q, struct error *e);
 /* Continues a rollout that was skipped or has left workers behind. A halted one needs `again`. */

@@ -131,6 +131,7 @@ expect "the held rotation has a next key" exited 0 incomplete ' next +0$'
 second=$(awk '$2 == "next" { print $1 }' "$log")
 
 shown=2 run host3 reset --force
+expect "reset advises a rotation" exited 0 'run .triarch secrets-encrypt rotate'
 cluster_join host3
 cluster_settle
 expect "a master that joins in between accepts both keys" has_flag kube-apiserver "encryption-$first-$second.yaml" host3
@@ -155,7 +156,8 @@ on host1 sh -c "rm /etc/kubernetes/pki/ring/*$first*" # as on a master that join
 shown=8 run host1 recover --from /root/before-rotation --lost host2,host3
 expect "recover rewrites the Secrets" exited 0 "rewrote [0-9]+ Secrets with the key $second"
 cluster_settle 120 host1
-expect "they are those of the snapshot" [ "$(k get secrets -o name | xargs)" = "secret/client secret/resting" ]
+expect "kubeadm-config has the master's flag" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config "encryption-$second-$first.yaml"
+expect "the Secrets are those of the snapshot" [ "$(k get secrets -o name | xargs)" = "secret/client secret/resting" ]
 expect "and can be read" [ "$(k get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]
 on host1 triarch upkeep resume
 run host1 secrets-encrypt enable "${quickly[@]}"

@@ -3,12 +3,15 @@
  * keystage fetch DIR    fetches the desired generation's keys for a master whose certificates are in DIR
  * keystage enter N      does what a rollout does on this master's disk for generation N of the route, from 0
  * keystage purge        rewrites the Secrets and compacts etcd for the last generation; prints the numbers of
- *                       Secrets and seconds, and the peak memory in KiB */
+ *                       Secrets and seconds, and the peak memory in KiB
+ * keystage publish      does what `recover` does to kubeadm-config, which it skips with --root */
 #include "agent/base/wait.h"
 #include "agent/cli/change.h"
 #include "agent/generation/keys.h"
+#include "agent/recover/priv.h"
 #include "agent/rollout/encryption.h"
 #include "agent/rollout/encryption_purge.h"
+#include "agent/rollout/rendered.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <sys/resource.h>
@@ -61,11 +64,21 @@ static int purge(struct session *s, struct error *e) {
         return 0;
 }
 
+static int publish(const struct session *s, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r = rendered_kube(s->own, &k, e);
+
+        return r < 0 ? r : recover_ring_publish(&(struct recover){ .config = s->own, .root = "" }, k, e);
+}
+
 int main(int argc, char **argv) {
         CLEANUP(session_done) struct session s = { 0 };
-        struct error e = { .status = EXIT_INPUT, .message = "usage: keystage fetch DIR | enter N | purge" };
+        struct error e = { .status = EXIT_INPUT,
+                           .message = "usage: keystage fetch DIR | enter N | purge | publish" };
         int r = argc < 2 ? -EINVAL : change_open(&s, &e);
 
+        if (r == 0 && !strcmp(argv[1], "publish"))
+                return publish(&s, &e) < 0 ? error_print(&e) : 0;
         if (r == 0 && !declared_wanted(&s.declared))
                 r = error_set(&e, EXIT_FAILED, "no change is pending");
         if (r == 0)

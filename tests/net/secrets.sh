@@ -77,8 +77,9 @@ print(json.dumps({"apiVersion": "v1", "kind": "List", "items": [
      "stringData": {"value": "plain-text".ljust(size, "x")}} for i in range(count)]}))' "$@" | kubectl create --validate=false -f - >/dev/null
 }
 
-# Begins a change. On a busy machine the master can miss the deadline for its answer.
-begins() { run "$triarch" secrets-encrypt "$1" --yes --no-wait || ! grep -q 'did not respond' <<<"$out"; }
+# Begins a change. On a busy machine the master can miss the deadline for its answer. The watcher also stores a
+# missing record, possibly at the same time.
+begins() { run "$triarch" secrets-encrypt "$1" --yes --no-wait || ! grep -Eq 'did not respond|at the same time' <<<"$out"; }
 begin_change() { # VERB
 	ctl del /triarch/declared/state >/dev/null # without a record, this master's configuration is the current one
 	until_ok 300 begins "$1"

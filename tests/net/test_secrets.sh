@@ -1,7 +1,7 @@
 #!/bin/bash
 # The encryption of Secrets with a real API server and etcd: the preview, the transfer of a key, the rewrite, the status,
 # and `recover` from snapshots with other keys. tests/lab/test_life_secrets.sh has the rollouts.
-# TEST_LONG=1: also a master that runs the last release.
+# TEST_LONG=1: also Secrets of 1 MB, and a master that runs the last release.
 # shellcheck disable=SC2317 # until_ok calls functions by name
 set -u
 here=$(dirname "$0")
@@ -22,20 +22,38 @@ status() { run "$triarch" secrets-encrypt status "$@"; }
 answered() { run "$triarch" secrets-encrypt "$@" </dev/null; ! grep -q 'did not respond' <<<"$out"; }
 active_key() { sed -n 's/^ *active: //p' /etc/triarch/config.yaml; }
 flag() { sed -n 's/.*--encryption-provider-config=.*\/encryption-\(.*\)\.yaml/\1/p' $manifest; }
+add_flag() { cp $manifest "$dir/manifest" && sed -i "s|^\( *\)- kube-apiserver$|&\n\1- $1|" $manifest; }
+restore_manifest() { cp "$dir/manifest" $manifest; }
+route_length() { ctl get --print-value-only /triarch/declared/state | python3 -c 'import json, sys; print(len(json.load(sys.stdin)["route"]))'; }
+overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -q 'did not respond' <<<"$out"; }
 enter() { for stage; do must keystage enter "$stage"; done; }
 
 start_master
 create_secrets a 24 20
-create_secrets big 18 1000000 # the third page of the scan is larger than a gRPC message may be
 create_secrets immutable 1 20 immutable
+total=25
+if [ -n "${TEST_LONG:-}" ]; then
+	create_secrets big 18 1000000 # the third page of the scan is larger than a gRPC message may be
+	total=43
+fi
 status
-has "status counts the plain text" '^identity \(plain text\) +active +43$'
+has "status counts the plain text" "^identity \(plain text\) +active +$total\$"
 until_ok 300 answered rotate
 has "there is nothing to rotate" 'cannot rotate the key'
 until_ok 300 answered enable
 has "the preview lists the steps" 'rewrite the Secrets and compact etcd'
 has "and names the stages" '^generation 3 -> 4: the close stage'
 is "and creates no key" "$(find $pki -name 'ring*')" ''
+add_flag --encryption-provider-config=$pki/own.yaml
+for verb in enable rotate disable; do
+	run "$triarch" secrets-encrypt $verb --yes
+	out="$? $out"
+	has "$verb leaves the operator's configuration alone" '^2 .*an encryption configuration of your own'
+done
+status
+has "status says so" '^Encryption of Secrets: custom'
+is "and nothing was changed" "$(diff "$dir/manifest" $manifest | grep -c '^[<>]') $(ctl get --keys-only /triarch/declared/state)" '1 '
+restore_manifest
 if [ -n "${released:-}" ]; then
 	dpkg-deb -x "$released" "$dir/released"
 	start_watch "$dir/released/usr/bin/triarch"
@@ -46,7 +64,13 @@ if [ -n "${released:-}" ]; then
 fi
 
 # ---- enable ----
+cp /etc/triarch/config.yaml "$dir/plain.yaml"
+ctl put /triarch/declared/workers '{"format":1,"round":0,"maxUnavailable":3,"percent":false,"noEviction":false,"skipFrom":1,"skipTo":1,"resumed":0}' >/dev/null
 begin_change enable
+out=$(ctl get --print-value-only /triarch/declared/workers)
+has "workers that were skipped stay skipped" '"maxUnavailable":3,.*"skipFrom":1,"skipTo":4'
+run "$triarch" secrets-encrypt rotate --yes --no-wait
+has "rotate does not pass off this change as its own" '^triarch: .*is still in progress'
 mkdir "$dir/other" && cp $pki/sa.key "$dir/other"
 until_ok 120 run keystage fetch "$dir/other"
 is "another master fetches the key" "$(diff -r $pki/ring "$dir/other/ring" && stat -c %a "$dir"/other/ring/*.key)" 600
@@ -58,18 +82,35 @@ enter 0 1
 first=$(active_key)
 is "the write stage accepts plain text too" "$(flag)" "$first-identity"
 start_api_server
+add_flag --etcd-prefix=/elsewhere
+run keystage purge
+has "a scan in the wrong place does not count as clean" "has $total Secrets, but etcd has none below /elsewhere/secrets/"
+status
+has "nor for the status" "has $total Secrets, but etcd has none"
+restore_manifest
 must keystage purge
-has "all Secrets are rewritten, also immutable and large ones" '^43 '
+has "all Secrets are rewritten, also immutable ones" "^$total "
 is "in less than 50 MiB" $((${out##* } < 50 * 1024)) 1
 status -v
 has "status shows the key of each" "^$first +default/immutable-0$"
-must kubectl delete secret big-{0..17} --wait=false
+[ -z "${TEST_LONG:-}" ] || must kubectl delete secret big-{0..17} --wait=false
 ctl defrag >/dev/null
 is "the database has no plain text" "$(grep -ac plain-text /var/lib/etcd/member/snap/db)" 0
 enter 2
 is "the close stage accepts only the key" "$(flag)" "$first"
+
+# As after a restore with etcdutl, the current generation is older than the master's manifest.
+stop watch
 ctl del /triarch/declared/state >/dev/null
+cp /etc/triarch/config.yaml "$dir/encrypted.yaml" && cp "$dir/plain.yaml" /etc/triarch/config.yaml
+start_watch "$triarch"
+until_ok 300 overwrites
+has "--overwrite does not drop a key that Secrets need" "make 25 Secrets unreadable.* provider $first"
+has "and changes nothing" 'nothing was changed'
+stop watch
+cp "$dir/encrypted.yaml" /etc/triarch/config.yaml
 must "$triarch" snapshot save "$dir/first"
+start_watch "$triarch"
 
 ctl put /registry/secrets/default/foreign k8s:enc:aescbc:v1:old:xyz >/dev/null
 status -o json
@@ -80,7 +121,16 @@ ctl del /registry/secrets/default/foreign >/dev/null
 
 # ---- rotate, then recover the older data ----
 begin_change rotate
-enter 0 1 2
+must "$triarch" secrets-encrypt rotate --hold --no-wait
+is "a repeated command with --hold ends the route after the read stage" "$(route_length)" 1
+run "$triarch" secrets-encrypt rotate --yes --no-wait
+has "and one without it does not report success" '^triarch: .*is still in progress'
+enter 0
+begin_change rotate
+has "the rest of the rotation says that its key is not new" 'continues an earlier rotation, and creates no new key'
+run "$triarch" secrets-encrypt rotate --hold --no-wait
+has "it is too late for --hold" '^triarch: --hold: .* past the read stage'
+enter 0 1
 second=$(active_key)
 stop kube-apiserver
 stop etcd
@@ -88,11 +138,21 @@ stop watch
 rm $pki/ring/*"$first"*
 run "$triarch" recover --root "$tree" --from /var/lib/etcd
 has "data without its key is refused" "need the encryption key $first.*Copy $pki/ring/encryption-$first.key"
+mkdir "$dir/bare"
+must "$triarch" recover --root "$dir/bare" --from "$dir/first"
+is "on a bare machine, only root can list the key ring" "$(stat -c %a "$dir/bare$pki/ring")" 700
 must "$triarch" recover --root "$tree" --from "$dir/first"
 is "a snapshot brings its key, and the new one stays active" "$(flag) $(active_key)" "$second-$first $second"
 start etcd
 start_api_server
 is "the API server reads all Secrets" "$(kubectl get secrets -o name | wc -l)" 25
+must kubectl create configmap -n kube-system kubeadm-config --from-literal "ClusterConfiguration=$(sed '1,/^---/d' "$dir/config.yaml")
+scheduler: {extraArgs: [{name: profiling, value: kept}]}
+apiServer: {extraArgs: [{name: encryption-provider-config, value: $pki/ring/encryption-$first.yaml}]}"
+must keystage publish
+is "kubeadm-config gets the new flag, and keeps its other settings" \
+	"$(kubectl get configmap -n kube-system kubeadm-config -o 'jsonpath={.data.*}' | grep -Eo 'encryption-k.*|kept' | xargs)" \
+	"encryption-$second-$first.yaml kept"
 status
 has "status says what is left to do" 'secrets-encrypt enable. to complete'
 has "and where the Secrets are" "^$first +previous +25$"

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/generation/keys.h"
 #include "agent/keys/census.h"
+#include "agent/node/spec.h"
 #include "agent/recover/priv.h"
 #include "agent/render/encryption.h"
 #include "agent/rollout/encryption.h"
@@ -15,6 +16,7 @@
 #define PKI      "/etc/kubernetes/pki"
 #define MANIFEST "/root" KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"
 #define OWN_FLAG "apiServer: {extraArgs: [{name: " KEY_FLAG ", value: " PKI "/own.yaml}]}\n"
+#define EXTERNAL "etcd: {external: {endpoints: ['http://127.0.0.1:1']}}\n"
 #define CONFIG(agent, cluster)                                                                               \
         "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\nnodeName: n1\n"                         \
         "vip: {address: 192.0.2.100/24, interface: eth0}\n" agent                                            \
@@ -128,6 +130,42 @@ static void test_stages(void **state) {
         }
 }
 
+static void test_only_a_rotation_fulfills_rotate(void **state) {
+        static const struct {
+                struct key_state now;
+                struct key_id goal;
+                const char *requests; /* enable, rotate, disable */
+        } cases[] = {
+                { { { { KEY_IDENTITY } }, 1, false }, { A }, "e" },
+                { { { { KEY_IDENTITY }, { A } }, 2, true }, { A }, "e" },
+                { { { { A }, { KEY_IDENTITY } }, 2, false }, { A }, "e" },
+                { { { { A }, { B } }, 2, true }, { A }, "e" },
+                { { { { A } }, 1, false }, { B }, "er" },
+                { { { { A }, { B } }, 2, true }, { B }, "er" },
+                { { { { B }, { A } }, 2, false }, { B }, "er" },
+                { { { { A } }, 1, false }, { KEY_IDENTITY }, "d" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+                for (enum key_request r = KEY_ENABLE; r <= KEY_DISABLE; r++)
+                        assert_int_equal(key_continues(&cases[i].now, cases[i].goal, r),
+                                         strchr(cases[i].requests, "erd"[r]) != NULL);
+}
+
+static void test_keys_do_not_change_the_workers(void **state) {
+        CLEANUP(config_freep)
+        struct config *c = parse(CONFIG("", "controlPlaneEndpoint: 192.0.2.100:6443\n"));
+        CLEANUP(node_spec_done) struct node_spec before = { 0 }, after = { 0 };
+        struct error e;
+
+        (void)state;
+        assert_int_equal(node_spec_make(c, &before, &e), 0);
+        assert_int_equal(key_state_put(&(struct key_state){ { { A }, { B } }, 2, true }, c), 0);
+        assert_int_equal(node_spec_make(c, &after, &e), 0);
+        assert_string_equal(before.id, after.id);
+}
+
 static void test_a_damaged_key_counts_as_missing(void **state) {
         struct key_state s = KEY_STATE_OFF;
         struct ring ring = { 0 };
@@ -201,8 +239,7 @@ static void test_providers_of_stored_values(void **state) {
 
 static void test_an_older_master_is_named(void **state) {
         CLEANUP(jread_decref)
-        json_t *findings = json_array(),
-               *plain = json_pack("[{s:s}]", "config", CONFIG("", ""));
+        json_t *findings = json_array(), *plain = json_pack("[{s:s}]", "config", CONFIG("", ""));
         CLEANUP(jread_decref) json_t *route = json_pack("[{s:s}]", "config", CONFIG(KEYS("next: " A), ""));
         CLEANUP(jread_decref)
         json_t *answers =
@@ -258,10 +295,30 @@ static void test_init_encrypts_from_the_first_write(void **state) {
         assert_false(root_has(root, PKI "/" KEY_RING_DIR));
 }
 
+static void test_reset_keeps_the_keys_of_an_external_etcd(void **state) {
+        char root[PATH_MAX], path[PATH_MAX];
+        const char *reset[] = {
+                "triarch", "reset", "--force", "--root", tmp_path(*state, "/root", root), NULL
+        };
+        const struct key_state s = init(*state, CONFIG(KEYS("active: " A), EXTERNAL), NULL);
+        struct key_state again;
+        char config[1024];
+
+        assert_true(ring_key_path(PKI, s.v[0], path));
+        for (int run = 0; run < 2; run++) {
+                assert_int_equal(program_run(reset, out, sizeof out), 0);
+                assert_contains(out, "The encryption keys were kept");
+                assert_true(root_has(root, path));
+                assert_false(root_has(root, PKI "/ca.key"));
+        }
+        snprintf(config, sizeof config, CONFIG(KEYS("active: %s"), EXTERNAL), s.v[0].v);
+        again = init(*state, config, NULL);
+        assert_true(key_state_same(&s, &again));
+}
+
 static void test_init_leaves_own_configuration(void **state) {
         CLEANUP(config_freep)
-        struct config *own = parse(CONFIG("", OWN_FLAG)),
-                      *plain = parse(CONFIG("", ""));
+        struct config *own = parse(CONFIG("", OWN_FLAG)), *plain = parse(CONFIG("", ""));
         struct ring ring = { 0 };
         struct error e;
 
@@ -306,11 +363,14 @@ int main(void) {
                 cmocka_unit_test(test_state_in_configuration),
                 cmocka_unit_test(test_only_our_paths_are_states),
                 cmocka_unit_test(test_stages),
+                cmocka_unit_test(test_only_a_rotation_fulfills_rotate),
+                cmocka_unit_test(test_keys_do_not_change_the_workers),
                 IN_DIRECTORY(test_a_damaged_key_counts_as_missing),
                 cmocka_unit_test(test_only_the_asking_master_gets_the_keys),
                 cmocka_unit_test(test_providers_of_stored_values),
                 cmocka_unit_test(test_an_older_master_is_named),
                 IN_DIRECTORY(test_init_encrypts_from_the_first_write),
+                IN_DIRECTORY(test_reset_keeps_the_keys_of_an_external_etcd),
                 IN_DIRECTORY(test_init_leaves_own_configuration),
                 IN_DIRECTORY(test_recover_adds_the_flag),
         };

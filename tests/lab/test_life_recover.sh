@@ -1,6 +1,6 @@
 #!/bin/bash
 # Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
-# which is in standby for a maintenance at that moment, and a new master joins.
+# which is in standby for a maintenance at that moment. It then gets a new key for the Secrets, and a new master joins.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
@@ -57,9 +57,19 @@ expect "no request to the application failed" [ "$failed" = 0 ]
 expect "a new pod starts and resolves a name" new_pod_works
 
 on "$survivor" triarch upkeep resume
-edit "$survivor" 'argument("scheduler", "v", "1")'
-timed on "$survivor" timeout 180 triarch config apply -f /root/F "${quickly[@]}"
-expect "the first change does not wait for the lost masters: $seconds s" exited 0
+# A single master is the cheapest cluster for the three stages of secrets-encrypt.
+k create secret generic resting --from-literal value=plain-text >/dev/null
+kubelet=$(on "$worker" systemctl show -p InvocationID kubelet)
+verb=enable
+! on "$survivor" grep -q '^keys:' /etc/triarch/config.yaml || verb=rotate
+timed on "$survivor" timeout 400 triarch secrets-encrypt $verb "${quickly[@]}"
+expect "the first change, secrets-encrypt $verb, does not wait for the lost masters: $seconds s" exited 0 'all Secrets are encrypted'
+[ "$status" = 0 ] || tail -n 20 "$log"
+key=$(sed -n 's/^all Secrets are encrypted with the key \([0-9a-z]*\).*/\1/p' "$log")
+expect "it does not restart the worker" [ "$(on "$worker" systemctl show -p InvocationID kubelet)" = "$kubelet" ]
+expect "the database has no plain text" [ "$(on "$survivor" grep -ac plain-text /var/lib/etcd/member/snap/db || true)" = 0 ]
+shown=0 run "$survivor" secrets-encrypt status -v
+expect "status shows the Secret under the new key" exited 0 '^Encryption of Secrets: enabled' "^$key +default/resting$"
 
 machine_boot "$first"
 wait_clocks "$first"
@@ -67,4 +77,6 @@ cluster_join "$first" "$survivor"
 cluster_settle 120 "$first" "$survivor"
 expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"
 expect_hardened "$first" "$survivor"
+expect "its API server decrypts the Secret" \
+        [ "$(k --server "https://${machine_address[$first]}:6443" get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]
 finish

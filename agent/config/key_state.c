@@ -80,7 +80,7 @@ int key_state_put(const struct key_state *s, struct config *c) {
         if (key_state_is_off(s))
                 return 0;
         if (!(ids->active = strdup(s->v[0].v)) || (s->has_next && !(ids->next = strdup(s->v[s->n - 1].v))) ||
-            (previous && !(ids->previous.items = calloc(previous + 1, sizeof *ids->previous.items))))
+            (previous && !(ids->previous.items = calloc(KEY_STATE_MAX, sizeof *ids->previous.items))))
                 return -ENOMEM;
         for (; ids->previous.n < previous; ids->previous.n++)
                 if (!(ids->previous.items[ids->previous.n] = strdup(s->v[1 + ids->previous.n].v)))

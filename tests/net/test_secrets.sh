@@ -25,7 +25,7 @@ flag() { sed -n 's/.*--encryption-provider-config=.*\/encryption-\(.*\)\.yaml/\1
 add_flag() { cp $manifest "$dir/manifest" && sed -i "s|^\( *\)- kube-apiserver$|&\n\1- $1|" $manifest; }
 restore_manifest() { cp "$dir/manifest" $manifest; }
 route_length() { ctl get --print-value-only /triarch/declared/state | python3 -c 'import json, sys; print(len(json.load(sys.stdin)["route"]))'; }
-overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -q 'did not respond' <<<"$out"; }
+overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -Eq 'did not respond|failed to check' <<<"$out"; }
 enter() { for stage; do must keystage enter "$stage"; done; }
 
 start_master
@@ -85,7 +85,7 @@ start_api_server
 add_flag --etcd-prefix=/elsewhere
 run keystage purge
 has "a scan in the wrong place does not count as clean" "has $total Secrets, but etcd has none below /elsewhere/secrets/"
-status
+until_ok 120 eval '! status' # it waits only briefly for the API server
 has "nor for the status" "has $total Secrets, but etcd has none"
 restore_manifest
 must keystage purge

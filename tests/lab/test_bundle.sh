@@ -1,10 +1,11 @@
 #!/bin/bash
 # Bare machines without a route out, and a bundle on the first only: init, two joins and a worker end with a running pod. The first
 # master is then destroyed and replaced from another master, and reset removes what was installed.
-# With TEST_LONG=1, the cluster is also upgraded from a second bundle, and the upgrade is undone.
+# The cluster has the hardened profile. With TEST_LONG=1, it has the default profile, is also upgraded from a second bundle, and the
+# upgrade is undone.
 # shellcheck disable=SC2016 # code for eval, and for shells in the machines
-# shellcheck source=tests/lab/changes.sh
-source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/hardened.sh
+source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh
 source "$lab_dir/bundles.sh"
 lab_enter "$@"
@@ -123,12 +124,15 @@ reset_is_complete() { # MACHINE
 }
 
 use_bare_machines
+use_profile "$([ "${TEST_LONG:-0}" = 1 ] && echo default || echo hardened)"
 first=$([ "${TEST_LONG:-0}" = 1 ] && echo "$kube_old_minor" || echo "$kube_minor")
 old=$(kube_version_of "$first")
 machines_fresh "${machines[@]}" "$worker"
 programs_of "$worker" >"$lab_out/before"
 create_cluster
 replace_first_master
+[ "$profile" = default ] || expect_approval host2
+expect_hardened "${machines[@]}"
 bundle_give "$worker" "$kube_minor" /root/next.tar
 must "$worker" config images load /root/next.tar
 expect "a worker loads the images of a bundle file" said "(loaded|kept) registry.k8s.io/kube-proxy:$kube_version"

@@ -8,12 +8,14 @@ struct search {
         const json_t *record;
         json_t *names;   /* of all nodes, as keys */
         json_t *masters; /* {ADDRESS: NODE} from the status of masters */
+        json_t *reports; /* {ADDRESS: {NODE: true}} from the status of all nodes */
         struct node_claims *claims;
 };
 
 static void search_done(struct search *s) {
         json_decref(s->names);
         json_decref(s->masters);
+        json_decref(s->reports);
 }
 
 void node_claims_done(struct node_claims *c) {
@@ -39,14 +41,34 @@ static int index_node(const struct search *s, const json_t *node) {
         char address[PKI_SERVING_NAME_SIZE];
         int r = json_object_set_new(s->names, name_of(node), json_true());
 
-        for (size_t i = 0; r == 0 && review_is_master(node) && address_at(node, i, address); i++)
-                r = json_object_set_new(s->masters, address, json_string(name_of(node)));
+        for (size_t i = 0; r == 0 && address_at(node, i, address); i++) {
+                if (!json_object_get(s->reports, address))
+                        json_object_set_new(s->reports, address, json_object());
+                r = json_object_set_new(json_object_get(s->reports, address), name_of(node), json_true());
+                if (r == 0 && review_is_master(node))
+                        r = json_object_set_new(s->masters, address, json_string(name_of(node)));
+        }
         return r < 0 ? -ENOMEM : 0;
 }
 
-/* An address in the record may go to another node once its owner has been deleted. */
+static const char *other_reporter(const struct search *s, const struct node_claim *c) {
+        const json_t *unused;
+        const char *node;
+
+        json_object_foreach(json_object_get(s->reports, c->address), node, unused) {
+                if (strcmp(node, c->node) != 0)
+                        return node;
+        }
+        return "";
+}
+
+/* An address in the record may go to another node once its owner no longer reports it. */
 static const char *other_owner(const struct search *s, const struct node_claim *c) {
-        const char *const owners[] = { c->address, addresses_owner(s->record, c->address),
+        const char *recorded = addresses_owner(s->record, c->address);
+        const char *const owners[] = { c->address,
+                                       json_object_get(json_object_get(s->reports, c->address), recorded)
+                                               ? recorded
+                                               : "",
                                        json_text(s->masters, c->address) };
 
         for (size_t i = 0; i < ARRAY_SIZE(owners); i++)
@@ -80,21 +102,22 @@ static int add_claims(const struct search *s, const json_t *node) {
         snprintf(c.node, sizeof c.node, "%s", name_of(node));
         for (size_t i = 0; r == 0 && (one = address_at(node, i, c.address)); i++) {
                 const char *what = review_reserved(s->config, c.address, master), *owner = other_owner(s, &c);
-                struct vrrp_ip ip;
-                bool own_name = !strcmp(c.address, c.node) && vrrp_ip_parse(c.address, &ip) < 0;
 
                 *c.refusal = '\0';
                 if (!*c.address)
                         continue; /* the kubelet's request then fails the review */
                 if (what)
                         snprintf(c.refusal, sizeof c.refusal, "is %s", what);
-                else if (review_owns(s->record, c.node, c.address) ||
-                         (master && (own_name || !strcmp(json_text(one, "type"), "InternalIP"))))
+                else if (review_owns(s->config, s->record, c.node, c.address) ||
+                         (master &&
+                          (!strcmp(c.address, c.node) || !strcmp(json_text(one, "type"), "InternalIP"))))
                         continue;
                 else if (owner)
                         snprintf(c.refusal, sizeof c.refusal, "belongs to the node %s", owner);
-                else if (own_name) /* approved with any other address */
-                        continue;
+                else if (review_is_own_name(s->config, c.node, c.address) &&
+                         !*addresses_owner(s->record, c.address))
+                        continue; /* approved with any other address */
+                snprintf(c.rival, sizeof c.rival, "%s", other_reporter(s, &c));
                 r = append(s->claims, &c);
         }
         return r;
@@ -102,7 +125,8 @@ static int add_claims(const struct search *s, const json_t *node) {
 
 int node_claims_find(const struct config *c, const json_t *record, const json_t *nodes,
                      struct node_claims *ret) {
-        CLEANUP(search_done) struct search s = { c, record, json_object(), json_object(), ret };
+        CLEANUP(search_done)
+        struct search s = { c, record, json_object(), json_object(), json_object(), ret };
         int r = 0;
 
         *ret = (struct node_claims){ 0 };

@@ -10,6 +10,7 @@
 struct node_claim {
         char node[PKI_SERVING_NAME_SIZE], address[PKI_SERVING_NAME_SIZE];
         char refusal[PKI_SERVING_NAME_SIZE + 64]; /* completes "ADDRESS ..."; "" if it can be approved */
+        char rival[PKI_SERVING_NAME_SIZE];        /* another node that reports the address, or "" */
 };
 struct node_claims {
         struct node_claim *v; /* grouped by node */

@@ -69,14 +69,21 @@ const char *review_reserved(const struct config *c, const char *address, bool ma
 
 /* ---- ownership ---- */
 
-bool review_owns(const json_t *record, const char *node, const char *address) {
-        const char *owner = addresses_owner(record, address);
+bool review_is_own_name(const struct config *c, const char *node, const char *address) {
+        const char *domain = strchr(address, '.');
         struct vrrp_ip unused;
 
-        if (*owner)
-                return !strcmp(owner, node);
-        /* A node can be named like an IP address that it does not have. */
-        return !strcmp(address, node) && vrrp_ip_parse(address, &unused) < 0 && addresses_know(record, node);
+        for (size_t i = 0; domain && i < c->cert_sans.n; i++)
+                if (c->cert_sans.items[i][0] == '*' && !strcasecmp(c->cert_sans.items[i] + 1, domain))
+                        return false;
+        return !strcmp(address, node) && vrrp_ip_parse(address, &unused) < 0;
+}
+
+bool review_owns(const struct config *c, const json_t *record, const char *node, const char *address) {
+        const char *owner = addresses_owner(record, address);
+
+        return *owner ? !strcmp(owner, node)
+                      : review_is_own_name(c, node, address) && addresses_know(record, node);
 }
 
 bool review_is_master(const json_t *node) {
@@ -131,7 +138,7 @@ static void review_names(const struct config *c, const json_t *record, const str
 
                 if (what)
                         decide(ret, REVIEW_REFUSED, "%s is %s", name, what);
-                else if (review_owns(record, q->node, name) || (self && is_of_this_master(c, name)))
+                else if (review_owns(c, record, q->node, name) || (self && is_of_this_master(c, name)))
                         continue;
                 else if (*owner)
                         decide(ret, REVIEW_REFUSED, "%s belongs to the node %s", name, owner);

@@ -28,8 +28,11 @@ void review_request(const struct config *c, const json_t *record, const json_t *
 /* Returns what the address is ("a VIP") if no node may have it, or NULL. A master may have the names in the
  * API server's certificate, because it has the key of that certificate anyway. Pure. */
 const char *review_reserved(const struct config *c, const char *address, bool master);
+/* Tells whether the address is the node's name and needs no approval. A joining node chooses its name, so
+ * that name must not be an IP address or match a wildcard in the API server's certSANs. Pure. */
+bool review_is_own_name(const struct config *c, const char *node, const char *address);
 /* Tells whether the record gives the address to the node. A node in the record also owns its name. Pure. */
-bool review_owns(const json_t *record, const char *node, const char *address);
+bool review_owns(const struct config *c, const json_t *record, const char *node, const char *address);
 
 /* Tells whether a Node is a master or a witness. A kubelet cannot set these labels. Pure. */
 bool review_is_master(const json_t *node);

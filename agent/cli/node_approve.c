@@ -19,7 +19,21 @@ static void print_claims(const struct node_claims *claims) {
         printf("%-*s  %-*s  STATE\n", node, "NODE", address, "ADDRESS");
         for (const struct node_claim *c = claims->v; c < claims->v + claims->n; c++)
                 clean_line(stdout, "%-*s  %-*s  %s%s", node, c->node, address, c->address,
-                           *c->refusal ? "refused: the address " : "not approved", c->refusal);
+                           *c->refusal ? "refused: the address "
+                           : *c->rival ? "not approved; also reported by "
+                                       : "not approved",
+                           *c->refusal ? c->refusal : c->rival);
+}
+
+/* Only the operator can tell which of two nodes has an address. */
+static int refuse_rivals(const struct node_claims *claims, struct error *e) {
+        for (const struct node_claim *c = claims->v; c < claims->v + claims->n; c++)
+                if (*c->rival)
+                        return error_set(e, EXIT_FAILED,
+                                         "both %s and %s report the address %s. Nothing was changed. Approve "
+                                         "the node that has it, without --yes",
+                                         c->node, c->rival, c->address);
+        return 0;
 }
 
 int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct error *e) {
@@ -43,7 +57,7 @@ int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct 
                 puts("\nCheck that each address belongs to its node, then run: triarch node approve NAME");
                 return 0;
         }
-        if ((r = node_claims_check(&claims, e)) < 0)
+        if ((r = node_claims_check(&claims, e)) < 0 || (yes && (r = refuse_rivals(&claims, e)) < 0))
                 return r;
         if (!yes)
                 puts("\nThe nodes report these addresses themselves. Approve them only if they are correct.");

@@ -5,6 +5,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/config/context.h"
+#include "agent/config/profile.h"
 #include "agent/recover/encryption.h"
 #include "agent/recover/job.h"
 #include <errno.h>
@@ -170,6 +171,8 @@ static void print_next_steps(const struct config *c) {
         puts("  1. Join new masters:                   triarch token create --print-join-command\n"
              "  2. Restart the kubelet on each worker: systemctl restart kubelet\n"
              "  3. Resume automatic maintenance:       triarch upkeep resume");
+        if (profile_signs_kubelets(c))
+                puts("  4. Check for unapproved addresses:     triarch node approve");
 }
 
 static int recover(struct recover *x, struct error *e) {

@@ -2,6 +2,7 @@
 #include "agent/base/duration.h"
 #include "agent/config/fields.h"
 #include "agent/config/key_state.h"
+#include "agent/config/profile.h"
 #include "templates/yaml_out.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -364,6 +365,9 @@ int config_render(const struct config *c, bool shared, char **ret, size_t *ret_s
 int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         struct config less = *c; /* a shallow copy */
 
+        if (c->profile == PROFILE_HARDENED &&
+            !profile_signs_kubelets(c)) /* it can follow from the API server's flags */
+                less.kubelet_certs = KUBELET_CERTS_UNMANAGED;
         less.api_server = less.controller_manager = less.scheduler = less.etcd = (struct component){ 0 };
         less.cert_sans = less.etcd_server_sans = less.etcd_peer_sans = (struct str_list){ 0 };
         less.kube_proxy_config_text = less.files_dir = NULL;

@@ -57,15 +57,10 @@ static const char *scalar(const struct ynode *map, const char *key) {
         return n && n->kind == YNODE_SCALAR && n->type != YTYPE_NULL ? n->value : "";
 }
 
-/* Tells whether the operator gives the kubelets a certificate, or forbids them to request one. */
-static bool has_own_kubelet_certs(const struct config *c) {
-        const char *rotate = config_argument(&c->kubelet_extra_args, "rotate-server-certificates");
-        const char *text = c->kubelet_config_text, *bootstrap;
+bool profile_kubelet_opts_out(const char *text) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *bootstrap;
 
-        if (config_argument(&c->kubelet_extra_args, "tls-cert-file") ||
-            (rotate && tmpl_flag_is_false(rotate)))
-                return true;
         if (!text || ydocs_parse(text, strlen(text), "", &docs, NULL) < 0 || docs.n == 0)
                 return false;
         bootstrap = scalar(docs.items[0], "serverTLSBootstrap");
@@ -74,11 +69,30 @@ static bool has_own_kubelet_certs(const struct config *c) {
                !strcasecmp(bootstrap, "off");
 }
 
+bool profile_flags_opt_out(const struct config *c) {
+        const char *rotate = config_argument(&c->kubelet_extra_args, "rotate-server-certificates");
+
+        return config_argument(&c->kubelet_extra_args, "tls-cert-file") ||
+               (rotate && tmpl_flag_is_false(rotate));
+}
+
+/* Such API servers would reject the certificates of the cluster's CA. */
+static bool has_own_kubelet_ca(const struct config *c) {
+        const char *file = config_argument(&c->api_server.extra_args, KUBELET_CA_FLAG);
+        char cluster_ca[PATH_MAX];
+
+        snprintf(cluster_ca, sizeof cluster_ca, "%s/ca.crt", c->cert_dir);
+        return file && strcmp(file, cluster_ca) != 0;
+}
+
+/* Only settings that all nodes share count here, so that all masters come to the same result. */
 enum kubelet_certs profile_kubelet_certs(const struct config *c) {
         if (c->kubelet_certs != KUBELET_CERTS_UNSET)
                 return c->kubelet_certs;
-        return c->profile == PROFILE_HARDENED && !has_own_kubelet_certs(c) ? KUBELET_CERTS_VERIFIED
-                                                                           : KUBELET_CERTS_UNMANAGED;
+        return c->profile == PROFILE_HARDENED && !has_own_kubelet_ca(c) &&
+                               !profile_kubelet_opts_out(c->kubelet_config_text)
+                       ? KUBELET_CERTS_VERIFIED
+                       : KUBELET_CERTS_UNMANAGED;
 }
 
 bool profile_verifies_kubelets(const struct config *c) {
@@ -100,12 +114,18 @@ void profiled_done(struct profiled *p) {
         free(p->kubelet_text);
 }
 
-/* etcd does not start with a list of ciphers if it accepts only TLS 1.3. */
-static bool applies(const struct config *c, const struct argument *a) {
+/* etcd does not start with a list of ciphers if it accepts only TLS 1.3, or has a list in its environment. */
+static bool etcd_takes_ciphers(const struct config *c) {
         const char *least = config_argument(&c->etcd.extra_args, "tls-min-version");
 
-        return c->profile == PROFILE_HARDENED &&
-               (a->part != ETCD || (!c->etcd_external.endpoints.n && !(least && !strcmp(least, "TLS1.3"))));
+        if (!least)
+                least = config_argument(&c->etcd.extra_envs, "ETCD_TLS_MIN_VERSION");
+        return !c->etcd_external.endpoints.n && !(least && !strcmp(least, "TLS1.3")) &&
+               !config_argument(&c->etcd.extra_envs, "ETCD_CIPHER_SUITES");
+}
+
+static bool applies(const struct config *c, const struct argument *a) {
+        return c->profile == PROFILE_HARDENED && (a->part != ETCD || etcd_takes_ciphers(c));
 }
 
 static int add_arguments(const struct config *c, enum part part, struct profiled *p) {
@@ -136,13 +156,15 @@ static bool is_below(const char *path, const char *dir) {
         return !strncmp(path, dir, n) && (!path[n] || path[n] == '/');
 }
 
-/* A volume is needed if an argument names a file in it, unless the operator mounts that directory. */
+/* A volume is needed if an argument names a file in it, unless the operator mounts that directory. The log
+ * may also be below a mount of the operator, which can be on another disk. */
 static bool needs_volume(const struct component *x, const struct volume *v) {
         for (size_t i = 0; i < x->extra_volumes.n; i++) {
                 const struct extra_volume *own = &x->extra_volumes.items[i];
 
                 if (!strcmp(own->name, v->name) ||
-                    (is_below(v->path, own->mount_path) && is_below(own->mount_path, v->path)))
+                    (is_below(v->path, own->mount_path) &&
+                     (is_below(own->mount_path, v->path) || (!v->read_only && !own->read_only))))
                         return false;
         }
         for (size_t i = 0; i < x->extra_args.n; i++)
@@ -167,18 +189,25 @@ static int add_volumes(struct profiled *p) {
         return 0;
 }
 
+enum { KUBELET_TEXT = 512 };
+
+static const char *kubelet_settings(const struct config *c, char out[KUBELET_TEXT]) {
+        snprintf(out, KUBELET_TEXT,
+                 "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n%s%s",
+                 profile_signs_kubelets(c) ? "serverTLSBootstrap: true\n" : "",
+                 c->profile == PROFILE_HARDENED ? "tlsCipherSuites: [" CIPHERS "]\n" : "");
+        return out;
+}
+
 static int add_kubelet_settings(const struct config *c, struct profiled *p) {
         CLEANUP(ydocs_done) struct ydocs ours = { 0 }, given = { 0 };
         const char *own = c->kubelet_config_text;
         const struct ynode *added;
-        char text[512];
+        char text[KUBELET_TEXT];
         size_t size;
         int r;
 
-        snprintf(text, sizeof text,
-                 "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n%s%s",
-                 profile_signs_kubelets(c) ? "serverTLSBootstrap: true\n" : "",
-                 c->profile == PROFILE_HARDENED ? "tlsCipherSuites: [" CIPHERS "]\n" : "");
+        kubelet_settings(c, text);
         own = own ? own : text;
         if ((r = ydocs_parse(text, strlen(text), "", &ours, NULL)) < 0 ||
             (r = ydocs_parse(own, strlen(own), "", &given, NULL)) < 0)
@@ -239,6 +268,39 @@ static void remove_volume(struct extra_volumes *list, const struct extra_volume 
         }
 }
 
+static int remove_kubelet_settings(const struct config *c, struct config *live) {
+        static const char *const keys[] = { "serverTLSBootstrap", "tlsCipherSuites" };
+        CLEANUP(ydocs_done) struct ydocs ours = { 0 }, given = { 0 }, now = { 0 };
+        const char *own = c->kubelet_config_text ? c->kubelet_config_text : "{}";
+        char text[KUBELET_TEXT], *rest;
+        bool removed = false;
+        size_t size;
+        int r;
+
+        if (!live->kubelet_config_text)
+                return 0;
+        kubelet_settings(c, text);
+        if ((r = ydocs_parse(text, strlen(text), "", &ours, NULL)) < 0 ||
+            (r = ydocs_parse(own, strlen(own), "", &given, NULL)) < 0 ||
+            (r = ydocs_parse(live->kubelet_config_text, strlen(live->kubelet_config_text), "", &now, NULL)) <
+                    0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(keys) && given.n > 0 && now.n > 0; i++) {
+                const struct ynode *added = ynode_get(ours.items[0], keys[i]),
+                                   *found = ynode_get(now.items[0], keys[i]);
+
+                if (added && found && !ynode_get(given.items[0], keys[i]) && ynode_equal(added, found)) {
+                        ynode_free(ynode_take(now.items[0], keys[i]));
+                        removed = true;
+                }
+        }
+        if (!removed || (r = ynode_render(now.items[0], &rest, &size)) < 0)
+                return r;
+        free(live->kubelet_config_text);
+        live->kubelet_config_text = rest;
+        return 0;
+}
+
 int profile_subtract(const struct config *c, struct config *live) {
         CLEANUP(profiled_done) struct profiled all = { 0 };
         const struct extra_volumes *list = &all.config.api_server.extra_volumes;
@@ -255,7 +317,8 @@ int profile_subtract(const struct config *c, struct config *live) {
         }
         for (size_t i = c->api_server.extra_volumes.n; i < list->n; i++)
                 remove_volume(&live->api_server.extra_volumes, &list->items[i]);
-        return 0;
+        return c->profile == PROFILE_DEFAULT && !profile_signs_kubelets(c) ? 0
+                                                                           : remove_kubelet_settings(c, live);
 }
 
 /* ---- warnings ---- */
@@ -264,7 +327,8 @@ void profile_warnings(const struct config *c, void (*warn)(void *userdata, const
                       void *userdata) {
         const struct warner w = { warn, userdata };
 
-        if (c->kubelet_certs >= KUBELET_CERTS_SIGNED && has_own_kubelet_certs(c))
+        if (c->kubelet_certs >= KUBELET_CERTS_SIGNED &&
+            (profile_kubelet_opts_out(c->kubelet_config_text) || profile_flags_opt_out(c)))
                 config_warn(&w, "kubeletServingCertificates is set, but the kubelet's settings give it a "
                                 "certificate file or turn serverTLSBootstrap off. Remove one of the two");
         if (c->profile != PROFILE_HARDENED)

@@ -25,6 +25,11 @@ bool profile_verifies_kubelets(const struct config *c);
 /* Tells whether the API servers use PROFILE_ADMISSION, which enforces the baseline Pod Security level. */
 bool profile_enforces_baseline(const struct config *c);
 
+/* Tell whether a KubeletConfiguration (which may be NULL) or the kubelet's flags give it a certificate file,
+ * or forbid it to request one. */
+bool profile_kubelet_opts_out(const char *text);
+bool profile_flags_opt_out(const struct config *c);
+
 /* A configuration with the added settings. `config` borrows from the original and from the other members. */
 struct profiled {
         struct config config;
@@ -36,8 +41,8 @@ struct profiled {
  * profiled_done() in every case. */
 int profile_expand(const struct config *c, struct profiled *ret);
 void profiled_done(struct profiled *p);
-/* Removes from `live`, which was read from kubeadm-config, the arguments and volumes that the profile adds to
- * `c`, so that they do not become the operator's own. Returns 0 or a negative errno. */
+/* Removes from `live`, which was read from the ConfigMaps, the settings that the profile adds to `c`,
+ * so that they do not become the operator's own. Returns 0 or a negative errno. */
 int profile_subtract(const struct config *c, struct config *live);
 
 /* Calls `warn` for each setting of the operator that switches off a protection of the hardened profile. */

@@ -249,10 +249,12 @@ static int check_clock(struct session *x) {
  * records the address later. */
 static int record_address(struct session *x) {
         struct error e, why = { 0 };
+        int r = x->s->ops.record ? x->s->ops.record(x->s->ops.userdata, x->q.node_name, x->peer, &why) : 0;
 
-        if (!x->s->ops.record || x->s->ops.record(x->s->ops.userdata, x->q.node_name, x->peer, &why) == 0 ||
-            x->q.role != ENROLL_WORKER)
+        if (r == 0 || x->q.role != ENROLL_WORKER)
                 return 0;
+        if (r == -EADDRINUSE)
+                return refuse(x, ENROLL_ADDRESS, 0, &why);
         error_set(&e, EXIT_FAILED, "failed to record the node's address for its serving certificate: %.900s",
                   why.message);
         return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);

@@ -103,11 +103,25 @@ static int host_node(void *userdata, const char *name, struct error *e) {
         return r < 0 ? r : is_ready(node) || is_master(node);
 }
 
+/* A pod's connections come from the address of its node, so the source address alone proves too little. */
 static int host_record(void *userdata, const char *name, const char *address, struct error *e) {
+        CLEANUP(jread_decref) json_t *record = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = open_kube(userdata, &k, e);
+        const char *owner;
+        int r;
 
-        return r < 0 ? r : addresses_reset(k, name, address, e);
+        if ((r = open_kube(userdata, &k, e)) < 0 || (r = addresses_load(k, &record, e)) < 0)
+                return r;
+        owner = addresses_owner(record, address);
+        if (!*owner || !strcmp(owner, name) || (r = host_node(userdata, owner, e)) == 0)
+                return addresses_reset(k, name, address, e);
+        if (r < 0)
+                return r;
+        error_set(e, EXIT_FAILED,
+                  "the address %s belongs to the node %s. Join from another address. If that node no longer "
+                  "exists, run `kubectl delete node %s` first",
+                  address, owner, owner);
+        return -EADDRINUSE;
 }
 
 static int host_config(void *userdata, enum enroll_role role, char **ret, struct error *e) {

@@ -35,7 +35,8 @@ struct enroll_ops {
         struct etcd_client (*etcd)(void *userdata, bool pick);
         /* Returns true, with a message in *e, if a configuration rollout is in progress. May be NULL. */
         bool (*changes)(void *userdata, struct error *e);
-        /* Records the verified address of a node for its serving certificate. May be NULL. */
+        /* Records the verified address of a node for its serving certificate. Returns -EADDRINUSE if it
+         * belongs to a master or to a Ready node. May be NULL. */
         int (*record)(void *userdata, const char *name, const char *address, struct error *e);
 };
 

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/render/values.h"
+#include "pki/kubelet.h"
 
 bool encryption_of_pod(const struct static_pod *api, struct key_state *ret) {
         const char *path = static_pod_flag(api, KEY_FLAG);
@@ -20,7 +21,8 @@ bool encryption_running(const char *root, const struct config *c, struct key_sta
         return true;
 }
 
-/* Returns true if an earlier run has decided the state. It writes the manifest before the configuration. */
+/* Returns true if an earlier run has decided the state. It writes the manifest before the configuration. A
+ * master that has run keeps its state even without the manifest, because the others would lack a new key. */
 static bool find_decided(const char *root, struct key_state *ret) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         CLEANUP(config_freep) struct config *stored = NULL;
@@ -30,7 +32,7 @@ static bool find_decided(const char *root, struct key_state *ret) {
         if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
             config_load(path, NULL, &stored, &unused) == 0) {
                 *ret = key_state_of(stored);
-                if (!key_state_is_off(ret))
+                if (!key_state_is_off(ret) || root_has(root, PKI_KUBELET_CURRENT))
                         return true;
         }
         if (static_pod_load(root, "kube-apiserver", &api, &unused) < 0)

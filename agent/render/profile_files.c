@@ -83,3 +83,15 @@ int profile_validate(const struct phase_ctx *ctx, struct error *e) {
                 "AgentConfiguration",
                 c->cert_dir);
 }
+
+int profile_validate_kubelet(const struct config *c, const char *rendered, struct error *e) {
+        if (c->kubelet_certs != KUBELET_CERTS_UNSET || !profile_verifies_kubelets(c) ||
+            (!profile_flags_opt_out(c) && !profile_kubelet_opts_out(rendered)))
+                return 0;
+        return error_set(
+                e, EXIT_INPUT,
+                "%s gives the kubelet a certificate file or turns serverTLSBootstrap off, but the hardened "
+                "profile makes the API servers verify kubelets. Remove that setting, or set "
+                "`kubeletServingCertificates: unmanaged` in the cluster's AgentConfiguration",
+                profile_flags_opt_out(c) ? "nodeRegistration.kubeletExtraArgs" : "a patch");
+}

@@ -18,5 +18,8 @@ int profile_restrict_kubelet(const char *root, struct error *e);
 
 /* Rejects signed kubelet certificates if kube-controller-manager has no key to sign them. */
 int profile_validate(const struct phase_ctx *ctx, struct error *e);
+/* Fails if a flag or a patch, which only some nodes may have, contradicts the profile's choice of kubelet
+ * certificates. `rendered` is this node's KubeletConfiguration. */
+int profile_validate_kubelet(const struct config *c, const char *rendered, struct error *e);
 
 #endif

@@ -160,8 +160,8 @@ int phase_validate(const struct phase_ctx *ctx, struct error *e) {
                         continue;
                 if (i < ARRAY_SIZE(pods))
                         r = ctx->worker ? 0 : check_pod(ctx, i, text, size, e);
-                else if (i == ARRAY_SIZE(pods))
-                        r = check_kubelet(ctx, text, size, e);
+                else if (i == ARRAY_SIZE(pods) && (r = check_kubelet(ctx, text, size, e)) == 0)
+                        r = profile_validate_kubelet(ctx->config, text, e);
         }
         return r < 0 || ctx->join ? r : startable_addons(ctx->config, v, e);
 }

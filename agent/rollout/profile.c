@@ -198,14 +198,24 @@ int profile_prepare(const struct etcd_client *c, const struct declared *d, const
         return profile_waits_for_kubelets(d) ? wait_for_kubelets(c, d, own, e) : 0;
 }
 
-/* ---- after the configuration file has changed ---- */
+/* ---- after this master's files have changed ---- */
+
+static int parse_both(const char *before, const char *after, struct config **ret_old, struct config **ret_new,
+                      struct error *e) {
+        int r = config_parse(before, strlen(before), "the plan", NULL, ret_old, e);
+
+        return r < 0 ? r : config_parse(after, strlen(after), "the plan", NULL, ret_new, e);
+}
 
 /* The link makes triarch monitor that certificate, and leave kubelet.crt to expire (pki/leaf.h). */
-static int forget_serving_certificate(struct error *e) {
+int profile_forget_certificate(const char *before, const char *after, struct error *e) {
+        CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
         CLEANUP(freep) char *text = NULL;
-        int r = text_file_read(PKI_KUBELET_HOME "/config.yaml", &text, e);
+        int r = parse_both(before, after, &old, &new, e);
 
-        if (r < 0 || (text && strstr(text, "\nserverTLSBootstrap: true\n")))
+        if (r < 0 || !profile_signs_kubelets(old) || profile_signs_kubelets(new) ||
+            (r = text_file_read(PKI_KUBELET_HOME "/config.yaml", &text, e)) < 0 ||
+            (text && strstr(text, "\nserverTLSBootstrap: true\n")))
                 return r;
         r = file_remove(PKI_KUBELET_SERVER);
         return r < 0 ? error_errno(e, r, PKI_KUBELET_SERVER, "failed to remove") : 0;
@@ -214,15 +224,12 @@ static int forget_serving_certificate(struct error *e) {
 int profile_activate(const char *before, const char *after, struct error *e) {
         CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        int r;
+        int r = parse_both(before, after, &old, &new, e);
 
-        if ((r = config_parse(before, strlen(before), "the plan", NULL, &old, e)) < 0 ||
-            (r = config_parse(after, strlen(after), "the plan", NULL, &new, e)) < 0 ||
-            (new->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet("", e)) < 0))
+        if (r < 0 || (new->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet("", e)) < 0))
                 return r;
         if ((!profile_signs_kubelets(old) && !profile_signs_kubelets(new)) || (r = unit_bus_open(&b, e)) < 0)
                 return r;
-        if (profile_signs_kubelets(new))
-                return unit_restart(b, UNIT_APPROVER, UNIT_S, e);
-        return (r = unit_stop(b, UNIT_APPROVER, UNIT_S, e)) < 0 ? r : forget_serving_certificate(e);
+        return profile_signs_kubelets(new) ? unit_restart(b, UNIT_APPROVER, UNIT_S, e)
+                                           : unit_stop(b, UNIT_APPROVER, UNIT_S, e);
 }

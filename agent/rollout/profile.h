@@ -23,5 +23,8 @@ int profile_prepare(const struct etcd_client *c, const struct declared *d, const
 /* Adapts this master's kubelet files and its approver after its configuration file has changed from one text
  * to the other. */
 int profile_activate(const char *before, const char *after, struct error *e);
+/* Removes the kubelet's signed certificate if the same change ends its use. Call it after the kubelet's files
+ * have changed. */
+int profile_forget_certificate(const char *before, const char *after, struct error *e);
 
 #endif

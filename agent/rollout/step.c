@@ -166,8 +166,11 @@ static int put_contents(const struct plan *plan, enum plan_part p, enum plan_dir
                 return put_settings(plan, w, e);
         if (p == PLAN_KUBELET && (r = rollout_bundle_put(plan, w, e)) < 0)
                 return r;
-        r = plan_put_files(plan, p, w, e);
-        return r < 0 ? r : credentials_put(plan, p, w, e);
+        if ((r = plan_put_files(plan, p, w, e)) < 0 ||
+            (p == PLAN_KUBELET &&
+             (r = profile_forget_certificate(plan->config[plan_other_direction(w)], plan->config[w], e)) < 0))
+                return r;
+        return credentials_put(plan, p, w, e);
 }
 
 /* Applies a part other than a pod. A process that is killed midway leaves it marked as neither old nor new,

@@ -1,4 +1,5 @@
 /* The workers in the preview of a change. */
+#include "agent/config/profile.h"
 #include "agent/node/report.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/live_config.h"
@@ -17,13 +18,15 @@ static struct vrrp_ip_text behind_name(const struct config *c) {
         return vrrp_ip_text(&config_vip(c)->addresses[0].ip);
 }
 
-static const char *kubelet_text(const struct config *c) {
-        return c->kubelet_config_text ? c->kubelet_config_text : "";
+static const char *kubelet_text(const struct config *c, struct profiled *p) {
+        (void)profile_expand(c, p); /* after a failure, p has the operator's text */
+        return p->config.kubelet_config_text ? p->config.kubelet_config_text : "";
 }
 
 /* Each command ends with " && ". */
 static void write_settings(FILE *f, const struct config *from, const struct config *to) {
         const struct vrrp_ip_text was = behind_name(from), is = behind_name(to);
+        CLEANUP(profiled_done) struct profiled before = { 0 }, after = { 0 };
         const char *name = to->endpoint_host;
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
 
@@ -34,7 +37,7 @@ static void write_settings(FILE *f, const struct config *from, const struct conf
         if (strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
                 fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
                         strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
-        if (strcmp(kubelet_text(from), kubelet_text(to)) != 0)
+        if (strcmp(kubelet_text(from, &before), kubelet_text(to, &after)) != 0)
                 fputs("kubeadm upgrade node phase kubelet-config && ", f);
 }
 

@@ -114,3 +114,13 @@ expect_hardened() { # MASTER...
         expect "the kubelet's certificate is monitored" exited 0 '^kubelet-server .* 36[45]d'
         [ "$failures" = "$before" ] || { cat "$log"; approver_report "$@"; }
 }
+
+# Any pod on the worker could do the same with a join token.
+expect_address_is_protected() { # MASTER
+        local words
+
+        read -ra words <<<"$(join_words "$1" --worker)"
+        on "$worker" mkdir /root/other
+        shown=2 run "$worker" join "${words[@]}" --node-name other --root /root/other --ignore-preflight-errors all
+        expect "no other node can join from the worker's address" said "the address ${machine_address[$worker]} belongs to the node $worker"
+}

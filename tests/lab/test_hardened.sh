@@ -6,6 +6,7 @@ lab_enter "$@"
 
 use_profile hardened
 small_cluster
+expect_address_is_protected host1
 expect_approval host1
 expect_hardened host1
 finish

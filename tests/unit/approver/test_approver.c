@@ -17,12 +17,13 @@
         "{advertiseAddress: 192.0.2.1}}\n"                                                                   \
         "---\n{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, controlPlaneEndpoint: "       \
         "api.example,\n"                                                                                     \
-        " apiServer: {certSANs: [m1, 192.0.2.1, 203.0.113.9]}}\n"
+        " apiServer: {certSANs: [m1, 192.0.2.1, 203.0.113.9, '*.wild.example']}}\n"
 
 /* Even a wrong record gives w1 none of the cluster's addresses. */
 #define RECORD                                                                                               \
         "{\"data\": {\"192.0.2.21\": \"w1\", \"2001_db8__21\": \"w1\", \"w1.example\": \"w1\", "             \
         "\"192.0.2.22\": \"w2\","                                                                            \
+        " \"192.0.2.25\": \"a.wild.example\", \"192.0.2.26\": \"w1\","                                       \
         " \"192.0.2.100\": \"w1\", \"10.96.0.1\": \"w1\", \"192.0.2.23\": \"kubernetes\", \"192.0.2.24\": "  \
         "\"192.0.2.9\"}}"
 
@@ -117,6 +118,8 @@ static void test_names_and_addresses(void **state) {
                 { "w1", "DNS:w1,IP:192.0.2.99", "not verified that 192.0.2.99", REVIEW_UNKNOWN, NONE },
                 { "w1", "DNS:w2", "not verified that w2", REVIEW_UNKNOWN, NONE },
                 { "w3", "DNS:w3", "not verified that w3", REVIEW_UNKNOWN, NONE },
+                { "a.wild.example", "DNS:a.wild.example,IP:192.0.2.25", "not verified that a.wild",
+                  REVIEW_UNKNOWN, NONE },
                 { "192.0.2.9", "IP:192.0.2.9", "not verified", REVIEW_UNKNOWN, NONE },
                 { "m1", "IP:192.0.2.99", "not verified", REVIEW_UNKNOWN, NONE },
                 { "w1", "IP:192.0.2.22,IP:192.0.2.99", "belongs to the node w2", REVIEW_REFUSED, NONE },
@@ -194,20 +197,24 @@ static json_t *node_of(const char *name, bool master, const char *internal, cons
 
 static void test_claims(void **state) {
         static const struct node_claim expected[] = {
-                { "m2", "203.0.113.9", "" },
-                { "w3", "192.0.2.22", "" }, /* w2 has been deleted */
-                { "w4", "192.0.2.21", "belongs to the node w1" },
-                { "w4", "192.0.2.2", "belongs to the node m2" },
-                { "w5", "192.0.2.100", "is a VIP" },
-                { "w5", "w1", "belongs to the node w1" },
+                { "m2", "203.0.113.9", "", "" },
+                { "w3", "192.0.2.22", "", "a.wild.example" }, /* w2 has been deleted */
+                { "w3", "192.0.2.26", "", "" },               /* w1 no longer reports it */
+                { "w4", "192.0.2.21", "belongs to the node w1", "w1" },
+                { "w4", "192.0.2.2", "belongs to the node m2", "m2" },
+                { "w5", "192.0.2.100", "is a VIP", "" },
+                { "w5", "w1", "belongs to the node w1", "w1" },
+                { "a.wild.example", "192.0.2.22", "", "w3" },
+                { "a.wild.example", "a.wild.example", "", "" },
         };
-        const struct node_claim rivals[] = { { "a", "192.0.2.5", "" }, { "b", "192.0.2.5", "" } };
+        const struct node_claim rivals[] = { { "a", "192.0.2.5", "", "b" }, { "b", "192.0.2.5", "", "a" } };
         CLEANUP(jread_decref)
-        json_t *nodes = json_pack("[o, o, o, o, o]", node_of("m2", true, "192.0.2.2", "203.0.113.9"),
+        json_t *nodes = json_pack("[o, o, o, o, o, o]", node_of("m2", true, "192.0.2.2", "203.0.113.9"),
                                   node_of("w1", false, "192.0.2.21", "2001:DB8:0::21"),
-                                  node_of("w3", false, "192.0.2.22", "192.0.2.22"),
+                                  node_of("w3", false, "192.0.2.22", "192.0.2.26"),
                                   node_of("w4", false, "192.0.2.21", "192.0.2.2"),
-                                  node_of("w5", false, "192.0.2.100", "w1"));
+                                  node_of("w5", false, "192.0.2.100", "w1"),
+                                  node_of("a.wild.example", false, "192.0.2.25", "192.0.2.22"));
         CLEANUP(node_claims_done) struct node_claims c = { 0 };
         const struct world *w = *state;
         struct error e;
@@ -218,6 +225,7 @@ static void test_claims(void **state) {
                 assert_string_equal(c.v[i].node, expected[i].node);
                 assert_string_equal(c.v[i].address, expected[i].address);
                 assert_string_equal(c.v[i].refusal, expected[i].refusal);
+                assert_string_equal(c.v[i].rival, expected[i].rival);
         }
         assert_int_equal(node_claims_check(&(struct node_claims){ .v = c.v, .n = 2 }, &e), 0);
         assert_true(node_claims_check(&c, &e) < 0);

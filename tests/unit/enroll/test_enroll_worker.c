@@ -171,6 +171,12 @@ static int fail_to_record(void *userdata, const char *name, const char *address,
         return error_set(e, EXIT_FAILED, "no answer about %s at %s", name, address);
 }
 
+static int find_it_taken(void *userdata, const char *name, const char *address, struct error *e) {
+        (void)userdata;
+        error_set(e, EXIT_FAILED, "%s is not the address of %s", address, name);
+        return -EADDRINUSE;
+}
+
 static void test_address_is_recorded_only_for_an_admitted_worker(void **state) {
         struct setup *s = begin(state, ENROLL_WORKER, ENROLL_WORKER);
 
@@ -181,6 +187,8 @@ static void test_address_is_recorded_only_for_an_admitted_worker(void **state) {
         s->w.node_result = 0;
         s->w.server.ops.record = fail_to_record;
         expect_refusal(s, ENROLL_BUSY, "failed to record the node's address");
+        s->w.server.ops.record = find_it_taken;
+        expect_refusal(s, ENROLL_ADDRESS, "is not the address of n2");
         s->w.server.ops.record = record;
         joining_run(&s->j, &s->w);
         assert_int_equal(s->j.r, 0);

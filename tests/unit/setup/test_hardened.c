@@ -2,10 +2,12 @@
  * operator's own settings, and the route by which a running cluster changes its profile. */
 #include "agent/config/profile.h"
 #include "agent/generation/fields.h"
+#include "agent/render/encryption.h"
 #include "agent/render/values.h"
 #include "agent/rollout/pod_security.h"
 #include "agent/rollout/route.h"
 #include "agent/rollout/workers_goal.h"
+#include "pki/kubelet.h"
 #include "templates/words.h"
 #include "tests/unit/cis_checks.h"
 #include "tests/unit/doc_page.h"
@@ -248,6 +250,59 @@ static void test_own_settings_win(void **state) {
         expect_setting(*state, "kubelet", "tlsCipherSuites", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
 }
 
+static void test_own_ca_volume_and_environment_win(void **state) {
+        CLEANUP(freep) char *api = NULL;
+
+        assert_int_equal(
+                init(*state,
+                     AGENT
+                     "profile: hardened\n" CLUSTER
+                     "etcd: {local: {extraEnvs: [{name: ETCD_TLS_MIN_VERSION, value: TLS1.3}]}}\n"
+                     "apiServer: {extraArgs: [{name: kubelet-certificate-authority, value: "
+                     "/etc/own-ca.crt}],\n"
+                     " extraVolumes: [{name: logs, hostPath: /data/logs, mountPath: /var/log/kubernetes}]}\n",
+                     NULL),
+                0);
+        api = tree_get(*state, KUBE_MANIFESTS_DIR "/" API ".yaml");
+        assert_null(strstr(api, "hardened-audit-log"));
+        expect_setting(*state, "kubelet", "serverTLSBootstrap", "unset");
+        expect_setting(*state, "etcd", "cipher-suites", "unset");
+}
+
+static void test_node_specific_certificates_need_a_decision(void **state) {
+        static const char flag[] = "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"
+                                   "nodeRegistration: {kubeletExtraArgs: [{name: rotate-server-certificates, "
+                                   "value: 'false'}]}\n";
+        char text[1024], path[PATH_MAX], option[PATH_MAX + 16];
+
+        snprintf(text, sizeof text, AGENT "profile: hardened\n%s", flag);
+        assert_int_equal(init(*state, text, NULL), EXIT_INPUT);
+        assert_contains(out, "kubeletExtraArgs gives the kubelet");
+        tree_put(*state, "/patches/kubeletconfiguration.yaml", "serverTLSBootstrap: false\n");
+        snprintf(option, sizeof option, "--patches=%s", tmp_path(*state, "/patches", path));
+        assert_int_equal(init(*state, AGENT "profile: hardened\n", option), EXIT_INPUT);
+        assert_contains(out, "a patch gives the kubelet");
+        assert_int_equal(
+                init(*state, AGENT "profile: hardened\nkubeletServingCertificates: unmanaged\n", option), 0);
+}
+
+/* The other masters could not read what this one would encrypt. */
+static void test_a_repair_creates_no_key(void **state) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(ring_done) struct ring ring = { 0 };
+        char path[PATH_MAX];
+
+        assert_int_equal(init(*state, AGENT, NULL), 0);
+        tree_put(*state, PKI_KUBELET_CURRENT, "");
+        assert_int_equal(unlink(tmp_path(*state, KUBE_MANIFESTS_DIR "/" API ".yaml", path)), 0);
+        assert_int_equal(config_load(tmp_path(*state, TRIARCH_CONFIG_FILE, path), NULL, &c, NULL), 0);
+        assert_int_equal(encryption_at_init(*state, c, true, &ring, NULL), 0);
+        assert_int_equal(ring.n, 0);
+        assert_int_equal(unlink(tmp_path(*state, PKI_KUBELET_CURRENT, path)), 0); /* it has never run */
+        assert_int_equal(encryption_at_init(*state, c, true, &ring, NULL), 0);
+        assert_int_equal(ring.n, 1);
+}
+
 static void test_signed_kubelets_without_the_profile(void **state) {
         char path[PATH_MAX];
 
@@ -292,6 +347,35 @@ static void test_kubeadm_keeps_the_settings(void **state) {
                                  live->etcd.extra_args.n,
                          0);
         assert_int_equal(live->scheduler.extra_args.n, 1);
+}
+
+static void test_a_worker_learns_of_the_own_ca(void **state) {
+        CLEANUP(config_freep)
+        struct config *c = parse(
+                AGENT
+                "profile: hardened\n" CLUSTER
+                "apiServer: {extraArgs: [{name: kubelet-certificate-authority, value: /etc/own-ca.crt}]}\n");
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        (void)state;
+        assert_int_equal(config_render_worker(c, &text, &size), 0);
+        assert_contains(text, "\nkubeletServingCertificates: unmanaged\n");
+}
+
+static void test_adopt_leaves_the_kubelet_settings_to_the_profile(void **state) {
+        CLEANUP(config_freep) struct config *c = parse(AGENT "profile: hardened\n"), *live = NULL;
+        CLEANUP(profiled_done) struct profiled all = { 0 };
+        char text[1024];
+
+        (void)state;
+        assert_int_equal(profile_expand(c, &all), 0);
+        snprintf(text, sizeof text, AGENT "---\n%smaxPods: 50\n", all.kubelet_text);
+        live = parse(text);
+        assert_int_equal(profile_subtract(c, live), 0);
+        assert_contains(live->kubelet_config_text, "maxPods: 50");
+        assert_null(strstr(live->kubelet_config_text, "serverTLSBootstrap"));
+        assert_null(strstr(live->kubelet_config_text, "tlsCipherSuites"));
 }
 
 /* Describes each generation: d or h for the profile, and u, s or v for the kubelets. */
@@ -374,8 +458,13 @@ int main(void) {
                 tmp_test(test_the_default_profile_is_kubeadms),
                 tmp_test(test_the_manual_lists_the_failed_checks),
                 tmp_test(test_own_settings_win),
+                tmp_test(test_own_ca_volume_and_environment_win),
+                tmp_test(test_node_specific_certificates_need_a_decision),
+                tmp_test(test_a_repair_creates_no_key),
                 tmp_test(test_signed_kubelets_without_the_profile),
                 cmocka_unit_test(test_kubeadm_keeps_the_settings),
+                cmocka_unit_test(test_adopt_leaves_the_kubelet_settings_to_the_profile),
+                cmocka_unit_test(test_a_worker_learns_of_the_own_ca),
                 cmocka_unit_test(test_routes),
                 cmocka_unit_test(test_workers_go_before_the_verification),
                 cmocka_unit_test(test_pod_security_by_version),

@@ -16,12 +16,27 @@ static const char *name_of(unsigned bit) {
                                         : plan_part_name((enum plan_part)__builtin_ctz(bit));
 }
 
-json_t *outline_work_names(const struct plan *plan) {
+/* A new endpoint or version can restart a part whose files stay the same. */
+static bool was_done(const struct plan *plan, const struct plan *earlier, enum plan_part p) {
+        const struct plan_work *now = plan_part(plan, p), *then = plan_part(earlier, p);
+        bool same = then && now->n_files > 0 && now->n_files == then->n_files && p != PLAN_AGENT &&
+                    !plan->endpoint[PLAN_NEW] && !plan->kubelet[PLAN_NEW];
+
+        for (size_t i = 0; same && i < now->n_files; i++) {
+                const char *a = now->files[i].text[PLAN_NEW], *b = then->files[i].text[PLAN_NEW];
+
+                same = a && b && !strcmp(a, b);
+        }
+        return same;
+}
+
+json_t *outline_work_names(const struct plan *plan, const struct plan *earlier) {
         unsigned work = (plan->drains ? WORK_DRAIN : 0) | (plan->etcd_minor ? WORK_ETCD_MINOR : 0);
         json_t *names = json_array();
 
         for (enum plan_part p = 0; p < PLAN_PARTS; p++)
-                if (plan_part(plan, p) && (p != PLAN_AGENT || plan->parts[p].restarts))
+                if (plan_part(plan, p) && (p != PLAN_AGENT || plan->parts[p].restarts) &&
+                    !was_done(plan, earlier, p))
                         work |= WORK_PART(p);
         for (unsigned bit = 1; bit < WORK_UNKNOWN; bit <<= 1)
                 if (work & bit)

@@ -25,8 +25,9 @@ struct outline {
 };
 void outline_done(struct outline *o);
 
-/* Returns the names of the work in a plan that takes time. */
-json_t *outline_work_names(const struct plan *plan);
+/* Returns the names of the work in a plan that takes time. `earlier` is the plan for the previous generation
+ * of the route, made from the same files, or NULL. */
+json_t *outline_work_names(const struct plan *plan, const struct plan *earlier);
 /* Builds the outline, except for `steps`, from a preview (agent/cli/change_preview.h). Pure. */
 void outline_of_preview(const json_t *preview, struct outline *ret);
 /* Returns the mask of a master's work. Pure. */

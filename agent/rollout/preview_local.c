@@ -27,8 +27,9 @@ static void add_plan(json_t *answer, const struct hop *l, const struct plan *pla
 }
 
 /* Lists the work of each generation of the route; `last` is the plan for the whole route. The files on disk
- * are those before the route, so a later generation's list includes the work of the earlier ones. */
+ * are those before the route, so a later generation's plan includes the work of the earlier ones. */
 static json_t *work_of_route(const struct hop *l, const json_t *route, const struct plan *last) {
+        CLEANUP(plan_freep) struct plan *earlier = NULL;
         json_t *list = json_array();
 
         for (size_t i = 0; i < json_array_size(route); i++) {
@@ -40,7 +41,9 @@ static json_t *work_of_route(const struct hop *l, const json_t *route, const str
                 quiet.findings = NULL;
                 if (quiet.to != l->to)
                         (void)plan_make(&quiet, &plan, &unused);
-                json_array_append_new(list, outline_work_names(plan ? plan : last));
+                json_array_append_new(list, outline_work_names(plan ? plan : last, earlier));
+                plan_free(earlier);
+                earlier = TAKE_PTR(plan);
         }
         return list;
 }

@@ -54,6 +54,11 @@ approver_report() { # MASTER...
         done
 }
 
+# Sets the owner of the worker's address.
+record_owner() { # JSON-VALUE
+        k -n kube-system patch configmap triarch-node-addresses -p "{\"data\": {\"${machine_address[$worker]}\": $1}}" >/dev/null
+}
+
 approval_is_advised() {
         [[ $(k get events --field-selector reason=ServingCertificatePending) == *"triarch node approve $worker"* ]]
 }
@@ -62,7 +67,7 @@ approval_is_advised() {
 expect_approval() { # MASTER
         local name
 
-        k -n kube-system patch configmap triarch-node-addresses -p "{\"data\": {\"${machine_address[$worker]}\": null}}" >/dev/null
+        record_owner null
         for name in "${machines[@]}"; do
                 on "$name" systemctl restart triarch-approver # so that none still has the old record
         done
@@ -113,14 +118,4 @@ expect_hardened() { # MASTER...
         shown=0 run "$1" certs check-expiration
         expect "the kubelet's certificate is monitored" exited 0 '^kubelet-server .* 36[45]d'
         [ "$failures" = "$before" ] || { cat "$log"; approver_report "$@"; }
-}
-
-# Any pod on the worker could do the same with a join token.
-expect_address_is_protected() { # MASTER
-        local words
-
-        read -ra words <<<"$(join_words "$1" --worker)"
-        on "$worker" mkdir /root/other
-        shown=2 run "$worker" join "${words[@]}" --node-name other --root /root/other --ignore-preflight-errors all
-        expect "no other node can join from the worker's address" said "the address ${machine_address[$worker]} belongs to the node $worker"
 }

@@ -16,6 +16,8 @@ shown=5 run host1 node approve "$worker" --yes
 expect "node approve succeeds" exited 0 "${machine_address[$worker]}"
 shown=60 run host1 config apply -f /root/F "${quickly[@]}"
 expect "the switch succeeds" exited 0
+expect "the steps are listed, and then reached" reached_all_steps
+expect "only one of them restarts etcd" [ "$(grep -Ec '^ +[0-9]+\. .* update etcd' "$log")" = 1 ]
 exited 0 || { approver_report host1; finish; }
 profile=hardened
 expect_hardened host1

@@ -216,7 +216,7 @@ static void test_a_new_etcd_minor_version_waits_separately(void **state) {
         (void)state;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
                 plan_part_add(&plan, p);
-        json_object_set_new(json_object_get(w.outline.work, "3"), "a", outline_work_names(&plan));
+        json_object_set_new(json_object_get(w.outline.work, "3"), "a", outline_work_names(&plan, NULL));
         assert_true(seconds_left(&w) > together_s + 60);
 }
 

@@ -4,6 +4,7 @@
 #include "agent/generation/fields.h"
 #include "agent/render/encryption.h"
 #include "agent/render/values.h"
+#include "agent/rollout/outline.h"
 #include "agent/rollout/pod_security.h"
 #include "agent/rollout/route.h"
 #include "agent/rollout/workers_goal.h"
@@ -409,6 +410,21 @@ static void test_routes(void **state) {
         expect_route(AGENT "profile: hardened\n", AGENT, ""); /* an omitted profile stays */
 }
 
+static void test_later_generations_list_only_new_restarts(void **state) {
+        struct plan first = { 0 }, second;
+        CLEANUP(jread_decref) json_t *names = NULL;
+
+        (void)state;
+        first.parts[PLAN_ETCD] = first.parts[PLAN_APISERVER] = (struct plan_work){
+                .present = true, .files = { { .text = { "old", "new" } } }, .n_files = 1
+        };
+        second = first;
+        second.parts[PLAN_APISERVER].files[0].text[PLAN_NEW] = "newer";
+        names = outline_work_names(&second, &first);
+        assert_int_equal(json_array_size(names), 1);
+        assert_string_equal(json_string_value(json_array_get(names, 0)), API);
+}
+
 /* Otherwise the masters would wait for certificates that the workers request only after the masters' rollout.
  */
 static void test_workers_go_before_the_verification(void **state) {
@@ -466,6 +482,7 @@ int main(void) {
                 cmocka_unit_test(test_adopt_leaves_the_kubelet_settings_to_the_profile),
                 cmocka_unit_test(test_a_worker_learns_of_the_own_ca),
                 cmocka_unit_test(test_routes),
+                cmocka_unit_test(test_later_generations_list_only_new_restarts),
                 cmocka_unit_test(test_workers_go_before_the_verification),
                 cmocka_unit_test(test_pod_security_by_version),
         };

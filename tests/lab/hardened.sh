@@ -67,11 +67,12 @@ approval_is_advised() {
 expect_approval() { # MASTER
         local name
 
+        poll 120 kubelet_is_verified "$1" "$worker" || fail "the worker gets no certificate"
         record_owner null
         for name in "${machines[@]}"; do
                 on "$name" systemctl restart triarch-approver # so that none still has the old record
         done
-        on "$worker" sh -c 'rm /var/lib/kubelet/pki/kubelet-server-* && systemctl restart kubelet'
+        on "$worker" sh -c 'rm -f /var/lib/kubelet/pki/kubelet-server-* && systemctl restart kubelet'
         expect "the request of an unverified address waits, and an event says why" poll 120 approval_is_advised
         expect "the kubelet has no certificate" on "$worker" test ! -e /var/lib/kubelet/pki/kubelet-server-current.pem
         shown=5 run "$1" node approve "$worker" --yes

@@ -164,7 +164,11 @@ slice_yaml() { # SERVICE PORT ADDRESS[@NODE]...
 	printf -- '---\n{ apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: %s, ports: [{ name: a, port: %s }], endpoints: [%s],
 		metadata: { name: %s, labels: { kubernetes.io/service-name: %s } } }\n' "$type" "$2" "$endpoints" "$1-${type,,}" "$1" | tr -d '\t'
 }
-apply() { must k apply --server-side --force-conflicts --validate=false -f -; }
+# Retries, because an API server that has just started may refuse to allocate a Service's cluster IP.
+apply() {
+	cat >"$dir/objects.yaml"
+	must wait_for 30 k apply --server-side --force-conflicts --validate=false -f "$dir/objects.yaml"
+}
 
 # ---- observations ----
 

@@ -96,18 +96,19 @@ expect "and one with an address of the pool" says "status must not contain" forg
 expect "another load balancer can write its own" forge 10.77.0.20
 
 # One Service has an allowed port, and one for each way to a protected port. All are programmed at once.
+# The API server gives other Services random NodePorts from 30086 on.
 targets=(10.77.0.1:8443 10.77.0.1:2379 10.77.0.2:22 10.244.2.1:2379)
 apply <<-END
 	{ apiVersion: v1, kind: Service, metadata: { name: tenant, annotations: { kube-vip.io/loadbalancerIPs: $d } }, spec: { type: LoadBalancer,
-	  ports: [$(for i in "${!targets[@]}"; do echo "{ name: p$i, port: 9$i, nodePort: 3009$i },"; done | xargs)] } }
+	  ports: [$(for i in "${!targets[@]}"; do echo "{ name: p$i, port: 9$i, nodePort: 3001$i },"; done | xargs)] } }
 	$(for i in "${!targets[@]}"; do
 		slice_yaml tenant "${targets[i]#*:}" "${targets[i]%:*}@1" | sed "s/name: a,/name: p$i,/; s/tenant-ipv4/tenant-$i/"
 	done)
 END
-for i in "${!targets[@]}"; do expect "control: ${targets[i]} answers on the node IP's NodePort" answers 10.77.0.1 master "3009$i"; done
+for i in "${!targets[@]}"; do expect "control: ${targets[i]} answers on the node IP's NodePort" answers 10.77.0.1 master "3001$i"; done
 expect "control: the allowed port answers on the Service address" answers $d master1 90
 asking=()
-for port in 22 2379 91 92 93 30091 30092; do
+for port in 22 2379 91 92 93 30011 30012; do
 	ask_address $d $port >>"$dir/exposed" &
 	asking+=($!)
 done

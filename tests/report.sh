@@ -59,17 +59,18 @@ step() { # NAME DESCRIPTION COMMAND...
 
 count() { grep -c "^$1" "$results"; }
 
-# Prints the end of each failed test's log, the timings, the output of COMMAND, and the counts. Returns 0 if the run passed.
+# Prints the timings, the output of COMMAND, the end of each failed test's log, and the counts. Returns 0 if the run passed.
+# The failures come last, because CI systems often show only the end of the output.
 summary() { # COMMAND...
 	local name passed failed skipped
-	while read -r _ _ _ name; do
-		printf '\n--- failed: %s; the last 60 lines of %s\n' "$name" "build/log/$name.log"
-		tail -n 60 "$TRIARCH_LOG/$name.log"
-	done < <(grep '^FAILED' "$results")
 	printf '\n=== summary\n   start duration  step\n'
 	sort -sn "$timings"
 	printf '%6d s %6d s  total\n' 0 $SECONDS
 	"$@"
+	while read -r _ _ _ name; do
+		printf '\n--- failed: %s; the last 60 lines of %s\n' "$name" "build/log/$name.log"
+		tail -n 60 "$TRIARCH_LOG/$name.log"
+	done < <(grep '^FAILED' "$results")
 	echo
 	grep -v '^passed' "$results"
 	passed=$(count passed) failed=$(count FAILED) skipped=$(count SKIPPED)

@@ -204,10 +204,10 @@ static void installed(void *arg, int r) {
         if (r == 0)
                 s->nft = TAKE_PTR(x->nft);
         else
-                snprintf(
-                        s->problem, sizeof s->problem,
-                        "failed to install the packet filter, which needs libnftables and Linux 5.12: %.160s",
-                        x->why);
+                snprintf(s->problem, sizeof s->problem,
+                         "failed to install the packet filter, which needs libnftables 0.9.9 and Linux 5.12: "
+                         "%.160s",
+                         x->why);
         if (r < 0 && first)
                 agent_note(s->agent, LOG_ERR, "notice", s->problem);
         installation_free(x);

@@ -29,6 +29,9 @@ endfunction()
 
 file(GLOB unit_tests CONFIGURE_DEPENDS unit/*/test_*.c)
 list(FILTER unit_tests EXCLUDE REGEX "/test_memory\\.c$")
+if(NFTABLES_VERSION VERSION_LESS 0.9.9) # the features that need libnftables do not work with it
+  list(FILTER unit_tests EXCLUDE REGEX "/test_balance_kernel\\.c$")
+endif()
 foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${unit_exclude} ${source})
@@ -73,6 +76,9 @@ if(NOT TRIARCH_SANITIZE)
   # How much of it is in memory, and locked there, is not a sanitized program's to say.
   add_executable(test_memory unit/daemon/test_memory.c)
   target_link_libraries(test_memory PRIVATE triarch-agent-cli PkgConfig::CMOCKA)
+  if(OPENSSL_CRYPTO_LIBRARY MATCHES "\\.a$")
+    target_compile_definitions(test_memory PRIVATE STATIC_OPENSSL)
+  endif()
   add_unit_test(test_memory)
 
   # Tells a test that judges by real time whether the machine itself stood still (tests/stall.sh).

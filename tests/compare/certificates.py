@@ -24,7 +24,8 @@ def is_signed(pem, ca_pem):
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as f:
         f.write(ca_pem)
         f.flush()
-        return openssl("verify", "-no-CApath", "-no-CAstore", "-CAfile", f.name, data=pem.encode()) is not None
+        only = ("-no-CApath",) if openssl("version").startswith("OpenSSL 1.") else ("-no-CApath", "-no-CAstore")
+        return openssl("verify", *only, "-CAfile", f.name, data=pem.encode()) is not None
 
 
 class Certificate:
@@ -60,7 +61,7 @@ class Certificate:
     def extension(self, name):
         """(critical, value) or None."""
         m = re.search(r"^ +X509v3 %s:( critical)?\s*\n +(.*)$" % re.escape(name), self.text, re.M)
-        return (bool(m.group(1)), m.group(2).strip()) if m else None
+        return (bool(m.group(1)), m.group(2).strip().removeprefix("keyid:")) if m else None
 
     def extension_names(self):
         """Names stand at 12 columns, values deeper."""

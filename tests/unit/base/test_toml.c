@@ -231,8 +231,9 @@ static void test_quotes(void **state) {
 /* Another reader of TOML agrees on what came out, and on everything else that is in the file. */
 static void test_python_agrees(void **state) {
         static const char script[] =
-                "import sys, tomllib\n"
-                "old, new = (tomllib.load(open(p, 'rb')) for p in sys.argv[1:3])\n"
+                "import sys\n"
+                "toml = __import__('tomllib' if sys.version_info >= (3, 11) else 'toml')\n"
+                "old, new = (toml.loads(open(p).read()) for p in sys.argv[1:3])\n"
                 "o = new['plugins']['" CRI "']\n"
                 "assert o['containerd']['runtimes']['runc']['options'].pop('SystemdCgroup') is True\n"
                 "del o['containerd']\n"

@@ -1,5 +1,6 @@
 /* What is locked when the memory is locked, as the kernel tells it in /proc/self/smaps. */
 #include "agent/daemon/memory.h"
+#include <gnu/libc-version.h>
 #include <libmnl/libmnl.h>
 #include <openssl/crypto.h>
 #include <setjmp.h>
@@ -40,7 +41,9 @@ static struct sums sums_of(const char *name, const char *mode) {
 }
 
 static void test_what_is_urgent_is_there_and_locked(void **state) {
-        static const char *const urgent[] = { "/test_memory", "/libc.so", "/libmnl.so" };
+        /* Before glibc 2.34, libc.so.6 is a link to a file with the version in its name. */
+        const bool versioned = strverscmp(gnu_get_libc_version(), "2.34") < 0;
+        const char *const urgent[] = { "/test_memory", versioned ? "/libc-2." : "/libc.so", "/libmnl.so" };
 
         (void)state;
         for (size_t i = 0; i < sizeof urgent / sizeof *urgent; i++) {
@@ -57,6 +60,9 @@ static void test_what_nobody_uses_is_not(void **state) {
         struct sums s = sums_of("/libcrypto.so", "r-x");
 
         (void)state;
+#ifdef STATIC_OPENSSL
+        skip();
+#endif
         assert_int_not_equal(s.size_kb, 0);
         assert_true(s.rss_kb < s.size_kb / 2);
 }

@@ -4,8 +4,11 @@
 #include "agent/util/file.h"
 #include "tests/unit/kube_server.h"
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #define CLUSTER    "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
@@ -194,6 +197,16 @@ struct run {
         char asked[32768];
 };
 
+/* Before 7.77, libcurl reads the CA from /proc/self/fd. Only that version fails without the mount. */
+static int enter_root(const char *dir) {
+        if (chdir(dir) < 0)
+                return -1;
+        (void)mkdir("proc", 0755);
+        if (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0)
+                (void)mount("/proc", "proc", NULL, MS_BIND | MS_REC, NULL);
+        return chroot(".");
+}
+
 /* The phase in a child whose root is the test's directory, for there is its admin.conf. Returned in *x. */
 static void run(void *state, const char *text, const char *sub, const char *const *replies, struct run *x) {
         struct run *shared = mmap(NULL, sizeof *x, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -210,7 +223,7 @@ static void run(void *state, const char *text, const char *sub, const char *cons
         c->advertise_address = strdup("127.0.0.1");
         fflush(NULL);
         if ((pid = fork()) == 0) {
-                shared->r = chroot(state) < 0 ? -errno : phase_addon(&ctx, sub, &shared->e);
+                shared->r = enter_root(state) < 0 ? -errno : phase_addon(&ctx, sub, &shared->e);
                 shared->made = ctx.made;
                 shared->kept = ctx.kept;
                 fflush(stdout);

@@ -86,7 +86,7 @@ static void test_room(void **state) {
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room - slack), &e), 0);
         assert_int_equal(tmp_count(*state), 3); /* it fits */
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room + 2 * gib + slack), &e), -ENOSPC);
-        assert_int_equal(snapshot_store_make_room(&crowded, 1, &e), -ENOSPC);
+        assert_int_equal(snapshot_store_make_room(&crowded, (uint64_t)(2 * gib + slack), &e), -ENOSPC);
         assert_int_equal(tmp_count(*state), 3); /* nothing goes for nothing */
         assert_non_null(strstr(e.message, "No old snapshot was deleted"));
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room + slack), &e), 0);

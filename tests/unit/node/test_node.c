@@ -508,8 +508,8 @@ static void test_downgrade_waits_for_newer_kubelets(void **state) {
         for (size_t i = 3; i < WORKERS; i++)
                 report(&w, i, SYNC_DONE);
         w.nodes[0].ready = w.nodes[1].ready = w.nodes[2].ready = false;
-        strcpy(w.nodes[1].kubelet, "v1.35.1");
-        strcpy(w.nodes[3].kubelet, "v1.35.1");
+        snprintf(w.nodes[1].kubelet, sizeof w.nodes[1].kubelet, "v1.35.1");
+        snprintf(w.nodes[3].kubelet, sizeof w.nodes[3].kubelet, "v1.35.1");
         decide(&w, 0);
         assert_int_equal(w.r.stuck, 0);
         w.goal.soon = true;

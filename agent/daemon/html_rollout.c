@@ -8,8 +8,11 @@ static bool is_upgrade(const struct summary *s) {
 
 static const char *stage_text(const char *stage) {
         static const char *const stages[][2] = {
-                { "prepare", "Preparing files and pulling images" }, { "snapshot", "Taking a snapshot" },
-                { "rewrite", "Rewriting the Secrets" }, { "masters", "Updating one master at a time" },      { "kubelets", "Updating the kubelets" },
+                { "prepare", "Preparing files and pulling images" },
+                { "snapshot", "Taking a snapshot" },
+                { "rewrite", "Rewriting the Secrets" },
+                { "masters", "Updating one master at a time" },
+                { "kubelets", "Updating the kubelets" },
                 { "publish", "Updating ConfigMaps and add-ons" },
         };
 

@@ -10,7 +10,10 @@ declare -A pid=()
 run() { out=$("$@" 2>&1); }
 must() { run "$@" || { bad "$*" "$out"; exit 1; }; }
 keystage() { "$BUILD/tests/keystage" "$@"; }
-ctl() { etcdctl --endpoints https://127.0.0.1:2379 --cacert $pki/etcd/ca.crt --cert $pki/etcd/peer.crt --key $pki/etcd/peer.key "$@"; }
+ctl() {
+	etcdctl --dial-timeout 60s --command-timeout 120s --endpoints https://127.0.0.1:2379 \
+		--cacert $pki/etcd/ca.crt --cert $pki/etcd/peer.crt --key $pki/etcd/peer.key "$@"
+}
 
 stop() { # POD
 	[ -z "${pid[$1]:-}" ] || { kill -KILL "${pid[$1]}" && wait "${pid[$1]}"; } 2>/dev/null
@@ -64,6 +67,7 @@ start_master() {
 	containerd -c "$dir/containerd.toml" >"$dir/containerd.log" 2>&1 &
 	start etcd
 	start_api_server
+	must until_ok 120 kubectl get namespace default kube-system
 	must kubectl create clusterrolebinding admins --clusterrole cluster-admin --group kubeadm:cluster-admins
 	start_watch "$triarch"
 }

@@ -44,7 +44,8 @@ def tar(files, links=None):
 def content(name, minor):
     """Returns the entry point, the files and the links of an image."""
     if name == "pause":
-        return ["sleep", "infinity"], {}, {}
+        # As PID 1, a plain sleep would ignore SIGTERM and delay each reboot by 90 s.
+        return ["sh", "-c", "trap exit TERM; sleep infinity & wait"], {}, {}
     if name == "coredns":
         return ["coredns"], {f"{BIN}/coredns": COREDNS.format(minor=minor).encode()}, {}
     if name == "workload":

@@ -141,5 +141,7 @@ if [ "$first" != "$kube_minor" ]; then
         k delete node "$worker" >/dev/null
         upgrade_and_undo
         reset_is_complete host3
+else
+        masters=${machines[*]}
 fi
 finish

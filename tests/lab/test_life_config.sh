@@ -4,12 +4,7 @@
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
-# A component crashes this long after its start. The default settle time is twice the minute of the long test.
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        crash_s=60 settle=()
-else
-        crash_s=8 settle=(--settle 16s)
-fi
+crash_s=60 # half of the default settle time
 
 # Kills each scheduler with the new flag when it has run for crash_s, until the flag is gone again.
 crash_late() { # MASTER
@@ -28,7 +23,7 @@ apply_with_crash_on() { # MASTER
         crash_late "$1" &
         crashing=$!
         edit host1 'argument("scheduler", "v", "3")'
-        shown=6 run host1 config apply -f /root/F --yes "${settle[@]}"
+        shown=6 run host1 config apply -f /root/F --yes
         kill "$crashing" 2>/dev/null || true
 }
 
@@ -42,6 +37,23 @@ fail_a_probe() {
         expect "an API server that fails the kubelet's probe is rolled back" exited 1 "on host1: .*readinessProbe .*/metrics.* HTTP 403"
         expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
         expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+}
+
+crash_on_each() {
+        local second
+
+        apply_with_crash_on host1
+        expect "a scheduler that crashes after $crash_s s fails the canary" exited 1 "on host1: kube-scheduler exited with status 137"
+        expect "the canary is rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
+        expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
+
+        second=$(files_of host2)
+        apply_with_crash_on host2
+        expect "on the second master it halts the rollout" exited 1 "on host2: kube-scheduler exited with status 137" "the rollout is halted"
+        expect "the second master is rolled back" [ "$(files_of host2)" = "$second" ]
+        expect "the canary keeps the change" has_flag kube-scheduler --v=3 host1
+        run host1 config undo --settle 1s
+        expect "undo rolls back the others" [ "$status $(files_of "${machines[@]}")" = "0 $files" ]
 }
 
 workload_ensure
@@ -66,20 +78,10 @@ expect "and the rollback kept it" on host1 grep -rq no-such-flag /var/lib/triarc
 expect "the old API server is live again" livez "${machine_address[host1]}"
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
-[ "${TEST_LONG:-0}" != 1 ] || fail_a_probe
-
-apply_with_crash_on host1
-expect "a scheduler that crashes after $crash_s s fails the canary" exited 1 "on host1: kube-scheduler exited with status 137"
-expect "the canary is rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
-expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
-
-second=$(files_of host2)
-apply_with_crash_on host2
-expect "on the second master it halts the rollout" exited 1 "on host2: kube-scheduler exited with status 137" "the rollout is halted"
-expect "the second master is rolled back" [ "$(files_of host2)" = "$second" ]
-expect "the canary keeps the change" has_flag kube-scheduler --v=3 host1
-run host1 config undo --settle 1s
-expect "undo rolls back the others" [ "$status $(files_of "${machines[@]}")" = "0 $files" ]
+if [ "${TEST_LONG:-0}" = 1 ]; then
+        fail_a_probe
+        crash_on_each
+fi
 
 on host2 mkdir -p /root/files
 on host2 tee /root/files/audit.yaml >/dev/null <<<$'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]'

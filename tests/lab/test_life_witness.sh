@@ -10,6 +10,7 @@ mark
 run host1 master remove host3
 expect "host3 is removed" exited 0
 expect "it stops its control plane" wait_until 120 on host3 test ! -e /etc/kubernetes/manifests/etcd.yaml
+[ "${TEST_LONG:-0}" = 1 ] || on host3 pkill -KILL -x kube-apiserver || true # without its etcd, it takes 30 s to stop
 run host3 reset --force
 expect "it is reset" exited 0
 read -ra words <<<"$(join_words)"

@@ -4,6 +4,7 @@
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
+[ "$(flavor=bare left_by)" != "${machines[*]}" ] || flavor=bare # the cluster of test_bundle.sh will do
 cluster_ensure
 scheduler=$(container host2 kube-scheduler)
 expect "paused on host1" on host1 triarch upkeep pause

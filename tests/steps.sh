@@ -76,7 +76,7 @@ check_tidy() {
 	local depth=(--extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=10000})
 	[ -z "${TEST_LONG:-}" ] || depth=()
 	git ls-files {agent,pki,vrrp,templates}/'*.c' |
-		"${priority[@]}" xargs -P "$jobs" -n 1 clang-tidy --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'
+		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'
 }
 
 style_one() { # NAME
@@ -134,11 +134,17 @@ step_suites() { each 1 suite_one bullseye trixie sid arm64; }
 
 # --- net
 
+# long: only --long runs them.
 # floods: they take all cores at a real-time priority, which stalls any other test for seconds.
+# strict: timed tests whose bounds hold only on an idle machine.
 # timed: they use the hosts of hosts.sh or start an agent, and so depend on advertisement intervals of milliseconds.
 net_group_of() { # NAME
-	if [[ $1 = hostile_ip || $1 = hostile_sealed ]]; then
+	if [ -z "${TEST_LONG:-}" ] && grep -qx '# Runs only with TEST_LONG=1.' "tests/net/test_$1.sh"; then
+		echo long
+	elif [[ $1 = hostile_ip || $1 = hostile_sealed ]]; then
 		echo floods
+	elif [[ $1 = agent_sealed || $1 = timeliness ]]; then
+		echo strict
 	elif grep -qE '/hosts\.sh|build_hosts|triarch" agent' "tests/net/test_$1.sh"; then
 		echo timed
 	else
@@ -163,10 +169,10 @@ net_group() { # GROUP
 	for name in $(names_in net); do
 		[ "$(net_group_of "$name")" != "$1" ] || names+=("$name")
 	done
-	[ "$1" != timed ] || at_once=2
+	[[ $1 != timed && $1 != strict ]] || at_once=2
 	each $at_once net_one "${names[@]}"
 }
-step_net() { one download fetch_programs; each 1 net_group untimed timed floods; }
+step_net() { one download fetch_programs; each 1 net_group untimed timed strict floods; }
 
 # --- lab
 

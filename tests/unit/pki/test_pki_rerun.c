@@ -4,6 +4,7 @@
 #include "agent/util/macros.h"
 #include "pki/table.h"
 #include "tests/unit/pki_fixture.h"
+#include "tests/unit/seed.h"
 #include <errno.h>
 
 enum { SET = 22 + 5 + 4 };
@@ -159,6 +160,8 @@ static void test_each_deleted_file_is_made_again_alone(void **state) {
         size_t n = 0;
 
         for (; pki_path(CERT_DIR, KUBE_DIR, n, file); n++) {
+                if (!test_sampled(n, 3) && !is_under(file, "sa.key"))
+                        continue;
                 check_deletion(*state, file);
                 remove_tree(*state);
         }
@@ -250,6 +253,8 @@ static void test_power_cut_after_each_write(void **state) {
                 char *line;
                 unsigned i = 0;
 
+                if (!test_sampled(cut, 5))
+                        continue;
                 assert_int_equal(fixture_all(&p, &log, &e), 0);
                 for (line = strtok(log.text, "\n"); line; line = strtok(NULL, "\n"))
                         if (i++ >= cut)

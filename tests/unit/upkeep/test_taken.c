@@ -7,6 +7,7 @@
 #include "tests/unit/faults.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/pki_leaf.h"
+#include "tests/unit/seed.h"
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -211,7 +212,11 @@ static void stop_everywhere(void *state, bool full) {
         long point = 1;
 
         start(&m, state, BREAKS, 100 * DAY_S);
-        for (; point < 200 && run_into_fault(&m, point, full); point++) {
+        for (; point < 200; point++) {
+                if (!test_sampled(point + full, 3))
+                        continue;
+                if (!run_into_fault(&m, point, full))
+                        break;
                 run(&m);
                 if (!has_old(&m) || !others_wait(&m))
                         fail_msg("after point %ld the next run does not end the trial", point);

@@ -65,4 +65,6 @@ if(NOT released)
   string(APPEND version "+${now}${suffix}")
 endif()
 file(CONFIGURE OUTPUT "${OUTPUT}/version.h" CONTENT "#define TRIARCH_VERSION \"@version@\"\n" @ONLY)
-file(CONFIGURE OUTPUT "${OUTPUT}/version.cmake" CONTENT "set(version @version@)\nset(time @time@)\n" @ONLY)
+# CMake 3.18 drops the line breaks in CONTENT, but keeps those in a variable.
+set(settings "set(version ${version})\nset(time ${time})\n")
+file(CONFIGURE OUTPUT "${OUTPUT}/version.cmake" CONTENT "@settings@" @ONLY)

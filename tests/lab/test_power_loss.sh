@@ -71,7 +71,7 @@ active=$(vip_holders)
 asked=host2
 [ "$active" != host2 ] || asked=host3
 capture_start
-probe_start
+probe_start $((${TEST_LONG:-0} ? 10 : 40)) # a hundred TLS handshakes a second take half a core
 judged busy walks || true
 sed 's/^/    /' "$log"
 expect "the drill on $asked succeeds" [ "$status" = 0 ]

@@ -11,7 +11,7 @@ k() {
         for name in "${machines[@]}"; do
                 machine_running "$name" && [ -e "$lab_state/$name/root/etc/kubernetes/admin.conf" ] && break
         done
-        on "${kubectl_on:-$name}" kubectl --kubeconfig /etc/kubernetes/admin.conf "$@"
+        on "${kubectl_on:-$name}" GOGC=400 kubectl --kubeconfig /etc/kubernetes/admin.conf "$@"
 }
 
 # poll SECONDS COMMAND...: wait_until for commands that are too expensive to run ten times a second.

@@ -31,6 +31,10 @@ is_encrypted() { # MASTER SECRET
         [[ $value == k8s:enc:* && $value != *"$plain_text"* ]]
 }
 
+has_secret() { # NAME
+        k create secret generic "$1" --from-literal "key=$plain_text" || k get secret "$1"
+}
+
 audit_log_has() { # REGEX
         local name
 
@@ -108,7 +112,7 @@ expect_hardened() { # MASTER...
         expect "the API servers verify kubelets" has_flag kube-apiserver --kubelet-certificate-authority=
         expect "kubectl logs works on a master" poll 60 has_logs "$1"
         expect "and on the worker" poll 60 has_logs "$worker"
-        k create secret generic "$secret" --from-literal "key=$plain_text" >/dev/null
+        poll 30 has_secret "$secret" || fail "the Secret cannot be created"
         expect "a Secret is encrypted in etcd" poll 30 is_encrypted "$1" "$secret"
         expect "the audit log records the request" poll 30 audit_log_has '"verb":"create".*"resource":"secrets".*"name":"'"$secret"
         expect "but not the content" audit_log_lacks "$plain_text|$(printf %s "$plain_text" | base64)"

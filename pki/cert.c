@@ -148,6 +148,21 @@ int pki_cert_issue(const struct pki_spec *spec, EVP_PKEY *key, const X509 *ca, E
         return 0;
 }
 
+/* An existing authority key identifier may include the old issuer or serial number, so it is removed. */
+int pki_cert_reissue(const X509 *crt, const X509 *ca, EVP_PKEY *ca_key, const ASN1_TIME *end, X509 **ret) {
+        CLEANUP(X509_freep) X509 *copy = X509_dup(crt);
+        int at = copy ? X509_get_ext_by_NID(copy, NID_authority_key_identifier, -1) : -1;
+
+        if (at >= 0)
+                X509_EXTENSION_free(X509_delete_ext(copy, at));
+        if (!copy || !set_serial(copy) || X509_set1_notAfter(copy, end) != 1 ||
+            X509_set_issuer_name(copy, X509_get_subject_name(ca ? ca : crt)) != 1 ||
+            (ca && !add_authority_key_id(copy, ca)) || X509_sign(copy, ca_key, pki_cert_digest(ca_key)) == 0)
+                return pki_result(false, -ENOMEM);
+        *ret = TAKE_PTR(copy);
+        return 0;
+}
+
 int pki_cert_to_pem(X509 *crt, char **ret) {
         CLEANUP(BIO_free_allp) BIO *bio = BIO_new(BIO_s_mem());
 

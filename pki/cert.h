@@ -26,6 +26,10 @@ struct pki_spec {
 int pki_cert_issue(const struct pki_spec *spec, EVP_PKEY *key, const X509 *ca, EVP_PKEY *ca_key, time_t now,
                    X509 **ret);
 
+/* Issues a copy of a CA certificate with another serial number, issuer and end. `ca` is NULL for a
+ * self-signed copy. Returns 0 or -ENOMEM. */
+int pki_cert_reissue(const X509 *crt, const X509 *ca, EVP_PKEY *ca_key, const ASN1_TIME *end, X509 **ret);
+
 /* Returns the digest that Go uses for signatures with this key. */
 const EVP_MD *pki_cert_digest(const EVP_PKEY *key);
 

@@ -168,7 +168,7 @@ int pki_conf_render(const struct pki_run *x, const struct pki_item *t, char **re
                 return pki_fail_crypto(e, t->path, "encode a key");
         if (pki_cert_to_pem(t->ca->crt, &ca_pem) < 0)
                 return pki_fail_crypto(e, t->path, "encode a certificate");
-        k.ca_pem = ca_pem;
+        k.ca_pem = t->ca_pem ? (char *)t->ca_pem : ca_pem;
         k.crt_pem = crt_pem;
         k.key_pem = key_pem;
         return pki_kubeconfig_render(&k, ret) < 0 ? pki_fail_crypto(e, t->path, "encode the kubeconfig") : 0;

@@ -1,5 +1,6 @@
 #include "pki/item.h"
 #include "agent/util/file.h"
+#include "pki/authority_priv.h"
 #include "pki/check.h"
 #include "pki/conf.h"
 #include "pki/csr.h"
@@ -102,7 +103,7 @@ static const char *find_dependent(const struct pki_params *p, const struct pki_r
 }
 
 /* Returns true if the file contains more than one certificate. kube-controller-manager does not start with
- * such a signing certificate file. */
+ * such a signing certificate file, so it signs from the key ring during a rotation. */
 static bool holds_several(const char *path) {
         static const char begin[] = "-----BEGIN CERTIFICATE-----";
         CLEANUP(freep) char *text = NULL;
@@ -125,7 +126,7 @@ static int load_ca(const struct pki_run *x, struct pki_item *t, struct pki_error
         if (pair->lost_key) /* an external CA: the certificates that it signs must exist */
                 return 0;
         if (pair->key && !strcmp(t->row->name, PKI_CLUSTER_CA) && !find_dependent(x->p, t->row, path) &&
-            holds_several(pair->crt_path))
+            holds_several(pair->crt_path) && !authority_is_in_ring(pair->crt_path, pair->crt))
                 return pki_fail(e, -EINVAL, pair->crt_path,
                                 "keep only the cluster's CA certificate, and remove its parent CAs",
                                 "the file contains more than one certificate, which prevents "

@@ -17,6 +17,7 @@ struct pki_item {
 
         /* Kubeconfigs only (pki/conf.h). */
         char server[300];
+        const char *ca_pem; /* the CAs to embed; borrowed. NULL: the signer */
         bool exists;
         bool by_file;   /* refers to the file that the kubelet rotates, which holds the pair */
         bool satisfied; /* when CSRs are written: this item needs none */

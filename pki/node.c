@@ -6,6 +6,7 @@
 #include "pki/fail.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
+#include "pki/trust.h"
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -107,10 +108,12 @@ static int put_pair(const struct pki_run *x, struct pki_item *t, struct pki_erro
 
 /* Writes kubelet.conf. This is the last step, so that the pair exists when kubelet.conf refers to it. */
 static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        CLEANUP(freep) char *text = NULL, *old = NULL;
+        CLEANUP(freep) char *text = NULL, *old = NULL, *accepted = NULL;
         size_t n;
         int r;
 
+        if (pki_trust_read(t->ca->crt_path, &accepted) == 0) /* during a rotation, either CA may issue next */
+                t->ca_pem = accepted;
         t->by_file = true;
         if ((r = pki_conf_server(x, t, e)) < 0 || (r = pki_conf_render(x, t, &text, e)) < 0)
                 return r;

@@ -12,7 +12,7 @@
 
 enum { TRIES = 3 };
 
-static void renewal_done(struct renewal *r) {
+void renewal_done(struct renewal *r) {
         pki_item_done(&r->want);
         pki_item_done(&r->ca);
         pki_pair_done(&r->pair);
@@ -203,7 +203,7 @@ const struct pki_row *renewal_row(const char *name) {
         return NULL;
 }
 
-static int load(struct renewal *r, const char *name, struct pki_error *e) {
+int renewal_load(struct renewal *r, const char *name, struct pki_error *e) {
         int k;
 
         if (!(r->row = renewal_row(name)))
@@ -242,7 +242,7 @@ int pki_update_sans(const struct pki_params *p, const char *name, const char *co
         int k;
 
         of_running.runs = true;
-        if ((k = load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
+        if ((k = renewal_load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
                 return k;
         has = sans_of(r.pair.crt);
         if (pki_san_has_all(has, r.want.sans) && (!r.ca.pair.key || pki_san_has_all(r.want.sans, has)))
@@ -263,7 +263,7 @@ bool pki_missing_san(const struct pki_params *p, const char *name, char *out, si
         struct pki_error unused = { 0 };
 
         of_running.runs = true;
-        if (load(&r, name, &unused) < 0)
+        if (renewal_load(&r, name, &unused) < 0)
                 return false;
         has = sans_of(r.pair.crt);
         for (int i = 0; i < sk_GENERAL_NAME_num(r.want.sans); i++) {
@@ -280,7 +280,7 @@ bool pki_missing_san(const struct pki_params *p, const char *name, char *out, si
 static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                  struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
-        int k = load(&r, name, e);
+        int k = renewal_load(&r, name, e);
 
         if (k < 0 || (k = check_signer(&r, e)) < 0)
                 return k;

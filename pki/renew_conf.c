@@ -48,6 +48,17 @@ static int put_ca_file(struct renewal *r, const char *pem, struct pki_error *e) 
         return (k = renewal_put(r->conf.ca_path, &st, pem, e)) < 0 ? k : touch_conf(r, e);
 }
 
+int renewal_put_ca(struct renewal *r, const char *pem, struct pki_error *e) {
+        int k;
+
+        if (*r->conf.ca_path)
+                return put_ca_file(r, pem, e);
+        if ((k = edit(r, &(struct pki_kubeconfig_edit){ .context = r->conf.context, .ca_pem = pem }, e)) < 0)
+                return k;
+        r->backed_up = true;
+        return (k = renewal_read(r, e)) < 0 ? k : PKI_RENEW_DONE;
+}
+
 /* Updates the kubeconfig's copy of the CA certificate. After the operator extends or rotates ca.crt, the
  * client would otherwise continue to trust the old copy, which expires. */
 static int update_ca(struct renewal *r, struct pki_error *e) {
@@ -57,14 +68,7 @@ static int update_ca(struct renewal *r, struct pki_error *e) {
 
         if (k < 0)
                 return pki_fail_errno(e, k, r->ca.pair.crt_path, "read");
-        if (k == PKI_TRUST_CURRENT)
-                return PKI_RENEW_KEPT;
-        if (*r->conf.ca_path)
-                return put_ca_file(r, pem, e);
-        if ((k = edit(r, &(struct pki_kubeconfig_edit){ .context = r->conf.context, .ca_pem = pem }, e)) < 0)
-                return k;
-        r->backed_up = true;
-        return (k = renewal_read(r, e)) < 0 ? k : PKI_RENEW_DONE;
+        return k == PKI_TRUST_CURRENT ? PKI_RENEW_KEPT : renewal_put_ca(r, pem, e);
 }
 
 /* ---- the client certificate ---- */

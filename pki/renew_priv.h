@@ -1,4 +1,4 @@
-/* The state of one leaf's renewal, internal to pki/renew*.c. */
+/* The state of one leaf's renewal, internal to pki/renew*.c and pki/install*.c. */
 #ifndef PKI_RENEW_PRIV_H
 #define PKI_RENEW_PRIV_H
 
@@ -25,6 +25,10 @@ struct renewal {
         bool holds_crt;             /* the file to replace is a PEM file, not a kubeconfig */
         bool backed_up;             /* PKI_BEFORE_DIR already has the file as it was before this renewal */
 };
+
+void renewal_done(struct renewal *r);
+/* Loads the leaf with this name, and its CA. r->x must be set. Errors are as for pki_renew(). */
+int renewal_load(struct renewal *r, const char *name, struct pki_error *e);
 
 /* Finds a row by kubeadm's name for it. Returns NULL if no leaf certificate has that name. */
 const struct pki_row *renewal_row(const char *name);
@@ -54,6 +58,8 @@ int renewal_replace_crt(const struct renewal *r, X509 *crt, struct pki_error *e)
 
 /* Loads a kubeconfig and its client certificate (renew_conf.c). */
 int renewal_load_conf(struct renewal *r, struct pki_error *e);
+/* Replaces the kubeconfig's copy of the CA certificates. Returns PKI_RENEW_DONE on success. */
+int renewal_put_ca(struct renewal *r, const char *pem, struct pki_error *e);
 /* Updates the CA certificate and renews the client certificate. Returns an enum pki_renewed. */
 int renewal_renew_conf(struct renewal *r, struct pki_error *e);
 /* Stores the pair where the kubeconfig expects it, and may take ownership of *key and *crt. If *key is

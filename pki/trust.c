@@ -1,5 +1,6 @@
 #include "pki/trust.h"
 #include "agent/util/file.h"
+#include "pki/authority_priv.h"
 #include "pki/key.h"
 #include "pki/pair.h"
 #include "pki/signer.h"
@@ -70,7 +71,8 @@ bool pki_trust_issued(const char *ca_path, X509 *crt) {
 
         (void)bundle_load(ca_path, &ca);
         for (size_t i = 0; i < ca.n; i++)
-                if (has_same_subject(ca.v[i], ca.v[0]) && pki_signed_by(crt, ca.v[i]))
+                if (pki_signed_by(crt, ca.v[i]) &&
+                    (has_same_subject(ca.v[i], ca.v[0]) || authority_is_in_ring(ca_path, ca.v[i])))
                         return true;
         return false;
 }
@@ -102,6 +104,25 @@ int pki_trust_read(const char *ca_path, char **ret_pem) {
         int r = bundle_load(ca_path, &ca);
 
         return r < 0 ? r : merge(&ca, &(struct bundle){ 0 }, ret_pem);
+}
+
+int pki_trust_replace(const char *copy_pem, const char *wanted_pem, const char *known_pem, char **ret_pem) {
+        CLEANUP(bundle_done) struct bundle copy = { 0 }, wanted = { 0 }, known = { 0 };
+        struct bundle others = { 0 }; /* borrowed from `copy` */
+        size_t in_place = 0;
+        int r;
+
+        if ((r = bundle_parse(copy_pem, &copy)) < 0 || (r = bundle_parse(wanted_pem, &wanted)) < 0 ||
+            (r = bundle_parse(known_pem, &known)) < 0)
+                return r == -EFBIG ? 0 : r;
+        for (size_t i = 0; i < copy.n; i++)
+                if (!contains(&known, copy.v[i], has_same_key))
+                        others.v[others.n++] = copy.v[i];
+                else if (i < wanted.n && X509_cmp(copy.v[i], wanted.v[i]) == 0)
+                        in_place++;
+        if (others.n == copy.n || (in_place == wanted.n && in_place + others.n == copy.n))
+                return 0;
+        return (r = merge(&wanted, &others, ret_pem)) < 0 ? r : 1;
 }
 
 int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem) {

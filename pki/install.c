@@ -1,0 +1,242 @@
+#include "agent/util/file.h"
+#include "pki/fail.h"
+#include "pki/install_priv.h"
+#include "pki/renew_priv.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+static void install_done(struct install *x) {
+        pki_authority_done(&x->issuer);
+        pki_authority_done(&x->other);
+        X509_free(x->issuer_crt);
+        X509_free(x->other_crt);
+        free(x->accepted);
+        free(x->known);
+}
+
+static struct install install_of(const struct pki_params *p, enum pki_kind kind) {
+        struct install x = { .p = *p, .kind = kind };
+
+        x.p.runs = true;
+        return x;
+}
+
+static X509 *certificate_in(const char *pem) {
+        X509 *crt = NULL;
+
+        return pem && pki_cert_from_pem(pem, strlen(pem), &crt) == 0 ? crt : NULL;
+}
+
+/* Loads what x->view names. */
+static int load(struct install *x, struct pki_error *e) {
+        CLEANUP(X509_freep) X509 *cross = NULL;
+        int r;
+
+        if ((r = pki_authority_load(&x->p, x->view.issuer, &x->issuer, e)) < 0 ||
+            (*x->view.other.v && (r = pki_authority_load(&x->p, x->view.other, &x->other, e)) < 0))
+                return r;
+        x->issuer_crt = certificate_in(x->issuer.public);
+        x->other_crt = certificate_in(x->other.public);
+        cross = certificate_in(x->issuer.cross);
+        x->cross = cross && !pki_cert_expired(cross, x->p.now) ? x->issuer.cross : NULL;
+        if (asprintf(&x->known, "%s%s", x->issuer.public, x->other.public ? x->other.public : "") < 0)
+                x->known = NULL;
+        if (!x->known || !(x->accepted = strdup(x->view.both ? x->known : x->issuer.public)))
+                return pki_fail_errno(e, -ENOMEM, NULL, "read the key ring");
+        return 0;
+}
+
+/* ---- the marker ---- */
+
+static const char *marker_path(const struct install *x, char out[PATH_MAX]) {
+        /* A path that is too long has already failed for the longer names of the signers. */
+        snprintf(out, PATH_MAX, "%s%s/" PKI_RING_DIR "/installing-%s", x->p.root, x->p.cert_dir,
+                 pki_kind_word(x->kind));
+        return out;
+}
+
+/* The marker is "ISSUER OTHER both" or "ISSUER OTHER only". */
+int install_mark(struct install *x, struct pki_error *e) {
+        char path[PATH_MAX], text[64];
+        int r;
+
+        if (x->marked)
+                return 0;
+        snprintf(text, sizeof text, "%s %s %s\n", x->view.issuer.v, x->view.other.v,
+                 x->view.both ? "both" : "only");
+        r = pki_put(marker_path(x, path), 0600, (gid_t)-1, text, true, e);
+        x->marked = r == 0;
+        return r;
+}
+
+static bool read_marker(struct install *x) {
+        CLEANUP(freep) char *text = NULL;
+        char path[PATH_MAX];
+
+        if (authority_read(marker_path(x, path), &text, NULL) < 0 || !text ||
+            !pki_id_parse(text, &x->view.issuer))
+                return false;
+        x->view.both = text[PKI_ID_DIGITS] == ' ' && pki_id_parse(text + PKI_ID_DIGITS + 1, &x->view.other) &&
+                       strstr(text, " both");
+        return true;
+}
+
+/* ---- writing ---- */
+
+int install_put(struct install *x, const char *path, const char *text, struct pki_error *e) {
+        struct stat st = { .st_mode = 0600, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1 };
+        char real[PATH_MAX];
+        int r = install_mark(x, e);
+
+        if (r < 0)
+                return r;
+        snprintf(real, sizeof real, "%s", path);
+        renewal_follow(&x->p, real);
+        (void)stat(real, &st);
+        return (r = renewal_put(real, &st, text, e)) < 0 ? r : 0;
+}
+
+static int put_if_other(struct install *x, const char *path, const char *text, struct pki_error *e) {
+        CLEANUP(secret_freep) char *now = NULL;
+        int r = authority_read(path, &now, e);
+
+        return r < 0 || !text || (now && !strcmp(now, text)) ? r : install_put(x, path, text, e);
+}
+
+static int put_authority(struct install *x, struct pki_error *e) {
+        struct authority_files files;
+        int r;
+
+        if ((r = authority_files(&x->p, x->kind, &files, e)) < 0 ||
+            (r = put_if_other(x, files.key, x->issuer.key, e)) < 0)
+                return r;
+        return put_if_other(x, files.public, x->accepted, e);
+}
+
+static int converge(struct install *x, bool with_authority, struct pki_error *e) {
+        char path[PATH_MAX];
+        int r;
+
+        if ((r = load(x, e)) < 0 || (with_authority && (r = put_authority(x, e)) < 0))
+                return r;
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
+                if (install_has_leaf(x, row) && (r = install_leaf(x, row, e)) < 0)
+                        return r;
+        if (access(marker_path(x, path), F_OK) == 0 && (r = file_remove(path)) < 0)
+                return pki_fail_errno(e, r, path, "remove");
+        return x->marked;
+}
+
+/* Returns -ENOENT without filling *e if there is no ring. */
+static int lock_ring(const struct pki_params *p, int *ret, struct pki_error *e) {
+        char dir[PATH_MAX];
+
+        snprintf(dir, sizeof dir, "%s%s/" PKI_RING_DIR, p->root, p->cert_dir);
+        if ((*ret = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 && errno == ENOENT)
+                return -ENOENT;
+        return *ret < 0 || flock(*ret, LOCK_EX) < 0 ? pki_fail_errno(e, -errno, dir, "lock") : 0;
+}
+
+int pki_install(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+                struct pki_error *e) {
+        CLEANUP(install_done) struct install x = install_of(p, kind);
+        CLEANUP(closep) int lock = -1;
+        int r = lock_ring(p, &lock, e);
+        char path[PATH_MAX];
+
+        x.view = *view;
+        if (r < 0 && r != -ENOENT)
+                return r;
+        /* After an interruption, this call takes over the unfinished work, which may have had another view.
+         */
+        if (access(marker_path(&x, path), F_OK) == 0 && (r = install_mark(&x, e)) < 0)
+                return r;
+        return converge(&x, true, e);
+}
+
+/* ---- repair ---- */
+
+static bool id_in_ring(const struct install *x, const char *pem, struct pki_id *ret) {
+        CLEANUP(pki_authority_done) struct pki_authority a = { 0 };
+        char path[PATH_MAX];
+
+        if (!pem || pki_authority_parse(pem, NULL, NULL, &a) < 0 ||
+            !pki_authority_path(&x->p, a.id, PKI_AUTHORITY_PUBLIC, path) || access(path, F_OK) < 0)
+                return false;
+        *ret = a.id;
+        return true;
+}
+
+/* Takes the view from the CA file. Returns false if the ring does not have its first entry. */
+static bool read_view(struct install *x) {
+        CLEANUP(freep) char *text = NULL;
+        struct authority_files files;
+
+        if (authority_files(&x->p, x->kind, &files, NULL) < 0 ||
+            authority_read(files.public, &text, NULL) < 0 || !id_in_ring(x, text, &x->view.issuer))
+                return false;
+        x->view.both = id_in_ring(x, authority_next_block(text), &x->view.other);
+        return true;
+}
+
+int pki_install_repair(const struct pki_params *p, enum pki_kind kind, pki_report_fn report, void *userdata,
+                       struct pki_error *e) {
+        CLEANUP(install_done) struct install x = install_of(p, kind);
+        CLEANUP(closep) int lock = -1;
+        int r = lock_ring(p, &lock, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        x.report = report;
+        x.userdata = userdata;
+        x.marked = read_marker(&x);
+        return x.marked || read_view(&x) ? converge(&x, x.marked, e) : 0;
+}
+
+bool pki_install_view(const struct pki_params *p, enum pki_kind kind, struct pki_view *ret) {
+        struct install x = install_of(p, kind);
+        const bool known = read_marker(&x) || read_view(&x);
+
+        *ret = x.view;
+        return known;
+}
+
+bool pki_install_is_damaged(const struct pki_params *p, enum pki_kind kind) {
+        CLEANUP(install_done) struct install x = install_of(p, kind);
+        char path[PATH_MAX];
+
+        if (access(marker_path(&x, path), F_OK) == 0 || !read_view(&x) || load(&x, NULL) < 0)
+                return false;
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
+                if (install_has_leaf(&x, row) && install_lacks_cross(&x, row))
+                        return true;
+        return false;
+}
+
+uint64_t pki_install_stamp(const struct pki_params *p) {
+        char path[PATH_MAX];
+        uint64_t sum = 0;
+        struct stat st;
+
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
+                if (row->form == PKI_PAIR && pki_row_path(row, p, "crt", path) == 0 && stat(path, &st) == 0)
+                        sum += (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec +
+                               (uint64_t)st.st_size;
+        return sum;
+}
+
+bool pki_install_find_stale(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+                            char name[PKI_TITLE_SIZE]) {
+        CLEANUP(install_done) struct install x = install_of(p, kind);
+
+        x.view = *view;
+        if (load(&x, NULL) < 0)
+                return false;
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
+                if (install_has_leaf(&x, row) && install_is_stale(&x, row)) {
+                        pki_row_title(row, name);
+                        return true;
+                }
+        return false;
+}

@@ -1,0 +1,209 @@
+/* The leaves and kubeconfigs during a rotation. */
+#include "agent/util/file.h"
+#include "pki/fail.h"
+#include "pki/install_priv.h"
+#include "pki/key.h"
+#include "pki/kubelet.h"
+#include "pki/renew_priv.h"
+#include "pki/signer.h"
+#include "pki/trust.h"
+#include <errno.h>
+
+bool install_has_leaf(const struct install *x, const struct pki_row *row) {
+        return row->signer && !strcmp(row->signer, pki_kind_row(x->kind)) && pki_row_needed(row, &x->p);
+}
+
+/* A certificate for the same key signs the same leaves as its predecessor. */
+static bool is_of_other(const struct install *x, X509 *crt) {
+        return crt && x->other_crt && pki_signed_by(crt, x->other_crt) && !pki_signed_by(crt, x->issuer_crt);
+}
+
+static void report(const struct install *x, const struct pki_row *row) {
+        char title[PKI_TITLE_SIZE];
+
+        pki_row_title(row, title);
+        if (x->report)
+                x->report(x->userdata, PKI_MADE, title);
+}
+
+/* ---- a certificate with its own file ---- */
+
+/* With serverTLSBootstrap, the kubelet has its serving certificate and key in one file behind a symlink. */
+struct pem_leaf {
+        char path[PATH_MAX];
+        bool holds_key;
+        char *text; /* NULL: the file is missing */
+        X509 *crt;  /* NULL: it is missing or damaged */
+};
+
+static void pem_leaf_done(struct pem_leaf *l) {
+        secret_free(l->text);
+        X509_free(l->crt);
+}
+
+static int read_leaf(const struct install *x, const struct pki_row *row, struct pem_leaf *ret,
+                     struct pki_error *e) {
+        int r;
+
+        snprintf(ret->path, sizeof ret->path, "%s" PKI_KUBELET_SERVER, x->p.root);
+        ret->holds_key = row->dir == PKI_KUBELETS_DIR && access(ret->path, F_OK) == 0;
+        if (!ret->holds_key && pki_row_path(row, &x->p, "crt", ret->path) < 0)
+                return pki_fail(e, -ENAMETOOLONG, x->p.cert_dir, NULL, "the path is too long");
+        if ((r = authority_read(ret->path, &ret->text, e)) == 0 && ret->text)
+                (void)pki_cert_from_pem(ret->text, strlen(ret->text), &ret->crt);
+        return r;
+}
+
+/* A file that the kubelet has replaced by itself is left alone. */
+static bool lacks_cross(const struct install *x, const struct pem_leaf *l) {
+        return x->cross && l->crt && !l->holds_key && !strstr(l->text, x->cross) &&
+               pki_signed_by(l->crt, x->issuer_crt);
+}
+
+bool install_lacks_cross(const struct install *x, const struct pki_row *row) {
+        CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
+
+        return row->form == PKI_PAIR && read_leaf(x, row, &l, NULL) == 0 && lacks_cross(x, &l);
+}
+
+static int append_cross(struct install *x, const struct pem_leaf *l, struct pki_error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+
+        if (asprintf(&text, "%s%s%s", l->text, l->text[strlen(l->text) - 1] == '\n' ? "" : "\n", x->cross) <
+            0) {
+                text = NULL;
+                return pki_fail_errno(e, -ENOMEM, l->path, "write");
+        }
+        return install_put(x, l->path, text, e);
+}
+
+/* Issues the successor of r->pair.crt, with the same subject and SANs. */
+static int reissue(struct install *x, struct renewal *r, EVP_PKEY **ret_key, X509 **ret_crt,
+                   struct pki_error *e) {
+        int k;
+
+        r->unfit = true;
+        r->backed_up = true;
+        if ((k = install_mark(x, e)) < 0 || (ret_key && (k = renewal_make_key(r, ret_key, e)) < 0))
+                return k;
+        return (k = renewal_sign(r, ret_key ? *ret_key : r->pair.key, ret_crt, e)) < 0 ? k : 0;
+}
+
+/* The key comes first. After a power loss, the old certificate then shows that the pair is not done. */
+static int replace_pair(struct install *x, const struct pki_row *row, const struct pem_leaf *l,
+                        struct pki_error *e) {
+        CLEANUP(renewal_done) struct renewal r = { .x = { .p = &x->p, .agent_gid = (gid_t)-1 }, .row = row };
+        CLEANUP(secret_freep) char *key_pem = NULL, *text = NULL;
+        CLEANUP(pki_pair_done) struct pki_pair new = { 0 };
+        CLEANUP(freep) char *crt_pem = NULL;
+        int k;
+
+        memcpy(r.path, l->path, sizeof r.path);
+        r.pair.crt = X509_dup(l->crt);
+        if ((k = pki_item_init(&r.x, row, &r.want, e)) < 0 ||
+            (k = pki_ca_load(&r.x, row->signer, &r.ca, e)) < 0 ||
+            (k = reissue(x, &r, &new.key, &new.crt, e)) < 0)
+                return k;
+        if (pki_key_to_pem(new.key, &key_pem) < 0 || pki_cert_to_pem(new.crt, &crt_pem) < 0 ||
+            asprintf(&text, "%s%s%s", crt_pem, x->cross ? x->cross : "", l->holds_key ? key_pem : "") < 0)
+                return pki_fail_crypto(e, l->path, "encode a certificate");
+        if (!l->holds_key && (k = install_put(x, r.want.pair.key_path, key_pem, e)) < 0)
+                return k;
+        return install_put(x, l->path, text, e);
+}
+
+/* A rollback can find the key that an interrupted stage wrote for a certificate of the other CA. */
+static bool is_half_replaced(const struct install *x, const struct pki_row *row, const struct pem_leaf *l) {
+        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+        char path[PATH_MAX];
+
+        return x->marked && l->crt && !l->holds_key && pki_signed_by(l->crt, x->issuer_crt) &&
+               pki_row_path(row, &x->p, "key", path) == 0 && pki_load_key(path, 07777, &key, NULL) == 0 &&
+               pki_result(EVP_PKEY_eq(X509_get0_pubkey(l->crt), key) == 1, -EINVAL) < 0;
+}
+
+static int install_pair(struct install *x, const struct pki_row *row, struct pki_error *e) {
+        CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
+        int r = read_leaf(x, row, &l, e);
+
+        if (r < 0)
+                return r;
+        if (x->issuer.key && (is_of_other(x, l.crt) || is_half_replaced(x, row, &l)))
+                r = replace_pair(x, row, &l, e);
+        else if (lacks_cross(x, &l))
+                r = append_cross(x, &l, e);
+        else
+                return 0;
+        if (r == 0)
+                report(x, row);
+        return r;
+}
+
+/* ---- a kubeconfig ---- */
+
+static int load_conf(const struct install *x, const struct pki_row *row, struct renewal *r,
+                     struct pki_error *e) {
+        char title[PKI_TITLE_SIZE];
+
+        *r = (struct renewal){ .x = { .p = &x->p, .agent_gid = (gid_t)-1 }, .backed_up = true };
+        pki_row_title(row, title);
+        return renewal_load(r, title, e);
+}
+
+/* Returns 1 if the file was changed. */
+static int put_ca(struct install *x, struct renewal *r, struct pki_error *e) {
+        CLEANUP(freep) char *pem = NULL;
+        int k = r->conf.ca_pem ? pki_trust_replace(r->conf.ca_pem, x->accepted, x->known, &pem) : 0;
+
+        if (k < 0)
+                return pki_fail_errno(e, k, r->path, "read");
+        if (k == 0 || (k = install_mark(x, e)) < 0 || (k = renewal_put_ca(r, pem, e)) < 0)
+                return k;
+        return 1;
+}
+
+/* A key in a file of its own stays, as in a renewal. */
+static int put_client(struct install *x, struct renewal *r, struct pki_error *e) {
+        const bool rekeys = r->conf.form == PKI_CREDENTIAL_ROTATED ||
+                            (r->conf.form == PKI_CREDENTIAL_EMBEDDED && r->conf.entry.key_pem);
+        CLEANUP(pki_pair_done) struct pki_pair new = { 0 };
+        int k;
+
+        if (!x->issuer.key || !is_of_other(x, r->pair.crt))
+                return 0;
+        if ((k = reissue(x, r, rekeys ? &new.key : NULL, &new.crt, e)) < 0 ||
+            (k = renewal_put_conf(r, &new.key, &new.crt, e)) < 0)
+                return k;
+        return 1;
+}
+
+static int install_conf(struct install *x, const struct pki_row *row, struct pki_error *e) {
+        CLEANUP(renewal_done) struct renewal r;
+        int ca, client, k = load_conf(x, row, &r, e);
+
+        if (k < 0)
+                return k == -ENOENT ? 0 : k;
+        if ((ca = put_ca(x, &r, e)) < 0)
+                return ca;
+        if ((client = put_client(x, &r, e)) < 0)
+                return client;
+        if (ca || client)
+                report(x, row);
+        return 0;
+}
+
+/* ---- both ---- */
+
+int install_leaf(struct install *x, const struct pki_row *row, struct pki_error *e) {
+        return row->form == PKI_PAIR ? install_pair(x, row, e) : install_conf(x, row, e);
+}
+
+bool install_is_stale(const struct install *x, const struct pki_row *row) {
+        CLEANUP(renewal_done) struct renewal r = { 0 };
+        CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
+        struct pki_error unused;
+
+        if (row->form == PKI_PAIR)
+                return read_leaf(x, row, &l, NULL) == 0 && is_of_other(x, l.crt);
+        return load_conf(x, row, &r, &unused) == 0 && is_of_other(x, r.pair.crt);
+}

@@ -4,6 +4,7 @@ kind: Pod
 metadata:
   annotations:
     kubeadm.kubernetes.io/etcd.advertise-client-urls: https://${advertise_host}:2379
+    triarch.dev/keys: ${?keys_mark}${keys_mark}
   labels:
     component: etcd
     tier: control-plane

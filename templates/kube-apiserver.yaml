@@ -4,6 +4,7 @@ kind: Pod
 metadata:
   annotations:
     kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint: ${advertise_host}:${bind_port}
+    triarch.dev/keys: ${?keys_mark}${keys_mark}
   labels:
     component: kube-apiserver
     tier: control-plane

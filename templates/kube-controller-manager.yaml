@@ -2,6 +2,8 @@
 apiVersion: v1
 kind: Pod
 metadata:
+  annotations:
+    triarch.dev/keys: ${?keys_mark}${keys_mark}
   labels:
     component: kube-controller-manager
     tier: control-plane

@@ -20,6 +20,9 @@ struct tmpl_volume { /* kubeadm's HostPathMount */
         const char *path_type; /* "" or NULL: none */
 };
 
+/* A static pod's annotation that changes when the pod must restart to load other keys. */
+#define TMPL_KEYS_ANNOTATION "triarch.dev/keys"
+
 /* kubeadm's extraArgs, extraVolumes and extraEnvs of one component. All pointers are borrowed. */
 struct tmpl_extra {
         const struct tmpl_pair *args;
@@ -28,6 +31,7 @@ struct tmpl_extra {
         size_t n_volumes;
         const struct tmpl_pair *envs;
         size_t n_envs;
+        const char *keys_mark; /* the value of TMPL_KEYS_ANNOTATION; NULL: the pod has none */
 };
 
 /* Strings are borrowed for the duration of the call. IPv6 addresses have no brackets. */

@@ -56,6 +56,7 @@ static const struct name {
         VAR(scheduler_livez),
         VAR(named_port),
         VAR(proxy_mode),
+        VAR(keys_mark),
 };
 
 static bool is_name(const char *have, const char *name, size_t size) {
@@ -181,13 +182,17 @@ int tmpl_vars_init(struct tmpl_vars *vars, enum tmpl_component component, const 
                 return -ENOMEM;
         switch (component) {
         case TMPL_ETCD:
+                vars->keys_mark = v->etcd.keys_mark;
                 vars->extra = &v->etcd;
                 return tmpl_vars_etcd(vars);
         case TMPL_APISERVER:
+                vars->keys_mark = v->apiserver.keys_mark;
                 return init_apiserver(vars);
         case TMPL_CONTROLLER_MANAGER:
+                vars->keys_mark = v->controller_manager.keys_mark;
                 return init_controller_manager(vars);
         case TMPL_SCHEDULER:
+                vars->keys_mark = v->scheduler.keys_mark;
                 return init_loopback(vars, &v->scheduler);
         case TMPL_KUBELET:
         case TMPL_PROXY:

@@ -16,7 +16,7 @@ struct tmpl_vars {
         char *kubernetes_tag;
         /* Borrowed, or static. */
         const char *probe_scheme, *loopback_host, *authorization_config, *flexvolume_dir;
-        const char *proxy_bind_address;
+        const char *proxy_bind_address, *keys_mark;
         /* Flags: "" if true, NULL if false. */
         const char *etcd_livez, *etcd_36, *scheduler_livez, *named_port, *proxy_mode;
 };

@@ -3,6 +3,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/yaml.h"
 #include "templates/difference.h"
+#include "templates/render.h"
 #include <errno.h>
 
 enum { PATH_TEXT = 256, MAX_FLAGS = 128 };
@@ -130,10 +131,21 @@ static bool is_filled_list(const struct ynode *n) {
         return n && n->kind == YNODE_LIST && n->n > 0;
 }
 
+/* The annotation only makes a pod restart, and `kubeadm upgrade` omits it. */
+static bool is_keys_mark(const char *path, const struct ynode *runs, const struct ynode *wanted) {
+        const struct ynode *only = runs && wanted ? NULL : runs ? runs : wanted;
+
+        return !strcmp(path, "metadata.annotations." TMPL_KEYS_ANNOTATION) ||
+               (!strcmp(path, "metadata.annotations") && only && ynode_get(only, TMPL_KEYS_ANNOTATION) &&
+                only->n == 1);
+}
+
 static void compare(struct differences *d, const char *path, const struct ynode *runs,
                     const struct ynode *wanted) {
         static const struct ynode no_items = { .kind = YNODE_LIST };
 
+        if (is_keys_mark(path, runs, wanted))
+                return;
         if (d->kubelet && (!runs || is_unset(path, runs)) && (!wanted || is_unset(path, wanted)))
                 return;
         /* Kubernetes reads a null as an absent field. kubeadm up to 1.33 writes `creationTimestamp: null`. */

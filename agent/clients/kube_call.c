@@ -120,7 +120,7 @@ static int add_header(struct curl_slist **headers, const char *line) {
 static int make_headers(const struct exchange *x, struct curl_slist **ret) {
         char type[128];
 
-        if (add_header(ret, "Accept: application/json") < 0 ||
+        if (add_header(ret, x->q->any_type ? "Accept: */*" : "Accept: application/json") < 0 ||
             (x->k->authorization && add_header(ret, x->k->authorization) < 0))
                 return -ENOMEM;
         if (!x->q->body)

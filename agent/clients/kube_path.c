@@ -24,6 +24,8 @@ static const struct kind {
           "validatingadmissionpolicybindings", false },
         { "admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration",
           "validatingwebhookconfigurations", false },
+        { "apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions", false },
+        { "apiregistration.k8s.io/v1", "APIService", "apiservices", false },
         { "apps/v1", "DaemonSet", "daemonsets", true },
         { "apps/v1", "Deployment", "deployments", true },
         { "apps/v1", "ReplicaSet", "replicasets", true },

@@ -21,6 +21,7 @@ struct kube_request {
         const char *content_type;  /* media type of the body */
         const char *body;          /* NULL: none */
         const char *subject;       /* "Node n1", for messages */
+        bool any_type;             /* the response need not be JSON */
 };
 struct kube_reply {
         long status;

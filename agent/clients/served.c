@@ -58,7 +58,7 @@ static void handshake_end(struct handshake *t) {
 }
 
 static void use_client_cert(SSL *ssl, const struct served_port *port) {
-        if (*port->crt && (SSL_use_certificate_file(ssl, port->crt, SSL_FILETYPE_PEM) != 1 ||
+        if (*port->crt && (SSL_use_certificate_chain_file(ssl, port->crt) != 1 ||
                            SSL_use_PrivateKey_file(ssl, port->key, SSL_FILETYPE_PEM) != 1))
                 SSL_certs_clear(ssl);
 }

@@ -372,6 +372,7 @@ int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         less.cert_sans = less.etcd_server_sans = less.etcd_peer_sans = (struct str_list){ 0 };
         less.kube_proxy_config_text = less.files_dir = NULL;
         less.encryption_keys = (struct key_ids){ 0 };
+        less.rotation = (struct rotation_texts){ 0 };
         less.pool.n = 0; /* a worker of an older release would reject these three */
         less.service_class_only = false;
         less.metrics_family = 0;

@@ -259,6 +259,8 @@ const char *syntax_http_url(const char *s);
 const char *syntax_http_base(const char *s);
 const char *syntax_not_empty(const char *s);
 const char *syntax_key_id(const char *s);
+const char *syntax_rotation(const char *s);
+const char *syntax_cluster_id(const char *s);
 const char *syntax_seal_key(const char *s); /* a public key of pki/seal.h */
 
 struct network {

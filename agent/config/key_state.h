@@ -11,9 +11,10 @@
 #define AGENT_CONFIG_KEY_STATE_H
 
 #include "agent/config/settings.h"
+#include "pki/kind.h"
 
 #define KEY_IDENTITY "identity"
-#define KEY_RING_DIR "ring" /* in the certificates directory */
+#define KEY_RING_DIR PKI_RING_DIR
 #define KEY_FLAG     "encryption-provider-config"
 #define KEY_FLAG_CONFLICT                                                                                    \
         "apiServer.extraArgs: " KEY_FLAG " cannot be set while triarch encrypts the Secrets. Remove the "    \

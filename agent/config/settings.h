@@ -24,6 +24,10 @@ struct key_ids { /* agent/config/key_state.h; all fields may be empty */
         char *active, *next;
         struct str_list previous;
 };
+struct rotation_texts { /* agent/config/rotation_state.h; all fields may be NULL */
+        char *records[4];
+        char *cluster_id;
+};
 struct name_value {
         char *name, *value;
 };
@@ -254,6 +258,7 @@ struct config {
         char *snapshot_seal_to;         /* the public key that encrypts the copies */
         char *files_dir;                /* files.directory: agent/render/file_set.h; NULL: none */
         struct key_ids encryption_keys; /* keys.encryption */
+        struct rotation_texts rotation; /* keys.rotation */
         uint16_t enroll_port;           /* 7644 */
         uint16_t metrics_port;          /* 7645, on 127.0.0.1 */
         uint8_t metrics_family;         /* the metrics are also on all addresses of this family; 0: no */

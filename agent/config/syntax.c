@@ -3,6 +3,7 @@
 #include "agent/base/ports.h"
 #include "agent/config/fields.h"
 #include "agent/config/key_state.h"
+#include "agent/config/rotation_state.h"
 #include "pki/seal.h"
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -65,6 +66,16 @@ const char *syntax_key_id(const char *s) {
         return key_id_parse(s, strlen(s), &unused)
                        ? NULL
                        : "must be a key ID that `triarch secrets-encrypt status` prints, or " KEY_IDENTITY;
+}
+
+const char *syntax_rotation(const char *s) {
+        struct rotation unused;
+
+        return rotation_parse(s, &unused) ? NULL : "must be a record that `triarch certs rotate-ca` wrote";
+}
+
+const char *syntax_cluster_id(const char *s) {
+        return strlen(s) == 32 && strspn(s, "0123456789abcdef") == 32 ? NULL : "must be 32 hex digits";
 }
 
 const char *syntax_node_name(const char *s) {

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/config/table.h"
+#include "pki/kind.h"
 
 static const struct field member_fields[] = {
         { "name", &op_node_name, IN(member, name), .check = syntax_node_name, .required = true },
@@ -124,6 +125,8 @@ static const struct choice flannel_backends[] = {
 };
 
 #define KEY_ID .check = syntax_key_id, .cluster = true
+#define ROTATION(kind)                                                                                       \
+        &op_string, AT(rotation.records[PKI_KIND_##kind]), .check = syntax_rotation, .cluster = true
 
 /* triarch.dev/v1alpha1 AgentConfiguration. */
 const struct field fields_agent[] = {
@@ -165,9 +168,14 @@ const struct field fields_agent[] = {
         { "serviceAddresses", &op_pool, AT(pool), .cluster = true },
         { "serviceClassOnly", &op_bool, AT(service_class_only), .cluster = true, .if_true = true },
         GROUP("files", { "directory", &op_string, AT(files_dir), .check = syntax_path, .cluster = true }),
-        GROUP("keys", GROUP("encryption", { "active", &op_string, AT(encryption_keys.active), KEY_ID },
-                            { "next", &op_string, AT(encryption_keys.next), KEY_ID },
-                            { "previous", &op_strings, AT(encryption_keys.previous), KEY_ID })),
+        GROUP("keys",
+              GROUP("encryption", { "active", &op_string, AT(encryption_keys.active), KEY_ID },
+                    { "next", &op_string, AT(encryption_keys.next), KEY_ID },
+                    { "previous", &op_strings, AT(encryption_keys.previous), KEY_ID }),
+              GROUP("rotation", { "cluster", ROTATION(CLUSTER) }, { "etcd", ROTATION(ETCD) },
+                    { "frontProxy", ROTATION(FRONT_PROXY) }, { "serviceAccount", ROTATION(SERVICE_ACCOUNT) },
+                    { "clusterID", &op_string, AT(rotation.cluster_id), .check = syntax_cluster_id,
+                      .cluster = true })),
         GROUP("snapshotCopies",
               { "directory", &op_string, AT(snapshot_copies), .check = syntax_path, .cluster = true },
               { "sealTo", &op_string, AT(snapshot_seal_to), .check = syntax_seal_key, .cluster = true }),

@@ -1,7 +1,9 @@
 #include "agent/generation/files.h"
 #include "agent/base/rootpath.h"
+#include "agent/config/rotation_state.h"
 #include "agent/generation/fields.h"
 #include "agent/util/file.h"
+#include "pki/authority.h"
 #include "pki/crypt.h"
 #include <openssl/evp.h>
 
@@ -118,6 +120,24 @@ int generation_files_attach(json_t *g, const struct file_set *given, const struc
         return put_files(g, files, e);
 }
 
+/* The generation in which a new service account key begins to issue was encrypted with the old one. */
+static int decrypt_with_other_key(const json_t *files, const char *root, const struct config *own,
+                                  struct file_set *ret) {
+        const struct rotations all = rotations_of(own);
+        const struct pki_params p = { .root = root, .cert_dir = own->cert_dir };
+        uint8_t key[PKI_AEAD_KEY];
+        char path[PATH_MAX];
+        int r = -EBADMSG;
+
+        file_set_done(ret);
+        if (pki_authority_path(&p, rotation_view(&all.v[PKI_KIND_SERVICE_ACCOUNT]).other, PKI_AUTHORITY_KEY,
+                               path) &&
+            pki_derive_key(path, KEY_LABEL, key) == 0)
+                r = decrypt_set(files, key, ret);
+        secret_wipe(key, sizeof key);
+        return r;
+}
+
 int generation_files(const json_t *g, const char *root, const struct config *own, struct file_set *ret,
                      struct error *e) {
         uint8_t key[PKI_AEAD_KEY];
@@ -134,7 +154,7 @@ int generation_files(const json_t *g, const char *root, const struct config *own
                 return r;
         r = decrypt_set(files_in(g, dir), key, ret);
         secret_wipe(key, sizeof key);
-        if (r == 0)
+        if (r == 0 || decrypt_with_other_key(files_in(g, dir), root, own, ret) == 0)
                 return 0;
         file_set_done(ret);
         return error_file(

@@ -2,6 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/generation/fields.h"
 #include "agent/util/file.h"
 
 #define KEY_REQUESTS DECLARED_PREFIX "keys/request/"
@@ -22,6 +23,24 @@ int generation_keys(const json_t *g, const struct config *own, struct key_state 
         return r;
 }
 
+bool generation_names_rotation(const char *text) {
+        static const char *const field[] = { "keys.rotation", NULL };
+
+        return strstr(text, "\nkeys:") && fields_differ_in("", text, field);
+}
+
+int generation_rotations(const json_t *g, const struct config *own, struct rotations *ret, struct error *e) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        int r;
+
+        *ret = (struct rotations){ 0 };
+        if (!generation_names_rotation(generation_text(g)))
+                return 0;
+        if ((r = generation_config(g, own, &c, e)) == 0)
+                *ret = rotations_of(c);
+        return r;
+}
+
 static const char *name_of(const char *prefix, const uint8_t public[PKI_X25519_SIZE], char out[NAME]) {
         hex_encode(public, PKI_X25519_SIZE, stpcpy(out, prefix));
         return out;
@@ -36,6 +55,7 @@ struct transfer {
 };
 
 static void transfer_done(struct transfer *t) {
+        ring_done(&t->ring);
         secret_wipe(t, sizeof *t);
 }
 
@@ -101,6 +121,25 @@ int generation_keys_fetch(const struct etcd_client *c, const struct config *own,
                           missing->v);
 }
 
+int generation_signers_fetch(const struct etcd_client *c, const struct config *own,
+                             const struct rotations *from, const struct rotations *to, struct error *e) {
+        CLEANUP(transfer_done) struct transfer t = { .client = c, .e = e };
+        const struct pki_id *missing;
+        int r;
+
+        ring_load_signers("", own->cert_dir, from, to, &t.ring);
+        if (!ring_missing_signer(&t.ring, from, to))
+                return 0;
+        if ((r = derive_shared(own, &t)) < 0 || (r = ask(&t)) < 0)
+                return r;
+        if (!(missing = ring_missing_signer(&t.ring, from, to)))
+                return ring_store_signers("", own->cert_dir, &t.ring, e);
+        return error_file(e, -ENOKEY, NULL,
+                          "waiting for the signing key %s from another master. If the master that began this "
+                          "change is lost, roll back with `triarch certs rotate-ca undo`",
+                          missing->v);
+}
+
 /* ---- answering ---- */
 
 /* If several masters answer, the first one wins. */
@@ -122,13 +161,18 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
 int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct declared *d,
                            struct error *e) {
         CLEANUP(transfer_done) struct transfer t = { .client = c, .e = e };
+        struct rotations from, to;
         struct key_state s;
 
         if (!declared_wanted(d) || generation_keys(declared_wanted(d), own, &s, e) < 0 ||
-            key_state_is_off(&s))
+            generation_rotations(d->current_gen, own, &from, e) < 0 ||
+            generation_rotations(declared_wanted(d), own, &to, e) < 0 ||
+            (key_state_is_off(&s) && rotations_same(&from, &to)))
                 return 0;
         ring_load("", own->cert_dir, &s, &t.ring);
-        if (ring_missing(&t.ring, &s) || derive_shared(own, &t) < 0)
+        ring_load_signers("", own->cert_dir, &from, &to, &t.ring);
+        if (ring_missing(&t.ring, &s) || ring_missing_signer(&t.ring, &from, &to) ||
+            derive_shared(own, &t) < 0)
                 return 0;
         return etcd_each(c, KEY_REQUESTS, answer_one, &t, e);
 }

@@ -1,6 +1,6 @@
 /* The keys of a generation, and their transfer between masters. A generation holds only the IDs of its keys
- * (agent/config/key_state.h). A master that lacks a key asks for it through etcd, and any master that has all
- * keys of the desired generation answers:
+ * (agent/config/key_state.h and rotation_state.h). A master that lacks a key asks for it through etcd, and
+ * any master that has all keys of the desired generation answers:
  *
  *      keys/request/PUBLIC-KEY   the public half of a key pair that is made for this one request, encrypted
  *                                with a key derived from sa.key, in hex
@@ -19,11 +19,18 @@
 
 /* Reads the state of encryption from a generation. */
 int generation_keys(const json_t *g, const struct config *own, struct key_state *ret, struct error *e);
+/* Reads the state of the rotations from a generation. */
+int generation_rotations(const json_t *g, const struct config *own, struct rotations *ret, struct error *e);
+/* Returns true if the text of a configuration has such a state. */
+bool generation_names_rotation(const char *text);
 
 /* Gets the keys of `s` that this master lacks from another master, and stores them. Blocks for some seconds.
  * Returns -ENOKEY if no master has answered. */
 int generation_keys_fetch(const struct etcd_client *c, const struct config *own, const struct key_state *s,
                           struct error *e);
+/* Does the same for the CAs and service account keys of the records that differ. */
+int generation_signers_fetch(const struct etcd_client *c, const struct config *own,
+                             const struct rotations *from, const struct rotations *to, struct error *e);
 /* Answers the open requests for the keys of the desired generation. Errors are as in agent/clients/etcd.h. */
 int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct declared *d,
                            struct error *e);

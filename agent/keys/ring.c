@@ -8,6 +8,8 @@
 enum { HEX = 2 * RING_KEY_SIZE, BASE64 = 4 * ((RING_KEY_SIZE + 2) / 3), FILE_MAX = 4096 };
 
 void ring_done(struct ring *r) {
+        while (r->n_signers > 0)
+                pki_authority_done(&r->signers[--r->n_signers]);
         secret_wipe(r, sizeof *r);
 }
 
@@ -107,7 +109,10 @@ json_t *ring_to_json(const struct ring *r) {
                 failed |= json_array_append_new(list, json_string(hex));
         }
         secret_wipe(hex, sizeof hex);
-        return failed ? NULL : json_pack("{s:O}", "encryption", list);
+        if (failed)
+                return NULL;
+        return r->n_signers ? json_pack("{s:O, s:o}", "encryption", list, "signers", ring_signers_to_json(r))
+                            : json_pack("{s:O}", "encryption", list);
 }
 
 int ring_from_json(const json_t *o, struct ring *ret) {
@@ -118,7 +123,7 @@ int ring_from_json(const json_t *o, struct ring *ret) {
         for (size_t i = 0; i < json_array_size(list); i++)
                 if (!add_hex(ret, NULL, json_string_value(json_array_get(list, i))))
                         return -EBADMSG;
-        return 0;
+        return ring_signers_from_json(json_object_get(o, "signers"), ret);
 }
 
 /* ---- files ---- */
@@ -173,7 +178,7 @@ int ring_store(const char *root, const char *cert_dir, const struct ring *r, str
                             : error_errno(e, -ENAMETOOLONG, cert_dir, "failed to write a key");
         }
         secret_wipe(text, sizeof text);
-        return k < 0 ? k : 0;
+        return k < 0 ? k : ring_store_signers(root, cert_dir, r, e);
 }
 
 int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e) {

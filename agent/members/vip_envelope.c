@@ -3,7 +3,8 @@
 #include "agent/util/file.h"
 #include <errno.h>
 
-enum { HEX = 2 * PKI_X25519_SIZE, PLAIN_MAX = 4096 };
+/* The largest content is eight CAs with RSA keys of 4096 bits (agent/generation/keys.h). */
+enum { HEX = 2 * PKI_X25519_SIZE, PLAIN_MAX = 128 * 1024 };
 
 static int make_pair(const char *path, struct vip_envelope_pair *ret) {
         char text[HEX + 2];

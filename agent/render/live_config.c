@@ -6,6 +6,7 @@
 #include "agent/clients/kube.h"
 #include "agent/config/key_state.h"
 #include "agent/config/profile.h"
+#include "agent/render/rotation.h"
 #include "agent/render/static_pod.h"
 #include <errno.h>
 
@@ -185,13 +186,14 @@ static void keep_v1beta4_fields(const struct config *c, const struct texts *t, s
         now->ca_certificate_validity_s = c->ca_certificate_validity_s;
 }
 
-/* Removes the argument that config_render_cluster() derives from the field `keys`. */
-static void drop_derived_argument(struct name_values *args) {
+/* Removes the arguments that phase_render_cluster() derives from the field `keys`. */
+static void drop_derived_arguments(struct name_values *args) {
         struct key_state unused;
 
         for (size_t i = args->n; i-- > 0;)
-                if (!strcmp(args->items[i].name, KEY_FLAG) &&
-                    key_state_from_path(args->items[i].value, &unused)) {
+                if ((!strcmp(args->items[i].name, KEY_FLAG) &&
+                     key_state_from_path(args->items[i].value, &unused)) ||
+                    rotation_is_signing_file(args->items[i].value)) {
                         free(args->items[i].name);
                         free(args->items[i].value);
                         memmove(args->items + i, args->items + i + 1, (--args->n - i) * sizeof *args->items);
@@ -210,8 +212,10 @@ static int combine(const struct config *c, const struct texts *t, bool kubelet, 
         if ((r = config_parse(text, size, NAME, NULL, ret, e)) < 0)
                 return r;
         keep_v1beta4_fields(c, t, *ret);
-        if (t->cluster)
-                drop_derived_argument(&(*ret)->api_server.extra_args);
+        if (t->cluster) {
+                drop_derived_arguments(&(*ret)->api_server.extra_args);
+                drop_derived_arguments(&(*ret)->controller_manager.extra_args);
+        }
         return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/config/key_state.h"
 #include "agent/render/profile_files.h"
 #include "agent/render/references.h"
+#include "agent/render/rotation.h"
 #include "agent/util/file.h"
 #include <sys/stat.h>
 
@@ -64,7 +65,7 @@ static bool is_generated(const struct config *c, const char *host) {
         char path[PATH_MAX], clean[PATH_MAX];
         struct key_state keys;
 
-        if (key_state_from_path(host, &keys))
+        if (key_state_from_path(host, &keys) || rotation_is_signing_file(host))
                 return true;
         for (size_t i = 0; i < ARRAY_SIZE(external); i++)
                 if (external[i] && reference_resolve("/", external[i], clean) && !strcmp(clean, host))

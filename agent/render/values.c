@@ -6,6 +6,7 @@
 #include "agent/render/addon.h"
 #include "agent/render/file_set.h"
 #include "agent/render/no_proxy.h"
+#include "agent/render/rotation.h"
 #include "agent/util/file.h"
 #include "templates/cluster_config.h"
 #include <errno.h>
@@ -26,12 +27,15 @@ struct phase_values {
         struct profiled profiled;
         char host_name[256];
         char encryption_file[PATH_MAX];
+        struct rotation_marks marks;
+        struct rotation_signing signing;
 };
 
 extern char **environ;
 
+/* Leaves room for the arguments that follow from the field `keys`. */
 static int copy_pairs(const struct name_values *from, const struct tmpl_pair **ret, size_t *ret_n) {
-        struct tmpl_pair *to = calloc(from->n + 1, sizeof *to);
+        struct tmpl_pair *to = calloc(from->n + ROTATION_SIGNING_ARGS, sizeof *to);
 
         if (!to)
                 return -ENOMEM;
@@ -246,7 +250,7 @@ static void mount_shared_files(const struct config *c, struct phase_values *v) {
         }
 }
 
-/* copy_pairs() has left room for one argument. The certificates directory is already mounted. */
+/* The certificates directory is already mounted. */
 static void add_encryption(const struct config *c, struct phase_values *v) {
         const struct key_state keys = key_state_of(c);
         struct tmpl_extra *x = &v->v.apiserver;
@@ -255,6 +259,21 @@ static void add_encryption(const struct config *c, struct phase_values *v) {
             key_state_path(&keys, c->cert_dir, v->encryption_file))
                 ((struct tmpl_pair *)x->args)[x->n_args++] =
                         (struct tmpl_pair){ KEY_FLAG, v->encryption_file };
+}
+
+static void add_rotation(const struct config *c, struct phase_values *v) {
+        const size_t n = v->v.external_ca ? 0 : rotation_signing_of(c, &v->signing);
+        struct tmpl_extra *x = &v->v.controller_manager;
+        const struct rotation_marks *m = &v->marks;
+
+        for (const struct name_value *a = v->signing.args; a < v->signing.args + n; a++)
+                if (!config_argument(&c->controller_manager.extra_args, a->name))
+                        ((struct tmpl_pair *)x->args)[x->n_args++] = (struct tmpl_pair){ a->name, a->value };
+        rotation_marks_of(c, &v->marks);
+        v->v.etcd.keys_mark = *m->etcd ? m->etcd : NULL;
+        v->v.apiserver.keys_mark = *m->apiserver ? m->apiserver : NULL;
+        x->keys_mark = *m->controller_manager ? m->controller_manager : NULL;
+        v->v.scheduler.keys_mark = *m->scheduler ? m->scheduler : NULL;
 }
 
 bool phase_external_ca(const struct phase_ctx *ctx, const char *name) {
@@ -361,6 +380,7 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
         if ((r = copy_patches(c, v, e)) < 0)
                 return r;
         add_encryption(c, v);
+        add_rotation(c, v);
         mount_shared_files(c, v);
         *ret = TAKE_PTR(v);
         return 0;
@@ -393,13 +413,15 @@ int phase_render_objects(const char *name, const struct tmpl_pair *pairs, char *
 }
 
 int phase_render_cluster(const struct config *c, char **ret, size_t *ret_size, struct error *e) {
+        const bool external_ca = phase_external_ca(&(struct phase_ctx){ .config = c, .root = "" }, "ca");
         CLEANUP(profiled_done) struct profiled all = { 0 };
         CLEANUP(freep) char *text = NULL;
         struct tmpl_error why = { 0 };
         size_t size;
         int r;
 
-        if ((r = profile_expand(c, &all)) < 0 || (r = config_render_cluster(&all.config, &text, &size)) < 0 ||
+        if ((r = profile_expand(c, &all)) < 0 ||
+            (r = rotation_render_cluster(&all.config, external_ca, &text, &size)) < 0 ||
             (r = tmpl_cluster_config(text, size, ret, ret_size, &why)) < 0)
                 error_set(e, EXIT_FAILED, "failed to render kubeadm-config: %s",
                           *why.what ? why.what : strerror(-r));

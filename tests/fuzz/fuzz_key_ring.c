@@ -1,8 +1,10 @@
 /* The encryption of Secrets: the input as the path of a state, a key file, a ring, both messages of a
- * transfer, a stored Secret, and a page of etcd's keys. */
+ * transfer, a stored Secret, and a page of etcd's keys. The rotation of CAs: the input as a record, a token
+ * and a caBundle. */
 #include "agent/generation/keys.h"
 #include "agent/keys/census.h"
 #include "agent/util/file.h"
+#include "pki/probe.h"
 #include "tests/fuzz/exact.h"
 
 static int on_value(void *userdata, const char *key, const uint8_t *value, size_t size) {
@@ -30,7 +32,7 @@ static void check_path(const char *text) {
 static void check_ring(const json_t *o) {
         CLEANUP(secret_freep) char *rendered = NULL;
         struct key_state s = KEY_STATE_OFF;
-        struct ring ring = { 0 };
+        CLEANUP(ring_done) struct ring ring = { 0 };
 
         if (ring_from_json(o, &ring) < 0)
                 return;
@@ -38,6 +40,19 @@ static void check_ring(const json_t *o) {
                 (void)key_state_accept(&s, ring.v[i].id);
         if (!(rendered = ring_render(&ring, &s)))
                 abort();
+}
+
+static void check_rotation(const char *text) {
+        char formatted[ROTATION_TEXT];
+        struct rotation r, again;
+        struct pki_id id;
+
+        if (rotation_parse(text, &r) &&
+            (!rotation_parse(rotation_format(&r, formatted), &again) || !rotation_same(&r, &again)))
+                abort();
+        if (pki_probe_token_signer(text, &id) && !pki_id_parse(id.v, &id))
+                abort();
+        (void)pki_probe_bundle_has(text, &(struct pki_authority){ .public = (char *)text });
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
@@ -54,6 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 return 0;
         check_path(text);
         check_ring(o);
+        check_rotation(text);
         if (ring_add_text(&ring, KEY_STATE_OFF.v[0], text) || keys_request_open(shared, text, public) == 0 ||
             keys_answer_open(&pair, text, &ring) == 0)
                 abort();

@@ -153,6 +153,9 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_int_equal(a->service_class_only, b->service_class_only);
         expect_text(a->files_dir, b->files_dir);
         expect_text(a->encryption_keys.active, b->encryption_keys.active);
+        for (size_t i = 0; i < ARRAY_SIZE(a->rotation.records); i++)
+                expect_text(a->rotation.records[i], b->rotation.records[i]);
+        expect_text(a->rotation.cluster_id, b->rotation.cluster_id);
         expect_text(a->encryption_keys.next, b->encryption_keys.next);
         expect_strings(&a->encryption_keys.previous, &b->encryption_keys.previous);
         expect_text(a->snapshot_copies, b->snapshot_copies);

@@ -49,6 +49,8 @@ static const struct syntax {
         { syntax_pin, .text = "`sha256:HEX`" },
         { syntax_repository, .text = "`HOST[:PORT][/PATH]`" },
         { syntax_key_id, .text = "a key ID or `identity`" },
+        { syntax_rotation, .text = "`STAGE:ID:ID:N`" },
+        { syntax_cluster_id, .text = "32 hex digits" },
         { syntax_seal_key, .text = "`seal-...`" },
         { syntax_socket_path, .text = "absolute path" },
         { syntax_taint_effect, WORDS("NoSchedule", "PreferNoSchedule", "NoExecute") },

@@ -163,7 +163,8 @@ static int change(struct sync *s, const struct sync_plan *p, struct error *e) {
         time_t began;
         int r;
 
-        if ((r = put_host(s, p->changes, from, to, e)) < 0 ||
+        if ((p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0) ||
+            (r = put_host(s, p->changes, from, to, e)) < 0 ||
             (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
              (r = replace_programs(to->config->kubernetes_version, e)) < 0) ||
             (r = sync_put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||

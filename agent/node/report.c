@@ -17,14 +17,14 @@ const char *sync_state_word(enum sync_state s) {
 
 static char *render(const struct node_report *r) {
         CLEANUP(jread_decref) json_t *o = NULL;
-        char why[NODE_WHY];
+        char why[NODE_WHY], ca[ROTATION_TEXT];
 
         memcpy(why, r->why, sizeof why);
         clean_blank(why);
-        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s}", "release", r->release, "applied",
+        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s*}", "release", r->release, "applied",
                       r->applied, "generation", (json_int_t)r->generation, "spec", r->spec, "state",
                       states[r->state], "attempt", (json_int_t)r->attempt, "packaging",
-                      packagings[r->packaging], "why", why);
+                      packagings[r->packaging], "why", why, "ca", *rotation_format(&r->ca, ca) ? ca : NULL);
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
@@ -78,6 +78,7 @@ static void read_report(const char *text, struct node_report *ret) {
         copy_word(ret->applied, sizeof ret->applied, json_text(o, "applied"));
         copy_word(ret->spec, sizeof ret->spec, json_text(o, "spec"));
         copy_clean(ret->why, sizeof ret->why, json_text(o, "why"));
+        (void)rotation_parse(json_text(o, "ca"), &ret->ca);
         ret->generation = read_count(o, "generation");
         ret->attempt = read_count(o, "attempt");
         ret->state = (enum sync_state)find_word(states, SYNC_STATES, json_text(o, "state"));

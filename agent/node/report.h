@@ -1,7 +1,7 @@
 /* The messages on a worker's Node: the worker's report, and the masters' signal to apply a spec.
  *
  *      NODE_REPORT   {"release": "0.2.0", "applied": ID, "generation": 3, "spec": ID, "state": "prepared",
- *                     "attempt": 0, "packaging": "apt", "why": TEXT}
+ *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD}
  *      NODE_SIGNAL   ID/ATTEMPT
  *
  * A kubelet can write anything on its own Node. The reader therefore accepts any input, bounds and cleans
@@ -42,6 +42,7 @@ struct node_report {
         int64_t attempt; /* SYNC_APPLYING, SYNC_FAILED: from the signal */
         enum kubelet_packaging packaging;
         char why[NODE_WHY]; /* for SYNC_DONE, the values that the worker keeps */
+        struct rotation ca; /* the spec's record, once the worker's files match it completely */
 };
 const char *sync_state_word(enum sync_state s);
 /* Returns the merge patch that puts the report on a Node, or removes it if `r` is NULL. */

@@ -2,6 +2,7 @@
 #include "agent/generation/fields.h"
 #include "agent/render/values.h"
 #include "agent/runtime/images.h"
+#include "pki/probe.h"
 #include <errno.h>
 #include <openssl/evp.h>
 
@@ -162,7 +163,7 @@ int node_spec_make(const struct config *c, struct node_spec *ret, struct error *
         size_t size;
         int r;
 
-        *ret = (struct node_spec){ 0 };
+        *ret = (struct node_spec){ .ca = rotations_of(c).v[PKI_KIND_CLUSTER] };
         if (config_render(c, true, &text, &size) < 0)
                 return error_memory(e);
         if (config_vip(c) && vrrp_ip_parse(c->endpoint_host, &unused) < 0)
@@ -174,8 +175,11 @@ int node_spec_make(const struct config *c, struct node_spec *ret, struct error *
 }
 
 json_t *node_spec_json(const struct node_spec *s) {
-        return json_pack("{s:s, s:s, s:s, s:s, s:O}", "id", s->id, "settings", s->settings, "kubelet",
-                         s->kubelet ? s->kubelet : "", "vip", s->vip, "images", s->images);
+        char ca[ROTATION_TEXT];
+
+        return json_pack("{s:s, s:s, s:s, s:s, s:O, s:s*}", "id", s->id, "settings", s->settings, "kubelet",
+                         s->kubelet ? s->kubelet : "", "vip", s->vip, "images", s->images, "ca",
+                         *rotation_format(&s->ca, ca) ? ca : NULL);
 }
 
 char *node_desired_render(const struct node_desired *d) {
@@ -189,6 +193,10 @@ char *node_desired_render(const struct node_desired *d) {
                       "settleS", (json_int_t)d->settle_s, "timeoutS", (json_int_t)d->timeout_s, "masters",
                       masters, "spec", node_spec_json(&d->spec));
         if (d->previous.config && json_object_set_new(o, "previous", node_spec_json(&d->previous)) < 0)
+                return NULL;
+        if (d->ca.accepted && json_object_set_new(o, "ca",
+                                                  json_pack("{s:s, s:s*, s:b}", "accepted", d->ca.accepted,
+                                                            "cross", d->ca.cross, "signs", d->ca.signs)) < 0)
                 return NULL;
         return o ? json_dumps(o, JSON_INDENT(1)) : NULL;
 }
@@ -242,6 +250,8 @@ int node_spec_read(const json_t *o, struct node_spec *ret, struct error *e) {
                 return invalid(-EBADMSG, "vip", e);
         if (!are_images(images))
                 return invalid(-EBADMSG, "images", e);
+        if (!rotation_parse(json_text(o, "ca"), &ret->ca))
+                return invalid(-EBADMSG, "ca", e);
         ret->images = json_incref(images);
         if (*kubelet && !(ret->kubelet = strdup(kubelet)))
                 return error_memory(e);
@@ -257,6 +267,21 @@ int node_spec_assume(const struct node_spec *s, const char *version, struct node
 void node_desired_done(struct node_desired *d) {
         node_spec_done(&d->spec);
         node_spec_done(&d->previous);
+        free(TAKE_PTR(d->ca.accepted));
+        free(TAKE_PTR(d->ca.cross));
+}
+
+static int read_ca(const json_t *o, struct node_ca *ret, struct error *e) {
+        const char *accepted = json_text(o, "accepted"), *cross = json_text(o, "cross");
+
+        if (!o)
+                return 0;
+        if (!pki_probe_end(accepted) || (*cross && !pki_probe_end(cross)))
+                return invalid(-EBADMSG, "ca", e);
+        ret->signs = json_is_true(json_object_get(o, "signs"));
+        return (ret->accepted = strdup(accepted)) && (!*cross || (ret->cross = strdup(cross)))
+                       ? 0
+                       : error_memory(e);
 }
 
 int node_desired_parse(const char *text, size_t size, struct node_desired *ret, struct error *e) {
@@ -286,6 +311,7 @@ int node_desired_parse(const char *text, size_t size, struct node_desired *ret, 
                 snprintf(ret->masters[ret->n_masters++], NODE_IP, "%s", address);
         }
         if ((r = node_spec_read(spec, &ret->spec, e)) < 0 ||
+            (r = read_ca(json_object_get(o, "ca"), &ret->ca, e)) < 0 ||
             (json_object_get(o, "previous") &&
              (r = node_spec_read(json_object_get(o, "previous"), &ret->previous, e)) < 0))
                 return r;
@@ -329,6 +355,8 @@ unsigned node_spec_changes(const struct node_spec *from, const struct node_spec 
                 changes |= NODE_CHANGE_TIME;
         if (strcmp(node_spec_sandbox(from), node_spec_sandbox(to)) != 0)
                 changes |= NODE_CHANGE_SANDBOX;
+        if (!rotation_same(&from->ca, &to->ca))
+                changes |= NODE_CHANGE_CA;
         return changes;
 }
 
@@ -336,7 +364,7 @@ const char *node_changes_text(unsigned changes, char out[NODE_CHANGES_TEXT]) {
         static const char *const names[] = { "kubelet version", "kubelet configuration",
                                              "endpoint",        "VIP",
                                              "registries",      "time servers",
-                                             "sandbox image" };
+                                             "sandbox image",   "CA certificates" };
         size_t n = 0;
 
         *out = '\0';

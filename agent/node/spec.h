@@ -1,19 +1,20 @@
 /* What the masters publish for the workers, in a ConfigMap that every kubelet may read:
  *
  *      {"format": 1, "generation": 4, "paused": false, "pollS": 1, "settleS": 20, "timeoutS": 240,
- *       "masters": [NODE IP], "spec": SPEC, "previous": SPEC}
- *      SPEC: {"id": HEX, "settings": YAML, "kubelet": YAML, "vip": IP, "images": [NAME]}
+ *       "masters": [NODE IP], "spec": SPEC, "previous": SPEC,
+ *       "ca": {"accepted": PEM, "cross": PEM, "signs": true}}
+ *      SPEC: {"id": HEX, "settings": YAML, "kubelet": YAML, "vip": IP, "images": [NAME], "ca": RECORD}
  *
  * The spec is the workers' share of a generation. "settings" has only the fields in the table of spec.c, so
  * that it contains no secret, and so that a worker with an older triarch can read it. "kubelet" is the text
  * of the ConfigMap kubelet-config, without a detected resolvConf. "id" is a digest, and is the same for
  * generations that differ only for the masters. No field is a command, or names a file that a worker would
- * write. Pure. */
+ * write. Both "ca" fields exist only after a rotation of the cluster CA has begun. Pure. */
 #ifndef AGENT_NODE_SPEC_H
 #define AGENT_NODE_SPEC_H
 
 #include "agent/base/jread.h"
-#include "agent/config/settings.h"
+#include "agent/config/rotation_state.h"
 
 #define NODE_CONFIG_MAP     "triarch-workers" /* in kube-system */
 #define NODE_CONFIG_MAP_KEY "workers.json"
@@ -26,6 +27,7 @@ struct node_spec { /* all fields are owned */
         char *kubelet;         /* NULL: unknown, in a worker's record of its own past */
         char vip[NODE_IP];     /* the address behind the endpoint's name; "" if the endpoint is an address */
         json_t *images;        /* the names of the images that workers run */
+        struct rotation ca;    /* of the cluster CA */
         struct config *config; /* parsed from `settings` */
 };
 void node_spec_done(struct node_spec *s);
@@ -52,12 +54,20 @@ enum node_change {
         NODE_CHANGE_REGISTRIES = 16,
         NODE_CHANGE_TIME = 32,
         NODE_CHANGE_SANDBOX = 64,
+        NODE_CHANGE_CA = 128,
 };
 /* Returns the mask of the differences. */
 unsigned node_spec_changes(const struct node_spec *from, const struct node_spec *to);
 /* Formats a mask: "kubelet version, time servers". */
 enum { NODE_CHANGES_TEXT = 160 };
 const char *node_changes_text(unsigned changes, char out[NODE_CHANGES_TEXT]);
+
+/* The certificates that belong to the spec's record. The texts are owned. */
+struct node_ca {
+        char *accepted; /* with the issuer first; NULL: the CA was never rotated */
+        char *cross;    /* the issuer's; may be NULL */
+        bool signs;     /* false: the CA is external, so the cluster does not sign CSRs */
+};
 
 /* The content of the ConfigMap. */
 struct node_desired {
@@ -70,6 +80,7 @@ struct node_desired {
         size_t n_masters;
         struct node_spec spec;
         struct node_spec previous; /* the current generation's, while the masters roll out `spec`; optional */
+        struct node_ca ca;
 };
 void node_desired_done(struct node_desired *d);
 /* Returns 0, or a negative errno with *e. *ret needs node_desired_done() in every case. */

@@ -88,6 +88,8 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
                 return r == -EAGAIN ? r : report_blocked(s, r, e);
         if (!s->desired.spec.config)
                 return sync_report(s, SYNC_IDLE, NULL, e);
+        if (!strcmp(s->journal.applied.id, s->desired.spec.id) && sync_ca_is_due(s))
+                *s->journal.applied.id = '\0'; /* its files no longer match the spec */
         if (strcmp(s->journal.applied.id, s->desired.spec.id) != 0)
                 return advance(s, mode, e);
         sync_clean_up(s); /* after a rollout that the masters rolled back */

@@ -63,6 +63,17 @@ bool sync_has_failed(const struct sync *s);
 int sync_assume(struct sync *s, struct error *e);
 int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e);
 
+/* ---- ca.c ---- */
+
+/* Tests whether sync_ca_put() has work. */
+bool sync_ca_is_due(const struct sync *s);
+/* Tests whether nothing on this worker depends on another version of the CA than the desired ones. */
+bool sync_ca_is_current(const struct sync *s);
+/* Fails if the desired CAs are older than those that the worker has had. */
+int sync_ca_check(const struct sync *s, struct error *e);
+/* Gets new certificates if needed, and writes them and the CAs. The kubelet must restart afterwards. */
+int sync_ca_put(struct sync *s, struct error *e);
+
 /* ---- prepare.c ---- */
 
 /* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or

@@ -8,11 +8,12 @@
 #include "agent/certs/verify.h"
 #include "agent/clients/unit.h"
 #include "agent/health/expiry.h"
+#include "pki/install.h"
 #include "pki/renew.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 
-enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 180 };
+enum { MAX_LEAVES = 32, DAY_S = 86400, LEAF_SOON_DAYS = 30, CA_SOON_DAYS = 365 };
 /* An API server that has missed a file change checks again after a minute. */
 enum {
         AT_ONCE_MS = 1000,
@@ -43,8 +44,7 @@ static unsigned limit_ms(const struct run *r, unsigned most_s, unsigned part) {
         return 1000 * (r->due.life_s && r->due.life_s / part < most_s ? r->due.life_s / part : most_s);
 }
 
-/* Also returns false while the kubelet's start is waiting for this program. */
-static bool kubelet_runs(void) {
+bool renewal_kubelet_runs(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32] = "";
 
@@ -58,7 +58,7 @@ static bool restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if (!kubelet_runs())
+        if (!renewal_kubelet_runs())
                 return true;
         if (unit_bus_open(&b, NULL) < 0)
                 return false;
@@ -148,7 +148,8 @@ static void report_expiring(struct run *r, const struct pki_leaf *leaf) {
                  leaf->ends < r->p.now ? "expired" : "expires in", days < 0 ? -days : days,
                  leaf->ends < r->p.now ? " ago" : "",
                  leaf->signer ? "triarch did not issue it. Have its issuer renew it"
-                              : "All certificates of this CA expire with it, and triarch does not renew CAs");
+                              : "All certificates of this CA expire with it. Run `triarch certs rotate-ca "
+                                "--same-key` to extend it");
         add(r, leaf, "ending", text);
         mark_overdue(r, leaf);
 }
@@ -379,6 +380,29 @@ static int renew_all(struct run *r, struct error *e) {
         return n > 0 ? 0 : k;
 }
 
+static void on_repaired(void *userdata, enum pki_action action, const char *name) {
+        struct run *r = userdata;
+        struct pki_leaf leaf;
+
+        (void)action;
+        if (pki_leaf_named(&r->p, name, &leaf) > 0)
+                add(r, &leaf, "repaired", NULL);
+}
+
+/* It comes first, because a stage that a power loss interrupted can leave a CA without its key. */
+static void repair_rotations(struct run *r) {
+        struct pki_error pe = { 0 };
+
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                struct pki_leaf ca = { 0 };
+
+                if (pki_install_repair(&r->p, k, on_repaired, r, &pe) >= 0)
+                        continue;
+                snprintf(ca.name, sizeof ca.name, "%s", pki_kind_row(k));
+                add_failure(r, &ca, &pe);
+        }
+}
+
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
         struct run r = { .o = o,
                          .p = leaves_params(o->root, o->config),
@@ -390,12 +414,13 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
                 return k;
         if (o->due && !*o->root)
                 reach_own_ports(o->config);
-        r.due.only_to_start = o->due && !*o->root && !kubelet_runs();
+        r.due.only_to_start = o->due && !*o->root && !renewal_kubelet_runs();
         r.kubelet_old = !*o->root && kubelet_is_noted();
         r.serving =
                 (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, RELOAD_S, RELOAD_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);
+        repair_rotations(&r);
         k = renew_all(&r, e);
         if (!*o->root)
                 (void)expiry_write(&r.p, &unused); /* for the agent, regardless of the result */

@@ -21,6 +21,7 @@ struct renewal_order {
  * "message"}. The result is one of:
  *
  * - "renewed"
+ * - "repaired": it lacked the cross certificate or a CA of a rotation (pki/install.h)
  * - "requested": the CA is external, and FILE.csr was written
  * - "kept": selected by name or `all`, but a new certificate would not expire later
  * - "held": due, but another master's server has rejected its new certificate
@@ -34,5 +35,8 @@ struct renewal_order {
  * Returns 0, or -EINVAL if there is no certificate with that name. Other errors mean that nothing was
  * attempted, for example because the clock is wrong. */
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
+
+/* Returns false if the kubelet is stopped, or if its start is waiting for this program. */
+bool renewal_kubelet_runs(void);
 
 #endif

@@ -1,5 +1,6 @@
 /* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
 #include "agent/cli/certs_kubeconfig.h"
+#include "agent/cli/certs_rotate.h"
 #include "agent/cli/command.h"
 #include "agent/cli/help.h"
 
@@ -10,6 +11,7 @@ static const struct verb {
         { "check-expiration", certs_check_expiration },
         { "renew", certs_renew },
         { "kubeconfig", certs_kubeconfig },
+        { "rotate-ca", certs_rotate },
         { "generate-csr", certs_generate_csr },
 };
 

@@ -7,6 +7,7 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/config/context.h"
+#include "agent/rollout/rotation_resume.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 
@@ -25,6 +26,8 @@ static void print(const json_t *o) {
 
         if (is(o, "renewed"))
                 printf("renewed %s: %s expires on %.10s\n", name, file, end);
+        else if (is(o, "repaired"))
+                printf("repaired %s: %s matches the rotation of its CA again\n", name, file);
         else if (is(o, "kept"))
                 printf("kept %s: %s expires on %.10s, and a new certificate would not expire later\n", name,
                        file, end);
@@ -102,6 +105,8 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
         if (!*order->root)
                 config_resolve(c, &unused); /* if the network is not up yet, the existing SANs suffice */
         order->config = c;
+        if (order->due && !*order->root && !renewal_kubelet_runs() && rotation_match_manifests(e) < 0)
+                clean_line(stderr, "triarch: warning: %s%s%s", e->file, *e->file ? ": " : "", e->message);
         if ((r = renewal_run(order, &list, e)) < 0)
                 return r;
         if (!json) {

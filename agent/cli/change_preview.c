@@ -5,6 +5,8 @@
 #include "agent/rollout/files.h"
 #include "agent/rollout/pool.h"
 #include "agent/rollout/rendered.h"
+#include "agent/rollout/rotation.h"
+#include "agent/rollout/rotation_route.h"
 #include "agent/rollout/survey.h"
 #include "templates/versions.h"
 
@@ -57,6 +59,9 @@ static json_t *rollback_hint(const json_t *preview, const struct preview_request
                 return json_string(
                         "run `triarch config undo` during the rollout to return to the previous stage. "
                         "Afterwards, only `triarch secrets-encrypt` changes the encryption");
+        if (rotation_route_changes(q->from, q->route))
+                return json_string("run `triarch certs rotate-ca undo`, during or after the rollout. After "
+                                   "--same-key, only during it");
         if (kind == DECLARED_ADOPT)
                 return json_string("run `triarch config undo`, unless this change adopts a new version");
         if (kind == DECLARED_CONFIG)
@@ -120,7 +125,10 @@ static json_t *describe_hop(const struct session *s, const struct preview_reques
         const json_t *to = json_array_get(q->route, i);
         const char *stage = encryption_stage(i ? json_array_get(q->route, i - 1) : q->from, to, s->own);
         json_t *o = preview_versions(to);
+        char keys[ROTATION_HOP_TEXT];
 
+        if (rotation_describe(i ? json_array_get(q->route, i - 1) : q->from, to, s->own, keys))
+                json_object_set_new(o, "rotation", json_string(keys));
         if (stage)
                 json_object_set_new(o, "encryption", json_string(stage));
         return o;
@@ -143,6 +151,7 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         if (q->kind == DECLARED_DOWNGRADE && survey_changes_synced(survey.workers))
                 check_downgrade_order(answers, findings);
         encryption_check_releases(q->route, answers, findings);
+        rotation_check_releases(q->route, answers, findings);
         if (!(o = preview_versions(q->from)))
                 return error_memory(e);
         route = json_array();

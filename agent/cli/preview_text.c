@@ -86,6 +86,8 @@ static void print_route(const json_t *preview, FILE *f) {
                 if (*json_text(hop, "encryption"))
                         fprintf(f, ": the %s stage of the encryption of Secrets",
                                 json_text(hop, "encryption"));
+                else if (*json_text(hop, "rotation"))
+                        fprintf(f, ": %s", json_text(hop, "rotation"));
                 else if (i + 1 < json_array_size(route) &&
                          !*json_text(json_array_get(route, i + 1), "encryption"))
                         fputs(is_upgrade(preview)

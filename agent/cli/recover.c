@@ -156,6 +156,10 @@ static void print_loss(const struct recover *x) {
                 printf("This machine's own etcd data is newer (revision %" PRIu64
                        "). It will be moved, not deleted.\n",
                        x->own_revision);
+        if (x->bare)
+                puts("This machine gets the CAs of the snapshot. If you have rotated them since, the old "
+                     "keys "
+                     "return, and every worker must join again.");
         if (x->config->witness && x->ring.n == 0 &&
             encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
                 clean_line(stdout,

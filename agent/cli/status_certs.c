@@ -3,7 +3,7 @@
 #include "agent/base/time_text.h"
 #include "pki/leaf.h"
 
-enum { DAY_S = 86400, SOON_DAYS = 30 };
+enum { DAY_S = 86400, SOON_DAYS = 30, CA_SOON_DAYS = 365 };
 
 static json_int_t days_left(const json_t *cert) {
         return json_integer_value(json_object_get(cert, "daysLeft"));
@@ -75,14 +75,27 @@ bool status_certs_expire_soon(const json_t *certs) {
         return json_array_size(certs) > 0 && days_left(json_array_get(certs, 0)) < SOON_DAYS;
 }
 
+static bool is_expiring_ca(const json_t *cert) {
+        return is_authority(cert) && days_left(cert) < CA_SOON_DAYS;
+}
+
+bool status_certs_ca_expires(const json_t *certs) {
+        for (size_t i = 0; i < json_array_size(certs); i++)
+                if (is_expiring_ca(json_array_get(certs, i)))
+                        return true;
+        return false;
+}
+
 void status_certs_text(FILE *f, const json_t *certs) {
         const json_t *cert;
 
         for (size_t i = 0, others; (cert = json_array_get(certs, i)); i += 1 + others) {
                 others = count_same_day(certs, i);
-                if (i > 0 && days_left(cert) >= SOON_DAYS)
-                        return;
+                if (i > 0 && days_left(cert) >= SOON_DAYS && !is_expiring_ca(cert))
+                        continue;
                 fputs(i ? "         " : "certs    ", f);
                 print(f, cert, others);
         }
+        if (status_certs_ca_expires(certs))
+                fputs("         run `triarch certs rotate-ca --same-key` to extend the CAs\n", f);
 }

@@ -16,5 +16,7 @@ bool status_certs_expire_soon(const json_t *certs);
 /* Prints the certificate that expires first, and all others that expire within 30 days. Certificates that
  * expire on the same day share a line. Tolerates missing fields. */
 void status_certs_text(FILE *f, const json_t *certs);
+/* Returns true if a CA expires within a year. */
+bool status_certs_ca_expires(const json_t *certs);
 
 #endif

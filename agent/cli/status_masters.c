@@ -185,7 +185,10 @@ static const char *find_warning(const json_t *report) {
                 return "the daily snapshot is overdue";
         if (*json_text(json_object_get(report, "services"), "warning"))
                 return json_text(json_object_get(report, "services"), "warning");
-        return status_capacity_warning(json_object_get(report, "capacity"));
+        if (status_capacity_warning(json_object_get(report, "capacity")))
+                return status_capacity_warning(json_object_get(report, "capacity"));
+        return status_certs_ca_expires(json_object_get(report, "certificates")) ? "a CA expires within a year"
+                                                                                : NULL;
 }
 
 static int by_name(const void *a, const void *b) {

@@ -66,6 +66,29 @@ const struct command tree_backup[] = {
                   OPTIONS(VALUE("ttl", "DURATION",
                                 "lifetime from 1m to 3650d; default: certificateValidityPeriod (one year)"),
                           CONFIG, ROOT) },
+        { .path = "certs rotate-ca",
+          .summary = "replace or extend the CAs and the service account key",
+          .usage = "[status|finish|undo] [all|cluster|etcd|front-proxy|service-account] [OPTIONS]",
+          .description =
+                  "Creates new keys, and rolls them out in two stages: first all masters accept them, then "
+                  "they issue. The old keys stay accepted, so clients, workers and pods keep working. The "
+                  "default is all keys.\n"
+                  "`status` shows the stage of each key, and what still depends on the old keys.\n"
+                  "`finish` drops the old keys. It refuses while something depends on them (exit status 2). "
+                  "Kubeconfigs from before the rotation then stop working.\n"
+                  "`undo` lets the old keys issue again, and `finish` then drops the new keys. After "
+                  "`finish`, `undo` accepts the old keys again, but they never issue again.",
+          .examples = "# Replace all keys\ntriarch certs rotate-ca\n"
+                      "# An hour later, drop the old keys\ntriarch certs rotate-ca finish\n"
+                      "# Give all CAs ten more years\ntriarch certs rotate-ca --same-key",
+          .options = OPTIONS(
+                  FLAG("same-key", "keep the keys, and only extend the CA certificates"),
+                  VALUE("cert", "FILE", "use this certificate as the new CA"),
+                  VALUE("key", "FILE", "the key for --cert; omit it for an external CA"),
+                  LIST("without", "NODE,...", "continue without these workers, which must then join again"),
+                  FLAG("force", "continue although pods, tokens or webhooks depend on the old keys"),
+                  FLAG("diff", "also show the changes to files"), ROLLOUT_OPTIONS, WORKER_OPTIONS),
+          .choices = "status|finish|undo|all|cluster|etcd|front-proxy|service-account" },
         { .path = "certs generate-csr",
           .summary = "generate keys and certificate signing requests for an external CA",
           .usage = "[OPTIONS]",

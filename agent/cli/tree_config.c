@@ -4,21 +4,7 @@
 
 // clang-format off
 #define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }
-#define YES         { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
 // clang-format on
-#define ROLLOUT_OPTIONS                                                                                      \
-        YES,                                                                                                 \
-                VALUE("settle", "DURATION",                                                                  \
-                      "time that the first master must stay healthy; the others get half of it; default: "   \
-                      "2m"),                                                                                 \
-                FLAG("no-wait", "exit as soon as the rollout has started"),                                  \
-                FLAG("again", "retry a change that failed or is being rolled back"),                         \
-                FLAG("overwrite",                                                                            \
-                     "overwrite files that were changed outside triarch (drift), and keep backup copies"),   \
-                EVENTS
-#define WORKER_OPTIONS                                                                                       \
-        MAX_UNAVAILABLE,                                                                                     \
-                FLAG("skip-workers", "leave the workers out; `triarch node rollout` updates them later")
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \

@@ -30,6 +30,21 @@
 #define DISABLE_EVICTION   FLAG("disable-eviction", "drain by deleting pods, ignoring PodDisruptionBudgets")
 #define MAX_UNAVAILABLE                                                                                      \
         VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")
+#define YES                                                                                                  \
+        { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
+#define ROLLOUT_OPTIONS                                                                                      \
+        YES,                                                                                                 \
+                VALUE("settle", "DURATION",                                                                  \
+                      "time that the first master must stay healthy; the others get half of it; default: "   \
+                      "2m"),                                                                                 \
+                FLAG("no-wait", "exit as soon as the rollout has started"),                                  \
+                FLAG("again", "retry a change that failed or is being rolled back"),                         \
+                FLAG("overwrite",                                                                            \
+                     "overwrite files that were changed outside triarch (drift), and keep backup copies"),   \
+                EVENTS
+#define WORKER_OPTIONS                                                                                       \
+        MAX_UNAVAILABLE,                                                                                     \
+                FLAG("skip-workers", "leave the workers out; `triarch node rollout` updates them later")
 #define DOWNLOAD_OPTIONS                                                                                     \
         VALUE("mirror", "URL",                                                                               \
               "download from this mirror, or with the value cn from public mirrors in China"),               \

@@ -353,9 +353,19 @@ static int add_files(const struct enroll_server *s, struct enroll_bundle *b, str
 /* A witness gets the keys too, because its snapshots must contain them. */
 static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
         const struct key_state keys = key_state_of(s->config);
+        const struct rotations rotations = rotations_of(s->config);
+        const struct pki_id *signer;
         const struct key_id *missing;
 
         ring_load(s->root, s->cert_dir, &keys, &b->keys);
+        ring_load_signers(s->root, s->cert_dir, NULL, &rotations, &b->keys);
+        if ((signer = ring_missing_signer(&b->keys, NULL, &rotations))) {
+                error_set(e, EXIT_FAILED,
+                          "the signing key %s is missing or damaged on this master. Join through another "
+                          "master",
+                          signer->v);
+                return -ENOTSUP;
+        }
         if (!(missing = ring_missing(&b->keys, &keys)))
                 return 0;
         error_set(e, EXIT_FAILED,

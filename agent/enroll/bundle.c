@@ -91,7 +91,7 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
                          "replaces", leaver_to_json(&b->replaces), "files",
                          b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
                          json_object_size(b->digests) ? b->digests : NULL, "keys",
-                         b->keys.n ? ring_to_json(&b->keys) : NULL);
+                         b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL);
 }
 
 int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {

@@ -24,7 +24,7 @@
  *     "config": YAML without node-specific values, "position": N,
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/render/named_files.h),
- *     "keys": only if Secrets are encrypted (agent/keys/ring.h),
+ *     "keys": only if Secrets are encrypted or a key was rotated (agent/keys/ring.h),
  *     "replaces": only for a token from `master replace` (agent/members/leaver.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }

@@ -3,6 +3,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/chrony.h"
 #include "agent/init/phase.h"
+#include "pki/install.h"
 #include "pki/kubelet.h"
 
 /* --- dry run before the CA exists: files are listed, but their contents are not shown --- */
@@ -73,6 +74,16 @@ static int certs_triarch(struct phase_ctx *ctx, const struct pki_params *p, stru
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
+/* After a rotation, a new leaf needs the cross certificate, and a new kubeconfig may need a second CA. */
+static int complete_for_rotation(const struct phase_ctx *ctx, const struct pki_params *p, struct error *e) {
+        struct pki_error pe = { 0 };
+
+        for (enum pki_kind k = 0; k < PKI_KINDS && !p->dry_run; k++)
+                if (ctx->config->rotation.records[k] && pki_install_repair(p, k, NULL, NULL, &pe) < 0)
+                        return error_from_pki(e, EXIT_FAILED, &pe);
+        return 0;
+}
+
 int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
         struct reporter reporter = { ctx, "certs" };
         struct pki_error pe = { 0 };
@@ -91,6 +102,8 @@ int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
         }
         if ((all || !strcmp(sub, "triarch")) && (r = certs_triarch(ctx, &p, e)) < 0)
                 return r;
+        if ((r = complete_for_rotation(ctx, &p, e)) < 0)
+                return r;
         return all ? phase_vip_files(ctx, e) : 0;
 }
 
@@ -107,7 +120,7 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
                 return r;
         r = pki_kubeconfig_ensure(&p, sub ? sub : "all", on_pki, &reporter, &pe);
-        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
+        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : complete_for_rotation(ctx, &p, e);
 }
 
 int phase_clock_gate(const struct phase_ctx *ctx, struct error *e) {

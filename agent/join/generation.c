@@ -4,6 +4,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/generation/keys.h"
 #include "agent/join/etcd.h"
+#include "agent/keys/rotation.h"
 #include "agent/keys/rules.h"
 #include "agent/render/live_config.h"
 #include <errno.h>
@@ -38,13 +39,24 @@ static bool changed_since_enrollment(const json_t *generation) {
                at > st.st_mtime && at <= time(NULL);
 }
 
+static bool has_current_signers(const struct config *c, const struct declared *d) {
+        const struct rotations own = rotations_of(c);
+        struct rotations current, wanted;
+        struct error unused;
+
+        return generation_rotations(d->current_gen, c, &current, &unused) == 0 &&
+               generation_rotations(declared_wanted(d) ? declared_wanted(d) : d->current_gen, c, &wanted,
+                                    &unused) == 0 &&
+               rotation_may_join(&own, &current, &wanted);
+}
+
 static bool has_current_keys(const struct config *c, const struct declared *d) {
         const struct key_state own = key_state_of(c);
         struct key_state current;
         struct error unused;
 
-        return !d->current_gen ||
-               (generation_keys(d->current_gen, c, &current, &unused) == 0 && key_may_join(&own, &current));
+        return !d->current_gen || (generation_keys(d->current_gen, c, &current, &unused) == 0 &&
+                                   key_may_join(&own, &current) && has_current_signers(c, d));
 }
 
 static int stale(struct error *e) {

@@ -7,6 +7,7 @@
 #include "agent/render/profile_files.h"
 #include "agent/render/static_pod.h"
 #include "agent/util/file.h"
+#include "pki/authority.h"
 #include "pki/kubelet.h"
 #include "templates/render.h"
 #include <dirent.h>
@@ -145,6 +146,18 @@ static bool ring_stays(const struct reset *r) {
         return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
 }
 
+/* The ring's copies of the CAs go with the CAs. */
+static int remove_signers(struct reset *r, struct error *e) {
+        char pattern[PATH_MAX];
+        int k;
+
+        snprintf(pattern, sizeof pattern, "%.4000s/" KEY_RING_DIR "/" PKI_AUTHORITY_PREFIX "*", r->cert_dir);
+        if ((k = remove_glob(r, pattern, e)) < 0)
+                return k;
+        snprintf(pattern, sizeof pattern, "%.4000s/" KEY_RING_DIR "/installing-*", r->cert_dir);
+        return remove_glob(r, pattern, e);
+}
+
 static int remove_ring(struct reset *r, struct error *e) {
         char path[PATH_MAX];
         int k = 0;
@@ -152,6 +165,8 @@ static int remove_ring(struct reset *r, struct error *e) {
         snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
         if (!ring_stays(r))
                 k = empty_dir(r, path, e);
+        else
+                k = remove_signers(r, e);
         remove_dir_if_empty(r, path);
         r->kept_ring = ring_stays(r) && root_has(r->root, path);
         return k;

@@ -3,6 +3,7 @@
 #include "agent/init/phase_kube.h"
 #include "agent/members/traces.h"
 #include "agent/recover/priv.h"
+#include "agent/rollout/rotation_publish.h"
 #include <inttypes.h>
 
 /* These pods maintain the nodes' rules and routes from caches, which a recovery makes stale. */
@@ -80,5 +81,8 @@ int recover_objects(struct recover *x, struct error *e) {
                 leave_to_operator(e, "triarch init phase", "mark-control-plane");
         if (phase_kubelet_access(&ctx, "recover", e) < 0)
                 leave_to_operator(e, "triarch init phase", "bootstrap-token");
+        if (rotation_put_objects(x->config, e) < 0) /* older data has a CA that was dropped since */
+                leave_to_operator(e, "kubectl delete configmap -n kube-system",
+                                  "extension-apiserver-authentication");
         return 0;
 }

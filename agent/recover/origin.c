@@ -1,6 +1,7 @@
 /* The check of which cluster an etcd backup belongs to. Unlike a triarch snapshot, a backup has no
  * metadata, so the evidence comes from two ConfigMaps in its data and from its member list. */
 #include "agent/recover/priv.h"
+#include <glob.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
@@ -83,6 +84,31 @@ static bool has_known_member(const struct recover *x) {
         return known;
 }
 
+/* A backup from before a rotation has a CA that only the key ring still knows. */
+static int add_earlier_cas(const struct recover *x, char **ca) {
+        const struct pki_params p = { .root = x->root, .cert_dir = x->config->cert_dir };
+        char pattern[PATH_MAX];
+        glob_t found = { 0 };
+        int r = 0;
+
+        if (pki_authority_path(&p, (struct pki_id){ "*" }, PKI_AUTHORITY_PUBLIC, pattern))
+                (void)glob(pattern, 0, NULL, &found);
+        for (size_t i = 0; i < found.gl_pathc && r == 0; i++) {
+                CLEANUP(freep) char *before = NULL, *pem = NULL;
+                size_t size;
+
+                if (file_read(found.gl_pathv[i], SNAPSHOT_FILE_MAX, &pem, &size) < 0)
+                        continue;
+                before = TAKE_PTR(*ca);
+                if (asprintf(ca, "%s\n%s", before, pem) < 0) {
+                        *ca = NULL;
+                        r = -ENOMEM;
+                }
+        }
+        globfree(&found);
+        return r;
+}
+
 int recover_check_origin(const struct recover *x, struct error *e) {
         CLEANUP(freep) char *ca = NULL;
         struct evidence v = { 0 };
@@ -91,7 +117,7 @@ int recover_check_origin(const struct recover *x, struct error *e) {
         int r;
 
         if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
-            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0)
+            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0 || (r = add_earlier_cas(x, &ca)) < 0)
                 return error_errno(e, r, path, "failed to read");
         v.own_ca = ca;
         if ((r = database_each(&x->source->db, on_key, &v)) < 0)

@@ -1,4 +1,5 @@
 /* The recovery plan: selects the data to restore, and checks that this machine can serve it. */
+#include "agent/keys/cluster_id.h"
 #include "agent/members/gone.h"
 #include "agent/members/retired.h"
 #include "agent/recover/encryption.h"
@@ -139,15 +140,15 @@ static int read_members(struct recover *x, struct error *e) {
 
 static int check_cluster(const struct recover *x, struct error *e) {
         char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
-        struct pki_error pe;
+        int r;
 
         if (x->source->kind == SOURCE_BACKUP)
                 return recover_check_origin(x, e);
         if (!x->from || root_path_below(crt, x->root, x->config->cert_dir, "ca.crt") < 0 ||
             access(crt, F_OK) < 0)
                 return 0;
-        if (pki_cluster_id(crt, id, &pe) < 0)
-                return error_from_pki(e, EXIT_FAILED, &pe);
+        if ((r = cluster_id_of(x->root, x->config, id, e)) < 0)
+                return r;
         if (strcmp(id, x->source->verdict.about.cluster) != 0)
                 return error_at(e, x->from, 0, 0,
                                 "the snapshot belongs to cluster %s, but this machine belongs to cluster %s. "

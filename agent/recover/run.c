@@ -5,6 +5,7 @@
 #include "agent/members/gone.h"
 #include "agent/members/reconcile.h"
 #include "agent/recover/priv.h"
+#include "agent/rollout/rotation_resume.h"
 #include "agent/snapshot/daily.h"
 #include <ftw.h>
 
@@ -138,6 +139,8 @@ static int begin(struct recover *x, struct error *e) {
         if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
             (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
                 return error_errno(e, r, dir, "failed to create the directory");
+        if (!*x->root && !x->bare && (r = rotation_match_configuration(x->config, e)) < 0)
+                return r;
         if ((r = recover_machine_fill(x, e)) < 0 || (r = recover_ring_store(x, e)) < 0 ||
             (r = gone_load(x->root, &gone, e)) < 0)
                 return r;

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/generation/keys.h"
 #include "agent/generation/merge.h"
+#include "agent/keys/rotation.h"
 #include "agent/keys/rules.h"
 #include "agent/render/values.h"
 #include "agent/rollout/rendered.h"
@@ -47,14 +48,18 @@ int desired_set(char **text, const char *value) {
 int desired_keep_keys(struct desired *w, const json_t *generation, const struct config *own,
                       struct error *e) {
         struct key_state keys, given = key_state_of(w->config);
+        struct rotations rotations, given_rotations = rotations_of(w->config);
         int r = generation_keys(generation, own, &keys, e);
 
-        if (r < 0)
+        if (r < 0 || (r = generation_rotations(generation, own, &rotations, e)) < 0)
                 return r;
         if (!key_state_is_off(&keys) && config_argument(&w->config->api_server.extra_args, KEY_FLAG))
                 return error_set(e, EXIT_INPUT, KEY_FLAG_CONFLICT);
         keys = key_kept(&keys, &given);
-        return key_state_put(&keys, w->config) < 0 ? error_memory(e) : 0;
+        rotations = rotation_kept(&rotations, &given_rotations);
+        return key_state_put(&keys, w->config) < 0 || rotations_put(&rotations, w->config) < 0
+                       ? error_memory(e)
+                       : 0;
 }
 
 static const struct ynode *given(const struct reading *x, const char *kind, const char *path) {

@@ -11,7 +11,7 @@
 
 enum { SCAN_MS = 5000 };
 
-static const char *const keys_field[] = { "keys", NULL };
+static const char *const keys_field[] = { "keys.encryption", NULL };
 
 static const json_t *last_of(const json_t *route) {
         return json_array_get(route, json_array_size(route) - 1);

@@ -9,6 +9,7 @@
 #include "agent/render/live_config.h"
 #include "agent/rollout/credentials.h"
 #include "agent/rollout/host.h"
+#include "agent/rollout/rotation.h"
 
 enum { LINES = 1500 };
 
@@ -243,6 +244,7 @@ int plan_make(const struct hop *l, struct plan **ret, struct error *e) {
             (r = plan_settings(&m, e)) < 0)
                 return r;
         check_fixed(&m, &before);
+        rotation_plan(before.config, after.config, plan);
         *ret = TAKE_PTR(plan);
         return 0;
 }

@@ -6,6 +6,7 @@
 #include "agent/rollout/inspect.h"
 #include "agent/rollout/outline.h"
 #include "agent/rollout/pool.h"
+#include "agent/rollout/rotation.h"
 
 enum { DIFFERENCES_MAX = 128 * 1024 };
 
@@ -65,6 +66,7 @@ static void run_checks(const struct hop *l, const struct preview_request *q, jso
         json_object_set_new(answer, "files", change_files_inspect("", l, plan));
         inspect_plan(l, plan);
         encryption_check(l, json_array_size(q->route) ? json_array_get(q->route, 0) : l->to, plan);
+        rotation_check(l, json_array_size(q->route) ? json_array_get(q->route, 0) : l->to);
         if (change_images(l, q->route, q->archive, q->fetch, &e) < 0)
                 finding_add_error(l->findings, &e);
 }
@@ -79,6 +81,7 @@ json_t *answer_make(const struct config *own, const struct preview_request *q) {
         pool_answer(own, q->route, answer);
         json_object_set_new(answer, "waitsForWorkers", json_true());
         encryption_answer(answer);
+        rotation_answer(answer);
         if (answer)
                 run_checks(&(struct hop){ own, q->from, last ? last : q->from, q->kind, q->overwrite,
                                           json_object_get(answer, "findings") },

@@ -85,6 +85,8 @@ static void on_deviation(void *userdata, const char *path, bool conflict) {
         if (l->overwrite)
                 finding_add(l->findings, FINDING_WARNING,
                             TRIARCH_CONFIG_FILE ": this master's value of %s will be overwritten", path);
+        else if (!strncmp(path, "keys.rotation", strlen("keys.rotation")))
+                return;                                    /* rotation_check() reports it */
         else if (!strncmp(path, "keys.", strlen("keys."))) /* `config adopt` never takes keys */
                 finding_add(l->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
         else

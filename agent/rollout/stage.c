@@ -12,6 +12,7 @@
 #include "agent/rollout/no_return.h"
 #include "agent/rollout/profile.h"
 #include "agent/rollout/publish.h"
+#include "agent/rollout/rotation_publish.h"
 #include "agent/rollout/step.h"
 #include "agent/rollout/workers.h"
 #include "agent/snapshot/daily.h"
@@ -71,6 +72,7 @@ static int get_ready(struct stage *x, const struct hop *l, const struct plan *st
                 finding_add_error(l->findings, &x->why);
         else
                 encryption_check(l, l->to, plan);
+        rotation_check(l, l->to);
         if (finding_first_error(l->findings))
                 return 0;
         if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
@@ -78,6 +80,7 @@ static int get_ready(struct stage *x, const struct hop *l, const struct plan *st
             (r = change_files_prepare("", l, &x->why)) < 0 ||
             (r = profile_prepare(x->etcd, d, l->own, &x->why)) < 0 ||
             (r = encryption_prepare(x->etcd, plan, &x->why)) < 0 ||
+            (r = rotation_prepare(x->etcd, plan, &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
                 return r;
         plan->id = d->id;
@@ -223,6 +226,11 @@ static void record_steps(struct stage *x) {
 static enum stage_result finish(struct stage *x) {
         CLEANUP(kube_freep) struct kube *k = NULL;
 
+        /* A process that was killed may have written keys, although no part needs a rollback. */
+        if (rotation_put(*x->plan, direction_of(x), &x->why) < 0 ||
+            (x->declared->back ? rotation_note_rollback(x->etcd, *x->plan, &x->why) < 0
+                               : !rotation_verified(*x->plan, &x->why)))
+                return STAGE_WAIT;
         if ((*x->plan)->drains &&
             (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
@@ -340,6 +348,21 @@ static enum stage_result conclude(struct stage *x) {
         return STAGE_WAIT;
 }
 
+/* The daily snapshot follows soon, so a failure here does not hold up the rollout. */
+static bool publish_keys(struct stage *x) {
+        char text[sizeof x->why.message + 64];
+        bool wanted;
+
+        if (rotation_publish(x->etcd, *x->plan, direction_of(x), &wanted, &x->why) < 0)
+                return false;
+        if (wanted && !snapshot(x, "with the new keys")) {
+                snprintf(text, sizeof text, "failed to take a snapshot with the new keys: %s",
+                         x->why.message);
+                progress_note(x->declared, text);
+        }
+        return true;
+}
+
 static enum stage_result publish(struct stage *x) {
         struct declared *d = x->declared;
         const struct stage_memory attempt = { d->id, d->round, generation_number(declared_wanted(d)) };
@@ -350,7 +373,7 @@ static enum stage_result publish(struct stage *x) {
                 return STAGE_RECORD;
         if (!memcmp(x->memory, &attempt, sizeof attempt))
                 return conclude(x);
-        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why))
+        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why) || !publish_keys(x))
                 return STAGE_WAIT;
         if (!progress_observer(d, x->listed))
                 return done(x);

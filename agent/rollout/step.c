@@ -10,6 +10,7 @@
 #include "agent/rollout/pod_restart.h"
 #include "agent/rollout/profile.h"
 #include "agent/rollout/readiness.h"
+#include "agent/rollout/rotation.h"
 #include "agent/rollout/step_priv.h"
 #include <errno.h>
 
@@ -158,8 +159,10 @@ static int put_settings(const struct plan *plan, enum plan_direction w, struct e
 }
 
 static int put_contents(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
-        int r;
+        int r = rotation_put(plan, w, e);
 
+        if (r < 0)
+                return r;
         if (p == PLAN_HOST)
                 return host_put(plan, w, e);
         if (p == PLAN_AGENT)
@@ -189,6 +192,13 @@ int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct 
         struct step unused;
 
         return put(plan, p, w, &unused, e);
+}
+
+static int restart_pods(const struct config *c, struct plan *plan, unsigned parts, enum plan_direction w,
+                        uint64_t until_us, struct error *e) {
+        int r = rotation_put_for_pods(plan, w, e);
+
+        return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);
 }
 
 /* Returns true for errors that say nothing about the generation. */
@@ -223,7 +233,7 @@ enum lock_result step_act(const struct config *c, struct plan *plan, struct step
         s->began_us = step_wall_us();
         if (step_store(s, e) < 0 || !in_time(p, until_us, e))
                 return LOCK_ERROR;
-        r = plan_part_is_pod(p) ? pod_restart(c, plan, s->parts, s->way, until_us, e)
+        r = plan_part_is_pod(p) ? restart_pods(c, plan, s->parts, s->way, until_us, e)
                                 : put(plan, p, s->way, s, e);
         if (plan_part_is_pod(p) || is_transient(r))
                 return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
@@ -246,7 +256,7 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
                         log_keep_failed("", plan_part_name(pod), s.began_us);
         if (!in_time(p, until_us, e))
                 return LOCK_ERROR;
-        if ((plan_part_is_pod(p) ? pod_restart(c, plan, s.parts | PACE_PART(p), w, until_us, e)
+        if ((plan_part_is_pod(p) ? restart_pods(c, plan, s.parts | PACE_PART(p), w, until_us, e)
                                  : put(plan, p, w, &s, e)) < 0)
                 return LOCK_IN_DOUBT;
         s.rolled_back = true;

@@ -7,6 +7,7 @@
 #include "agent/rollout/kubelet.h"
 #include "agent/rollout/no_return.h"
 #include "agent/rollout/readiness.h"
+#include "agent/rollout/rotation.h"
 #include "agent/rollout/step_priv.h"
 #include "agent/runtime/cri_container.h"
 #include "agent/runtime/log_tail.h"
@@ -291,6 +292,8 @@ static void complete_pods(const struct verifying *x) {
                 written & PACE_PART(x->lead) ? x->step.way : plan_other_direction(x->step.way);
         struct error unused;
 
+        if (written && plan_part_is_pod(x->lead))
+                (void)rotation_put(x->plan, way, &unused);
         for (enum plan_part p = x->lead; plan_part_is_pod(p) && written; p++)
                 if (x->step.parts & PACE_PART(p) && !plan_drift(x->plan, p))
                         (void)plan_put_files(x->plan, p, way, &unused);
@@ -308,6 +311,7 @@ static void restore_api_server(const struct verifying *x) {
         for (size_t i = 0; i < f->n_masters; i++)
                 if (f->masters[i].answers && !f->masters[i].witness)
                         return;
+        (void)rotation_put(x->plan, step_rollback_direction(&x->step), &unused);
         for (enum plan_part p = PLAN_APISERVER; plan_part_is_pod(p); p++)
                 if (x->step.parts & ~parts_at(x, step_rollback_direction(&x->step)) & PACE_PART(p))
                         (void)plan_put_files(x->plan, p, step_rollback_direction(&x->step), &unused);

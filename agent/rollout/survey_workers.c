@@ -43,6 +43,7 @@ static void write_settings(FILE *f, const struct config *from, const struct conf
 
 static json_t *command_for(const char *name, const char *kubelet, const struct config *from,
                            const struct config *to) {
+        const struct rotations before = rotations_of(from), after = rotations_of(to);
         const char *version = to->kubernetes_version;
         CLEANUP(freep) char *settings = NULL;
         char upstream[TMPL_VERSION_SIZE];
@@ -55,6 +56,9 @@ static json_t *command_for(const char *name, const char *kubelet, const struct c
                         "kubectl drain %s --ignore-daemonsets; on the node, install kubeadm and kubelet %s, "
                         "then run kubeadm upgrade node && systemctl restart kubelet; kubectl uncordon %s",
                         name, version, name);
+        if (!rotation_same(&before.v[PKI_KIND_CLUSTER], &after.v[PKI_KIND_CLUSTER]))
+                return json_string("install triarch and run triarch node enable, or run kubeadm reset and "
+                                   "join the node again");
         if (!(f = open_memstream(&settings, &size)))
                 return NULL;
         write_settings(f, from, to);

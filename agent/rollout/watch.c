@@ -2,6 +2,7 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
+#include "agent/certs/leaves.h"
 #include "agent/clients/curl.h"
 #include "agent/clients/etcd_kv.h"
 #include "agent/clients/unit.h"
@@ -12,18 +13,21 @@
 #include "agent/rollout/session.h"
 #include "agent/rollout/watch_summary.h"
 #include "agent/rollout/workers.h"
+#include "pki/install.h"
 
 /* The state is polled too. Soon after an event, because the service may have been about to exit when it was
  * started, and rarely after that, because the master that the rollout waits for may have been removed. */
 enum { SOON_MS = 2000, ROLLOUT_MS = 30000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
 
-enum { PROBE_MS = 10000 };
+enum { PROBE_MS = 10000, REPAIR_MS = 3000 };
 
 struct probing {
         int64_t due_us;
         struct kubelet_prober prober;
         struct summary summary;
         struct waiting workers; /* until the next check for workers that have to catch up */
+        struct waiting repair;  /* until the certificates may be repaired again */
+        uint64_t intact;        /* pki_install_stamp() when they last needed no repair */
 };
 
 static void probing_done(struct probing *p) {
@@ -43,6 +47,30 @@ struct resting {
         struct waiting period;
 };
 
+static void wake(const char *unit, unsigned wait_s) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, unit, wait_s, NULL);
+}
+
+/* `kubeadm certs renew` and `kubeadm upgrade` remove the cross certificates, which old clients need. This
+ * service cannot write them. It looks every second, because the API server loads a new file at once. */
+static void repair_if_due(const struct config *own, struct probing *p) {
+        const struct pki_params params = leaves_params("", own);
+        const uint64_t stamp = own->rotation.cluster_id ? pki_install_stamp(&params) : p->intact;
+
+        if (stamp == p->intact || !wait_is_over(&p->repair))
+                return;
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++)
+                if (pki_install_is_damaged(&params, k)) {
+                        wake(UNIT_CERTS, 0);
+                        p->repair = wait_begin(REPAIR_MS * UINT64_C(1000), 0);
+                        return;
+                }
+        p->intact = stamp;
+}
+
 static void begin_period(struct resting *x) {
         x->period = wait_begin(PROBE_MS * UINT64_C(1000), 0);
         watch_summary_publish(x->session, true, &x->probing->summary);
@@ -53,6 +81,7 @@ static void begin_period(struct resting *x) {
 static bool on_idle(void *userdata) {
         struct resting *x = userdata;
 
+        repair_if_due(x->session->own, x->probing);
         if (!wait_is_over(&x->period))
                 return true;
         begin_period(x);
@@ -67,14 +96,7 @@ static int rest(const struct session *s, unsigned rest_ms, struct probing *p, st
                                &(struct etcd_idle){ on_idle, &x }, e);
 }
 
-static void wake(const char *unit) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, unit, START_S, NULL);
-}
-
-/* A joining master needs the patches and the IDs of the encryption keys, and after a recovery only this
+/* A joining master needs the patches and the IDs of the keys, and after a recovery only this
  * master has them. A rollback needs the original shared files, even if they are edited on disk before the
  * first change. */
 static int restore(struct session *s, struct error *e) {
@@ -82,7 +104,7 @@ static int restore(struct session *s, struct error *e) {
 
         if (s->declared.revision > 0 ||
             (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir) &&
-             !s->own->encryption_keys.active) ||
+             !s->own->encryption_keys.active && !s->own->rotation.cluster_id) ||
             declared_assume(&s->declared, s->own, e) < 0)
                 return 0;
         r = declared_store(&s->etcd.client, &s->declared, e);
@@ -109,12 +131,12 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                 rest_ms = ROLLOUT_MS;
                 if (progress_concerns(d, s->listed, s->own->node_name) ||
                     names_have(d->observed, s->own->node_name)) {
-                        wake(UNIT_UPKEEP);
+                        wake(UNIT_UPKEEP, START_S);
                         rest_ms = quiet ? ROLLOUT_MS : SOON_MS;
                 }
         }
         if (etcd_any(&s->etcd.client, WATCH_ADOPTION_KEY, e) > 0) {
-                wake(UNIT_ADOPT);
+                wake(UNIT_ADOPT, START_S);
                 rest_ms = SOON_MS;
         }
         workers_wake_if_due(s, &probing->workers);
@@ -133,6 +155,7 @@ int watch_run(struct error *e) {
                 if (r < 0 || !s.own->cluster)
                         return r;
                 probe_if_due(&probing);
+                repair_if_due(s.own, &probing);
                 if ((r = config_resolve(s.own, e)) >= 0)
                         r = watch_once(&s, &probing, quiet, e);
                 if (r < 0) { /* `status` and other services report the reason */

@@ -4,6 +4,7 @@
 #include "agent/clients/etcd_own.h"
 #include "agent/render/live_config.h"
 #include "agent/rollout/workers_api.h"
+#include "pki/probe.h"
 #include <errno.h>
 #include <sys/param.h>
 
@@ -77,6 +78,26 @@ static int check_drift(struct coordinator *c, const struct config *generation, s
         return 0;
 }
 
+static int read_ca(const struct config *own, const struct rotation *record, struct node_ca *ret,
+                   struct error *e) {
+        CLEANUP(pki_authority_done) struct pki_authority issuer = { 0 }, other = { 0 };
+        const struct pki_params p = { .root = "", .cert_dir = own->cert_dir };
+        const struct pki_view v = rotation_view(record);
+        struct pki_error why = { 0 };
+
+        if (record->stage == ROTATION_NONE)
+                return 0;
+        if (pki_authority_load(&p, v.issuer, &issuer, &why) < 0 ||
+            (v.both && pki_authority_load(&p, v.other, &other, &why) < 0))
+                return error_from_pki(e, EXIT_FAILED, &why);
+        ret->signs = issuer.key != NULL;
+        ret->cross = pki_probe_end(issuer.cross) > time(NULL) ? TAKE_PTR(issuer.cross) : NULL;
+        if (asprintf(&ret->accepted, "%s%s", issuer.public, v.both ? other.public : "") >= 0)
+                return 0;
+        ret->accepted = NULL;
+        return error_memory(e);
+}
+
 static int make_desired(struct coordinator *c, struct error *e) {
         const struct declared *d = &c->s->declared;
         CLEANUP(config_freep) struct config *config = NULL;
@@ -86,6 +107,7 @@ static int make_desired(struct coordinator *c, struct error *e) {
         c->desired = (struct node_desired){ 0 };
         if ((r = generation_config(c->goal.generation, c->s->own, &config, e)) < 0 ||
             (r = node_spec_make(config, &c->desired.spec, e)) < 0 ||
+            (r = read_ca(c->s->own, &c->desired.spec.ca, &c->desired.ca, e)) < 0 ||
             (c->goal.soon && (r = workers_spec_of(d->current_gen, c->s->own, &c->desired.previous, e)) < 0) ||
             (r = check_drift(c, config, e)) < 0)
                 return r;

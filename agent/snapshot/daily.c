@@ -1,6 +1,7 @@
 #include "agent/snapshot/daily.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/keys/cluster_id.h"
 #include "agent/snapshot/store.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -115,15 +116,11 @@ static int copy(const struct config *c, const struct snapshot_store *s, struct s
 
 /* Formats the prefix of the file names, e.g. "host1-7f3a90c2". */
 static int make_prefix(const char *root, const struct config *c, char out[PREFIX], struct error *e) {
-        char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
-        struct pki_error pe;
+        char id[PKI_CLUSTER_ID_SIZE];
+        int r = cluster_id_of(root, c, id, e);
 
-        if (root_path_below(crt, root, c->cert_dir, "ca.crt") < 0)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
-        if (pki_cluster_id(crt, id, &pe) < 0)
-                return error_from_pki(e, EXIT_FAILED, &pe);
+        if (r < 0)
+                return r;
         snprintf(out, PREFIX, "%.253s-%.8s", c->node_name, id);
         return 0;
 }

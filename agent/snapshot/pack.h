@@ -32,7 +32,7 @@ enum {
 
 struct snapshot_metadata {
         int64_t time_s;
-        char node[254], cluster[PKI_CLUSTER_ID_SIZE];  /* see pki_cluster_id() */
+        char node[254], cluster[PKI_CLUSTER_ID_SIZE];  /* see cluster_id_of() */
         char triarch[64], kubernetes[64], etcd[32];    /* versions; "" if unknown */
         char etcd_cluster[17], etcd_member[17];        /* IDs in hexadecimal */
         int64_t revision, keys;                        /* in etcd, just before the snapshot */

@@ -5,6 +5,7 @@
 #include "agent/clients/etcd_snapshot.h"
 #include "agent/clients/etcd_status.h"
 #include "agent/config/key_state.h"
+#include "agent/keys/cluster_id.h"
 #include "agent/render/static_pod.h"
 #include "agent/snapshot/data_lock.h"
 #include "version.h"
@@ -138,8 +139,7 @@ static int query_etcd(struct save *s, struct error *e) {
 static int describe(struct save *s, struct error *e) {
         const struct config *c = s->job->config;
         struct snapshot_metadata *a = &s->about;
-        char crt[PATH_MAX];
-        struct pki_error pe;
+        int r;
 
         a->time_s = time(NULL);
         a->external_etcd = c->etcd_external.endpoints.n > 0;
@@ -147,13 +147,7 @@ static int describe(struct save *s, struct error *e) {
         snprintf(a->triarch, sizeof a->triarch, "%s", TRIARCH_VERSION);
         snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
         read_version(s, a->kubernetes, sizeof a->kubernetes);
-        if (root_path_below(crt, s->job->root, c->cert_dir, "ca.crt") < 0)
-                return error_set(
-                        e, EXIT_INPUT,
-                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
-        if (pki_cluster_id(crt, a->cluster, &pe) < 0)
-                return error_from_pki(e, EXIT_FAILED, &pe);
-        return query_etcd(s, e);
+        return (r = cluster_id_of(s->job->root, c, a->cluster, e)) < 0 ? r : query_etcd(s, e);
 }
 
 /* Returns when the key ring last changed, or zeros if there is none. */

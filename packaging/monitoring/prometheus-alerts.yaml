@@ -93,6 +93,13 @@ groups:
     annotations:
       summary: "A certificate on {{ $labels.instance }} expires within 30 days or is unreadable."
       description: "Run `triarch certs check-expiration` there."
+  - alert: TriarchCAExpiring
+    expr: min by (job, name) (triarch_certificate_expiry_timestamp_seconds{name=~"ca|etcd-ca|front-proxy-ca"}) - time() < 365 * 86400
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: "The CA {{ $labels.name }} expires within a year."
+      description: "Run `triarch certs rotate-ca --same-key` on a master."
   - alert: TriarchCertificateCheckStopped
     expr: time() - triarch_certificates_checked_timestamp_seconds > 2 * 86400
     for: 1h

@@ -140,6 +140,17 @@ tests:
     exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
 - interval: 4m
   input_series:
+  - {series: 'triarch_certificate_expiry_timestamp_seconds{job="triarch",instance="host1",name="etcd-ca"}', values: 31543200x60}
+  - {series: 'triarch_certificate_expiry_timestamp_seconds{job="triarch",instance="host1",name="ca"}', values: 315360000x60}
+  - {series: 'triarch_certificate_expiry_timestamp_seconds{job="triarch",instance="host1",name="apiserver"}', values: 8640000x60}
+  alert_rule_test:
+  - {alertname: TriarchCAExpiring, eval_time: 2h}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchCAExpiring",alertstate="firing"})
+    eval_time: 4h
+    exp_samples: [{labels: '{job="triarch",name="etcd-ca"}', value: 1}]
+- interval: 4m
+  input_series:
   - {series: 'triarch_certificates_checked_timestamp_seconds{job="triarch",instance="host1"}', values: -165600x60}
   alert_rule_test:
   - {alertname: TriarchCertificateCheckStopped, eval_time: 2h}

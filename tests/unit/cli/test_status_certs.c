@@ -51,15 +51,22 @@ static void expect_text(const char *certs, const char *want) {
         assert_string_equal(text, want);
 }
 
+#define EXTEND "         run `triarch certs rotate-ca --same-key` to extend the CAs\n"
+
 static void test_text(void **state) {
         (void)state;
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -2}, {\"file\": \"/b.crt\", \"daysLeft\": 29},"
                     " {\"file\": \"/c.crt\", \"daysLeft\": 30}]",
                     "certs    /a.crt expired 1 day ago\n         /b.crt expires in 29 days\n");
+        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 1}, {\"file\": \"/b.conf\", \"daysLeft\": 1},"
+                    " {\"file\": \"/ca.crt\", \"daysLeft\": 1, \"authority\": true}]",
+                    "certs    /a.crt and 1 other expire in 1 day\n         the CA /ca.crt expires in 1 "
+                    "day\n" EXTEND);
         expect_text(
-                "[{\"file\": \"/a.crt\", \"daysLeft\": 1}, {\"file\": \"/b.conf\", \"daysLeft\": 1},"
-                " {\"file\": \"/ca.crt\", \"daysLeft\": 1, \"authority\": true}]",
-                "certs    /a.crt and 1 other expire in 1 day\n         the CA /ca.crt expires in 1 day\n");
+                "[{\"file\": \"/a.crt\", \"daysLeft\": 200}, {\"file\": \"/b.crt\", \"daysLeft\": 201},"
+                " {\"file\": \"/ca.crt\", \"daysLeft\": 364, \"authority\": true},"
+                " {\"file\": \"/etcd/ca.crt\", \"daysLeft\": 365, \"authority\": true}]",
+                "certs    /a.crt expires in 200 days\n         the CA /ca.crt expires in 364 days\n" EXTEND);
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 300}, {\"file\": \"/b.crt\", \"daysLeft\": 301}]",
                     "certs    /a.crt expires in 300 days\n");
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -1}]",

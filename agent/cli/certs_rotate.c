@@ -1,0 +1,187 @@
+#include "agent/cli/certs_rotate.h"
+#include "agent/cli/change.h"
+#include "agent/cli/parse.h"
+#include "agent/cli/reporter.h"
+#include "agent/cli/rotation_status.h"
+#include "agent/generation/keys.h"
+#include "agent/rollout/rotation_route.h"
+
+struct input {
+        struct change_flags flags;
+        struct rotation_request request;
+        const char *without; /* a comma-separated list of workers, or NULL */
+        bool force, status;
+};
+
+/* ---- what blocks a stage ---- */
+
+static bool is_listed(const char *list, const char *name) {
+        for (const char *at = list; at && *at; at += strcspn(at, ","), at += *at == ',')
+                if (strcspn(at, ",") == strlen(name) && !strncmp(at, name, strlen(name)))
+                        return true;
+        return false;
+}
+
+static void drop_accepted(const struct input *in, struct users *u) {
+        size_t kept = 0;
+
+        for (const struct user *x = u->v; x < u->v + u->n; x++)
+                if (x->type == USER_WORKER ? is_listed(in->without, x->name) : in->force)
+                        free(x->name);
+                else
+                        u->v[kept++] = *x;
+        u->n = kept;
+}
+
+static int check_users(const struct session *s, const struct input *in, const struct proposal *p,
+                       struct error *e) {
+        const json_t *last = json_array_get(p->route, json_array_size(p->route) - 1);
+        struct reporter reporter = { .out = stdout, .json = in->flags.json };
+        CLEANUP(users_done) struct users users = { 0 };
+        struct rotations next;
+        int r;
+
+        if ((r = generation_rotations(last, s->own, &next, e)) < 0 ||
+            (r = rotation_users_of(s, &next, &users, e)) < 0)
+                return r;
+        reporter_event(&reporter, "dependents",
+                       json_pack("{s:o}", "dependents", rotation_users_json(&users)));
+        if (!in->flags.json)
+                rotation_users_print(&users, stdout);
+        drop_accepted(in, &users);
+        fflush(stdout);
+        if (users_count(&users, USER_WORKER) > 0)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "not all workers have the new CA; nothing was changed. Wait for them, or "
+                                 "name them with --without");
+        if (users.n > 0)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "something still depends on the old keys; nothing was changed. Follow the "
+                                 "advice above, or add --force to continue anyway");
+        return 0;
+}
+
+/* ---- the rollout ---- */
+
+static int conclude(const struct session *s, const struct input *in, struct error *e) {
+        struct reporter reporter = { .out = stdout, .json = in->flags.json };
+        struct rotations now;
+        int r;
+
+        if (declared_wanted(&s->declared)) /* --no-wait */
+                return 0;
+        if ((r = generation_rotations(s->declared.current_gen, s->own, &now, e)) < 0)
+                return r;
+        reporter_say(&reporter, "note", "%s", rotation_advice(&now));
+        if (in->request.verb == ROTATION_DO_FINISH && now.v[PKI_KIND_CLUSTER].stage == ROTATION_FINISHED)
+                reporter_say(&reporter, "note",
+                             "copies of admin.conf from before the rotation no longer work. Run `triarch "
+                             "certs kubeconfig` to create a new one");
+        return 0;
+}
+
+/* A repeated command follows its own rollout. `undo` rolls back any other stage. */
+static int control(struct session *s, const struct input *in, struct error *e) {
+        const enum rotation_verb verb = in->request.verb;
+
+        if (rotation_is_in_progress(s, verb))
+                return change_rejoin(s, &in->flags, e);
+        return verb == ROTATION_DO_UNDO ? change_roll_back(s, &in->flags, e) : rollout_check_idle(s, e);
+}
+
+static int change(struct session *s, const struct input *in, struct error *e) {
+        CLEANUP(proposal_done) struct proposal p = { .route = json_array(), .findings = json_array() };
+        const struct declared *d = &s->declared;
+        int r;
+
+        if (rotation_route_changes(d->current_gen, d->route))
+                return (r = control(s, in, e)) < 0 ? r : conclude(s, in, e);
+        if ((r = rollout_check_idle(s, e)) < 0 || (r = rotation_route("", s, &in->request, &p, e)) < 0)
+                return r;
+        if (json_array_size(p.route) == 0 && in->request.verb == ROTATION_DO_UNDO)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "there is no rotation to undo. Run `triarch certs rotate-ca status` to see "
+                                 "the state");
+        if (json_array_size(p.route) == 0)
+                r = change_has_workers_left(s, &in->flags) ? change_rejoin_workers(s, &in->flags, e) : 0;
+        else if ((r = check_users(s, in, &p, e)) == 0)
+                r = change_apply(s, &p, &in->flags, e);
+        return r < 0 ? r : conclude(s, in, e);
+}
+
+/* ---- the command line ---- */
+
+static int read_words(const struct common *c, struct input *in, struct error *e) {
+        struct rotation_request *q = &in->request;
+        const char *first = c->n_args > 0 ? c->args[0] : "", *kind;
+        bool has_verb;
+
+        in->status = !strcmp(first, "status");
+        q->verb = !strcmp(first, "finish") ? ROTATION_DO_FINISH
+                  : !strcmp(first, "undo") ? ROTATION_DO_UNDO
+                                           : ROTATION_DO_START;
+        has_verb = in->status || q->verb != ROTATION_DO_START;
+        if ((size_t)c->n_args > (in->status ? 1U : 1U + has_verb))
+                return error_set(e, EXIT_INPUT, "certs rotate-ca: unexpected argument \"%s\"",
+                                 c->args[c->n_args - 1]);
+        kind = (size_t)c->n_args > has_verb ? c->args[has_verb] : "all";
+        for (q->kind = 0; q->kind < PKI_KINDS && strcmp(kind, pki_kind_word(q->kind)) != 0;)
+                q->kind++;
+        if (q->kind == PKI_KINDS && strcmp(kind, "all") != 0)
+                return error_set(e, EXIT_INPUT,
+                                 "certs rotate-ca: unknown argument \"%s\": expected all, cluster, etcd, "
+                                 "front-proxy, service-account%s",
+                                 kind, has_verb ? "" : ", status, finish or undo");
+        return 0;
+}
+
+static int check_options(const struct input *in, struct error *e) {
+        const struct rotation_request *q = &in->request;
+        const struct change_flags *f = &in->flags;
+
+        if ((q->same_key || q->crt_file || q->key_file) && (in->status || q->verb != ROTATION_DO_START))
+                return error_set(e, EXIT_INPUT, "--same-key, --cert and --key apply only to a new rotation");
+        if (in->status && (f->yes || f->no_wait || f->again || f->settle || f->overwrite || f->diff ||
+                           f->max_unavailable || f->skip_workers || in->without || in->force))
+                return error_set(e, EXIT_INPUT,
+                                 "certs rotate-ca status is read-only, and accepts only --output");
+        if (q->key_file && !q->crt_file)
+                return error_set(e, EXIT_INPUT, "--key requires --cert");
+        if (q->crt_file && q->kind == PKI_KINDS)
+                return error_set(e, EXIT_INPUT,
+                                 "--cert is for one CA. Name it: cluster, etcd or front-proxy");
+        return 0;
+}
+
+static int run(const struct common *common, struct input *in, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        int r;
+
+        in->flags.json = common->json;
+        if ((r = opt_refuse(common, OPT_NO_ROOT, "certs rotate-ca", e)) < 0 ||
+            (r = read_words(common, in, e)) < 0 || (r = check_options(in, e)) < 0 ||
+            (r = change_open(&s, e)) < 0)
+                return r;
+        return in->status ? rotation_status(&s, common->json, e) : change(&s, in, e);
+}
+
+int certs_rotate(int argc, char **argv) {
+        struct error e = { .status = EXIT_FAILED };
+        struct input in = { 0 };
+        struct common common;
+        const struct binding table[] = {
+                { "same-key", &in.request.same_key },
+                { "cert", &in.request.crt_file },
+                { "key", &in.request.key_file },
+                { "without", &in.without },
+                { "force", &in.force },
+                { "diff", &in.flags.diff },
+                CHANGE_OPTIONS(&in.flags),
+                { 0 },
+        };
+        int r = command_parse(argc, argv, "certs rotate-ca", table, &common, &e);
+
+        if (r == 0)
+                r = run(&common, &in, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

@@ -1,0 +1,35 @@
+/* The operator's requests to rotate keys, as routes of generations (agent/keys/rotation.h). */
+#ifndef AGENT_ROLLOUT_ROTATION_ROUTE_H
+#define AGENT_ROLLOUT_ROTATION_ROUTE_H
+
+#include "agent/keys/rotation.h"
+#include "agent/rollout/proposal.h"
+
+enum rotation_verb { ROTATION_DO_START, ROTATION_DO_FINISH, ROTATION_DO_UNDO };
+
+struct rotation_request {
+        enum rotation_verb verb;
+        enum pki_kind kind; /* PKI_KINDS: every kind to which the request applies */
+        bool same_key;
+        const char *crt_file, *key_file; /* the operator's new CA; may be NULL */
+};
+
+/* Appends the stages to p->route, and puts new keys into p->ring. The route stays empty if there is nothing
+ * to do. `root` is the prefix of this master's files. */
+int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
+                   struct proposal *p, struct error *e);
+/* Returns true if the rollout in progress does what the verb asks for. */
+bool rotation_is_in_progress(const struct session *s, enum rotation_verb verb);
+/* Returns true if some generation of the route has another state than `from`. */
+bool rotation_route_changes(const json_t *from, const json_t *route);
+/* Returns how the new key of an open rotation reaches the clients that have loaded only the old one. */
+enum rotation_method rotation_method_of(const char *root, const struct config *own, enum pki_kind kind,
+                                        const struct rotation *r);
+
+/* Describes a generation for the operator, as in "cluster CA, etcd CA (accept)". Returns NULL if both have
+ * the same state. */
+enum { ROTATION_HOP_TEXT = 200 };
+const char *rotation_describe(const json_t *from, const json_t *to, const struct config *own,
+                              char out[ROTATION_HOP_TEXT]);
+
+#endif

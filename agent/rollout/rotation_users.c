@@ -1,0 +1,275 @@
+#include "agent/rollout/rotation_users.h"
+#include "agent/base/paths.h"
+#include "agent/base/time_text.h"
+#include "agent/certs/leaves.h"
+#include "agent/clients/kube_raw.h"
+#include "agent/clients/kube_watch.h"
+#include "agent/generation/keys.h"
+#include "agent/node/report.h"
+#include "agent/rollout/rotation_route.h"
+#include "pki/probe.h"
+#include <errno.h>
+#include <sys/stat.h>
+
+#define STALE_METRIC "\nserviceaccount_stale_tokens_total "
+#define ADMISSION    "admissionregistration.k8s.io/v1"
+
+/* A kubelet replaces a pod's token after 48 minutes, and client libraries read it again within a minute. */
+enum { TOKENS_S = 3600, METRICS_MS = 10000 };
+
+const char *user_type_word(enum user_type type) {
+        static const char *const words[USER_TYPES] = { "worker",      "pod",         "freshTokens",
+                                                       "staleTokens", "tokenSecret", "caBundle" };
+
+        return words[type];
+}
+
+void users_done(struct users *u) {
+        for (size_t i = 0; i < u->n; i++)
+                free(u->v[i].name);
+        free(u->v);
+}
+
+size_t users_count(const struct users *u, enum user_type type) {
+        size_t n = 0;
+
+        for (size_t i = 0; i < u->n; i++)
+                n += u->v[i].type == type;
+        return n;
+}
+
+struct search {
+        const struct users_question *q;
+        struct users *found;
+        const char *kind;             /* of the objects that are being listed */
+        struct pki_authority dropped; /* the cluster CA, for the search in caBundle fields */
+        bool workers, counters;       /* what the Nodes are listed for */
+};
+
+static void search_done(struct search *s) {
+        pki_authority_done(&s->dropped);
+}
+
+static int add(const struct search *s, enum user_type type, const char *name) {
+        struct users *u = s->found;
+        struct user *grown = reallocarray(u->v, u->n + 1, sizeof *grown);
+
+        if (!grown)
+                return -ENOMEM;
+        u->v = grown;
+        if (!(u->v[u->n].name = strdup(name)))
+                return -ENOMEM;
+        u->v[u->n++].type = type;
+        return 0;
+}
+
+static int add_object(const struct search *s, enum user_type type, const json_t *o) {
+        const json_t *meta = json_object_get(o, "metadata");
+        const char *namespace = json_text(meta, "namespace");
+        char name[KUBE_SUBJECT_SIZE];
+
+        snprintf(name, sizeof name, "%s%s%s", *namespace ? namespace : s->kind, *namespace ? "/" : " ",
+                 json_text(meta, "name"));
+        return add(s, type, name);
+}
+
+static int each(struct search *s, const char *api_version, const char *kind, kube_object_fn fn,
+                struct error *e) {
+        s->kind = kind;
+        return kube_each(s->q->kube, &(struct kube_ref){ api_version, kind, NULL, NULL }, fn, s, NULL, e);
+}
+
+/* ---- nodes ---- */
+
+/* The counter started at zero when the API server restarted for the last stage. One that does not respond
+ * blocks the rollout anyway. */
+static bool has_stale_tokens(const struct config *own, const char *address) {
+        char url[CONFIG_URL_SIZE], at[CONFIG_HOST_PORT_SIZE];
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        CLEANUP(freep) char *metrics = NULL;
+        struct error unused;
+        const char *line;
+
+        snprintf(url, sizeof url, "https://%s", config_host_port(address, own->bind_port, at));
+        if (kube_open(KUBE_ADMIN_CONF, url, &k, &unused) < 0)
+                return false;
+        kube_limits(k, METRICS_MS, 0);
+        return kube_get_raw(k, "/metrics", &metrics, &unused) == 0 &&
+               (line = strstr(metrics, STALE_METRIC)) && strtod(line + strlen(STALE_METRIC), NULL) > 0;
+}
+
+static int on_node(void *userdata, const json_t *node, bool deleted) {
+        const struct search *s = userdata;
+        struct node_view n;
+
+        (void)deleted;
+        node_view_read(node, &n);
+        if (n.role == NODE_WORKER && s->workers &&
+            !rotation_same(&n.report.ca, &s->q->now.v[PKI_KIND_CLUSTER]))
+                return add(s, USER_WORKER, n.name);
+        if (n.role == NODE_MASTER && s->counters && *n.address && has_stale_tokens(s->q->own, n.address))
+                return add(s, USER_STALE_TOKENS, n.name);
+        return 0;
+}
+
+/* ---- pods ---- */
+
+static bool mounts_ca(const json_t *pod) {
+        const json_t *volume;
+        size_t i;
+
+        json_array_foreach(json_object_get(json_object_get(pod, "spec"), "volumes"), i, volume) {
+                if (!strncmp(json_text(volume, "name"), "kube-api-access-", strlen("kube-api-access-")))
+                        return true;
+        }
+        return false;
+}
+
+static int on_pod(void *userdata, const json_t *pod, bool deleted) {
+        const struct search *s = userdata;
+        const json_t *container;
+        size_t i;
+
+        (void)deleted;
+        json_array_foreach(json_object_get(json_object_get(pod, "status"), "containerStatuses"), i,
+                           container) {
+                const char *started = kube_string(container, "state", "running", "startedAt", NULL);
+
+                if (started && time_text_seconds(started) < s->q->times.published && mounts_ca(pod))
+                        return add_object(s, USER_POD, pod);
+        }
+        return 0;
+}
+
+static int find_pods(const struct users_question *q, struct users *ret, struct error *e) {
+        struct search s = { .q = q, .found = ret };
+
+        return each(&s, "v1", "Pod", on_pod, e);
+}
+
+/* ---- tokens ---- */
+
+static int on_secret(void *userdata, const json_t *secret, bool deleted) {
+        const struct search *s = userdata;
+        const char *token = kube_string(secret, "data", "token", NULL);
+        struct pki_id signer;
+
+        (void)deleted;
+        if (!token || strcmp(json_text(secret, "type"), "kubernetes.io/service-account-token") != 0 ||
+            (pki_probe_token_signer(token, &signer) &&
+             pki_id_same(signer, rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).issuer)))
+                return 0;
+        return add_object(s, USER_TOKEN_SECRET, secret);
+}
+
+static int find_tokens(struct search *s, struct error *e) {
+        const time_t ready = s->q->times.issued + TOKENS_S;
+        char text[TIME_TEXT_SIZE];
+
+        if (time(NULL) < ready &&
+            add(s, USER_FRESH_TOKENS, time_text((struct timespec){ .tv_sec = ready }, text)) < 0)
+                return error_memory(e);
+        return each(s, "v1", "Secret", on_secret, e);
+}
+
+/* ---- webhooks and aggregated API servers ---- */
+
+static bool is_dropped(const struct search *s, const char *bundle) {
+        return bundle && pki_probe_bundle_has(bundle, &s->dropped);
+}
+
+static int on_client_of_service(void *userdata, const json_t *o, bool deleted) {
+        const struct search *s = userdata;
+        bool uses = is_dropped(s, kube_string(o, "spec", "caBundle", NULL)) ||
+                    is_dropped(s, kube_string(o, "spec", "conversion", "webhook", "clientConfig", "caBundle",
+                                              NULL));
+        const json_t *hook;
+        size_t i;
+
+        (void)deleted;
+        json_array_foreach(json_object_get(o, "webhooks"), i, hook) {
+                uses |= is_dropped(s, kube_string(hook, "clientConfig", "caBundle", NULL));
+        }
+        return uses ? add_object(s, USER_CA_BUNDLE, o) : 0;
+}
+
+static int find_bundles(struct search *s, struct error *e) {
+        static const char *const kinds[][2] = { { ADMISSION, "MutatingWebhookConfiguration" },
+                                                { ADMISSION, "ValidatingWebhookConfiguration" },
+                                                { "apiregistration.k8s.io/v1", "APIService" },
+                                                { "apiextensions.k8s.io/v1", "CustomResourceDefinition" } };
+        const struct pki_params p = leaves_params(s->q->root, s->q->own);
+        struct pki_error why = { 0 };
+        int r = 0;
+
+        if (pki_authority_load(&p, rotation_view(&s->q->next.v[PKI_KIND_CLUSTER]).other, &s->dropped, &why) <
+            0)
+                return error_from_pki(e, EXIT_FAILED, &why);
+        for (size_t i = 0; i < ARRAY_SIZE(kinds) && r == 0; i++)
+                r = each(s, kinds[i][0], kinds[i][1], on_client_of_service, e);
+        return r;
+}
+
+int users_find(const struct users_question *q, struct users *ret, struct error *e) {
+        const struct rotation *from = &q->now.v[PKI_KIND_CLUSTER], *to = &q->next.v[PKI_KIND_CLUSTER];
+        const enum rotation_method method =
+                rotation_is_open(from) ? rotation_method_of(q->root, q->own, PKI_KIND_CLUSTER, from)
+                                       : ROTATION_BRIDGED;
+        CLEANUP(search_done) struct search s = { .q = q, .found = ret };
+        int r = 0;
+
+        s.workers = !rotation_same(from, to) && rotation_needs_workers(from, to, method);
+        s.counters =
+                rotation_drops(&q->now.v[PKI_KIND_SERVICE_ACCOUNT], &q->next.v[PKI_KIND_SERVICE_ACCOUNT]);
+        if (((s.workers || s.counters) && (r = each(&s, "v1", "Node", on_node, e)) < 0) ||
+            (s.counters && (r = find_tokens(&s, e)) < 0) ||
+            (rotation_drops(from, to) && (r = find_bundles(&s, e)) < 0))
+                return r;
+        return rotation_needs_pods(from, to, method, q->times.returned) ? find_pods(q, ret, e) : 0;
+}
+
+int users_find_pending(const struct users_question *q, struct users *ret, struct error *e) {
+        const struct rotation *cluster = &q->now.v[PKI_KIND_CLUSTER];
+        struct search s = { .q = q, .found = ret, .workers = true };
+        struct users_question step = *q;
+        int r;
+
+        step.next = q->now;
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++)
+                if (!rotation_finish(&q->now.v[k], &step.next.v[k]))
+                        (void)rotation_issue(&q->now.v[k], &step.next.v[k]);
+        if ((r = users_find(&step, ret, e)) < 0 || cluster->stage == ROTATION_NONE ||
+            rotation_is_open(cluster) || (r = each(&s, "v1", "Node", on_node, e)) < 0)
+                return r;
+        return cluster->stage == ROTATION_CANCELED ? 0 : find_pods(q, ret, e);
+}
+
+/* A recovery loses the times. This master has written its files at about those times, or later. */
+static time_t time_or_written(time_t known, const struct config *own, const char *file) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        snprintf(path, sizeof path, "%s/%s", own->cert_dir, file);
+        return known || stat(path, &st) < 0 ? known : st.st_mtime;
+}
+
+int rotation_users_of(const struct session *s, const struct rotations *next, struct users *ret,
+                      struct error *e) {
+        struct users_question q = { .root = "", .own = s->own };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r;
+
+        if ((r = generation_rotations(s->declared.current_gen, s->own, &q.now, e)) < 0 ||
+            (r = rotation_times_load(&s->etcd.client, &q.times, e)) < 0 ||
+            (r = rendered_kube(s->own, &k, e)) < 0)
+                return r;
+        kube_limits(k, 0, KUBE_PATIENCE_MS);
+        q.kube = k;
+        q.times.returned |= !q.times.published;
+        q.times.published = time_or_written(q.times.published, s->own, "ca.crt");
+        q.times.issued = time_or_written(q.times.issued, s->own, "sa.key");
+        if (!next)
+                return users_find_pending(&q, ret, e);
+        q.next = *next;
+        return users_find(&q, ret, e);
+}

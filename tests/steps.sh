@@ -22,7 +22,7 @@ fetch_programs() {
 # --- unit
 
 # shellcheck disable=SC2034
-slow_units='init_faults|config_fields|pki_rerun|pki_renew_killed|recover_faults' # --quick leaves them out
+slow_units='init_faults|config_fields|pki_rerun|pki_renew_killed|pki_rotation_killed|recover_faults' # --quick leaves them out
 
 # Runs CTest, and gives each of its tests a result and a log.
 units() { # PRESET [CTEST-OPTION...]
@@ -49,7 +49,7 @@ step_unit() {
 
 # --- sim
 
-simulations=(lease turn leaf key)
+simulations=(lease turn leaf key rotation)
 mutants=(lease_mutants turn_mutants)
 
 sim_one() { # NAME
@@ -60,6 +60,7 @@ sim_one() { # NAME
 	lease | turn) command=("build/release/tests/$1_sim" --seeds "$TEST_SEED-$((TEST_SEED + count - 1))") ;;
 	leaf) command=(build/release/tests/leaf_sim "$TEST_SEED" "$count") ;;
 	key) command=(build/release/tests/key_sim "$TEST_SEED" "$((count / 10))") ;;
+	rotation) command=(build/release/tests/rotation_sim "$TEST_SEED" "$((count / 20))") ;;
 	esac
 	one "sim/$1" "${priority[@]}" "${command[@]}"
 }
@@ -196,4 +197,5 @@ step_bench() {
 	one bare tests/bench/bare
 	one outage tests/bench/outage
 	one rollout tests/bench/rollout
+	one rotation tests/bench/rotation
 }

@@ -38,3 +38,7 @@ target_link_libraries(simworkers PRIVATE triarch-agent-cli)
 # The parts of a change of encryption keys that need no kubelet.
 add_executable(keystage net/keystage.c)
 target_link_libraries(keystage PRIVATE triarch-agent-cli)
+
+# The same for a rotation of CAs.
+add_executable(rotatestage net/rotatestage.c)
+target_link_libraries(rotatestage PRIVATE triarch-agent-cli)

@@ -46,3 +46,9 @@ target_link_libraries(leaf_sim PRIVATE triarch-flags)
 add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent/keys/rules.c ../agent/generation/keys_wire.c)
 target_compile_definitions(key_sim PRIVATE KEY_SWITCHES)
 target_link_libraries(key_sim PRIVATE triarch-agent-generation)
+
+# The rotation of CAs (agent/keys/rotation.h), likewise.
+add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotation_machine.c sim/rotation_claims.c ../agent/keys/rotation.c
+               ../agent/generation/keys_wire.c)
+target_compile_definitions(rotation_sim PRIVATE ROTATION_SWITCHES KEY_SWITCHES)
+target_link_libraries(rotation_sim PRIVATE triarch-agent-generation)

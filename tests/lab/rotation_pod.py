@@ -1,0 +1,24 @@
+"""A pod's client of the API, which reads ca.crt only at its start, and its token for each request.
+
+It prints one line for each attempt, in the format of secrets_client.py.
+"""
+import http.client
+import os
+import pathlib
+import ssl
+import time
+
+ACCOUNT = pathlib.Path("/var/run/secrets/kubernetes.io/serviceaccount")
+
+context = ssl.create_default_context(cafile=ACCOUNT / "ca.crt")
+while True:
+    connection = http.client.HTTPSConnection(os.environ["KUBERNETES_SERVICE_HOST"], timeout=3, context=context)
+    try:
+        connection.request("GET", "/api", headers={"Authorization": "Bearer " + (ACCOUNT / "token").read_text()})
+        status = connection.getresponse().status
+        outcome = "ok" if status == 200 else f"error {status}"
+    except (OSError, http.client.HTTPException) as error:
+        outcome = f"reconnect {error}"
+    connection.close()
+    print(time.monotonic_ns(), outcome, flush=True)
+    time.sleep(0.25)

@@ -1,0 +1,137 @@
+#!/bin/bash
+# Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, and a hardened
+# one. Each has one master and a worker. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before
+# the rotation, and undo. Run it with TEST_LONG=1, which raises the time limit. In a lab that is still up, arguments select the clusters.
+# shellcheck source=tests/lab/hardened.sh
+source "$(dirname "$0")/hardened.sh"
+lab_enter "$@"
+# shellcheck source=tests/lab/kubeadm.sh
+source "$lab_dir/kubeadm.sh"
+# shellcheck source=tests/lab/rotation.sh
+source "$lab_dir/rotation.sh"
+
+machines=(host1) flavor=small
+
+old_kubeconfig_works() {
+        cp "$stolen/admin.conf" "$lab_state/host1/root/root/old.conf"
+        on host1 kubectl --kubeconfig /root/old.conf logs --tail 1 old-client
+}
+
+begin_rotation() {
+        worker_syncs_often
+        poll 60 k get serviceaccount default
+        old_pod_start
+        steal_disk host1
+        run host1 snapshot save /root/before-rotation
+        shown=4 rotate host1 "${quickly[@]}"
+        exited 0 'the new keys issue' || give_up "the rotation reaches the issue stage"
+        expect "kubectl logs works with the old kubeconfig" poll 60 old_kubeconfig_works
+}
+
+expect_finished() {
+        expect_thief_refused
+        expect "the pod that read ca.crt only at its start is served" poll 120 old_pod_is_served
+        expect "both nodes are Ready" poll 90 nodes_ready host1 "$worker"
+}
+
+finish_rotation() {
+        shown=4 rotate host1 finish --force "${quickly[@]}"
+        exited 0 'only the current keys are accepted' || give_up "finish succeeds"
+        expect_finished
+        run host1 config diff
+        expect "config diff finds no drift" exited 0 'nothing to change'
+}
+
+ca_field() { # MACHINE OPTION
+        openssl x509 -noout "$2" -in "$lab_state/$1/root$pki/ca.crt"
+}
+
+part_adopted() {
+        local key ends
+
+        machines_fresh host1 "$worker"
+        kubeadm_cluster
+        run host1 adopt
+        exited 0 || give_up "host1 is adopted"
+        run "$worker" node enable
+        begin_rotation
+        on host1 kubeadm certs renew all >/dev/null || fail "kubeadm renews the certificates"
+        expect "triarch adds the cross certificate that kubeadm has removed" wait_until 60 has_cross host1
+        expect "the old kubeconfig works again" poll 90 old_kubeconfig_works
+        finish_rotation
+        expect "kubeadm upgrade plan accepts the cluster" poll 60 kubeadm_accepts host1
+
+        key=$(ca_field host1 -pubkey) ends=$(ca_field host1 -enddate)
+        shown=100 rotate host1 --same-key "${quickly[@]}"
+        exited 0 || give_up "--same-key succeeds"
+        expect "the CA has the same key" [ "$(ca_field host1 -pubkey)" = "$key" ]
+        expect "and expires later" [ "$(ca_field host1 -enddate)" != "$ends" ]
+        expect "the worker has it too" [ "$(ca_field "$worker" -enddate)" = "$(ca_field host1 -enddate)" ]
+        shown=20 rotate host1 status
+        expect "status lists the pods with the previous certificate" exited 0 '^cluster +extended ' '^    default/old-client$'
+        expect_finished
+}
+
+publishes_only_own_ca() {
+        local own
+
+        own=$(on host1 cat "$pki/ca.crt")
+        [ "$(k -n kube-system get configmap extension-apiserver-authentication -o 'jsonpath={.data.client-ca-file}')" = "$own" ] &&
+                [ "$(k get configmap kube-root-ca.crt -o 'jsonpath={.data.ca\.crt}')" = "$own" ] &&
+                [[ $(k -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}') == *"$(base64 -w0 <<<"$own")"* ]]
+}
+
+part_released() {
+        local released kubelet_minor=$kube_old_minor
+
+        released=$("$lab_dir/released") || exit $?
+        machines_fresh host1 "$worker"
+        install_triarch host1 "$released" dpkg -i
+        run host1 init "${init_options[@]}" --kubernetes-version "$(kube_version_of "$kube_old_minor")"
+        exited 0 || give_up "the earlier release creates a cluster"
+        install_triarch host1 "$TRIARCH_DEB" apt-get install -y
+        cluster_settle
+        worker_join
+        begin_rotation
+        finish_rotation
+
+        shown=12 run host1 recover --from /root/before-rotation --go-back
+        exited 0 || give_up "recover accepts a snapshot from before the rotation"
+        cluster_settle
+        on "$worker" systemctl restart kubelet # as the manual says
+        on host1 triarch upkeep resume
+        expect "the keys stay rotated" poll 60 at_stage finished
+        expect "no object has the old CA" poll 90 publishes_only_own_ca
+        expect "the worker has the current CA" poll 120 workers_synced
+        expect_finished
+        expect "a new worker joins" worker_rejoins
+}
+
+worker_rejoins() {
+        k delete node "$worker" && worker_boot && (worker_join) && poll 90 nodes_ready host1 "$worker"
+}
+
+part_hardened() {
+        local key
+
+        use_profile hardened
+        small_cluster
+        poll 120 kubelet_is_verified host1 "$worker" || fail "the worker gets a serving certificate"
+        key=$(on host1 cat "$pki/ca.key")
+        begin_rotation
+        rotate host1 undo "${quickly[@]}"
+        expect "undo lets the old keys issue again" exited 0 'the old keys issue again'
+        expect "and restores ca.key" [ "$(on host1 cat "$pki/ca.key")" = "$key" ]
+        expect "kubectl logs works with the old kubeconfig" poll 60 old_kubeconfig_works
+        rotate host1 "${quickly[@]}"
+        expect "the rotation continues" exited 0 'the new keys issue'
+        finish_rotation
+        expect_hardened host1
+}
+
+[ $# -gt 0 ] || set -- adopted released hardened
+for part; do
+        say "$part, at $SECONDS s:"
+        "part_$part"
+done
+finish

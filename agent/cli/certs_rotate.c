@@ -25,11 +25,11 @@ static bool is_listed(const char *list, const char *name) {
 static void drop_accepted(const struct input *in, struct users *u) {
         size_t kept = 0;
 
-        for (const struct user *x = u->v; x < u->v + u->n; x++)
-                if (x->type == USER_WORKER ? is_listed(in->without, x->name) : in->force)
-                        free(x->name);
+        for (size_t i = 0; i < u->n; i++)
+                if (u->v[i].type == USER_WORKER ? is_listed(in->without, u->v[i].name) : in->force)
+                        free(u->v[i].name);
                 else
-                        u->v[kept++] = *x;
+                        u->v[kept++] = u->v[i];
         u->n = kept;
 }
 
@@ -82,11 +82,13 @@ static int conclude(const struct session *s, const struct input *in, struct erro
 
 /* A repeated command follows its own rollout. `undo` rolls back any other stage. */
 static int control(struct session *s, const struct input *in, struct error *e) {
-        const enum rotation_verb verb = in->request.verb;
+        const enum rotation_progress progress = rotation_progress_of(s, &in->request);
 
-        if (rotation_is_in_progress(s, verb))
+        if (progress == ROTATION_AS_REQUESTED)
                 return change_rejoin(s, &in->flags, e);
-        return verb == ROTATION_DO_UNDO ? change_roll_back(s, &in->flags, e) : rollout_check_idle(s, e);
+        if (progress == ROTATION_OTHER_REQUEST && in->request.verb == ROTATION_DO_UNDO)
+                return change_roll_back(s, &in->flags, e);
+        return rollout_check_idle(s, e);
 }
 
 static int change(struct session *s, const struct input *in, struct error *e) {
@@ -124,6 +126,7 @@ static int read_words(const struct common *c, struct input *in, struct error *e)
         if ((size_t)c->n_args > (in->status ? 1U : 1U + has_verb))
                 return error_set(e, EXIT_INPUT, "certs rotate-ca: unexpected argument \"%s\"",
                                  c->args[c->n_args - 1]);
+        q->keeps_finished = (size_t)c->n_args <= has_verb;
         kind = (size_t)c->n_args > has_verb ? c->args[has_verb] : "all";
         for (q->kind = 0; q->kind < PKI_KINDS && strcmp(kind, pki_kind_word(q->kind)) != 0;)
                 q->kind++;

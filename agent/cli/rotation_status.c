@@ -52,9 +52,9 @@ void rotation_users_print(const struct users *u, FILE *f) {
 json_t *rotation_users_json(const struct users *u) {
         json_t *list = json_array();
 
-        for (const struct user *x = u->v; x < u->v + u->n; x++)
-                json_array_append_new(list, json_pack("{s:s, s:o}", "type", user_type_word(x->type), "name",
-                                                      finding_string(x->name)));
+        for (size_t i = 0; i < u->n; i++)
+                json_array_append_new(list, json_pack("{s:s, s:o}", "type", user_type_word(u->v[i].type),
+                                                      "name", finding_string(u->v[i].name)));
         return list;
 }
 

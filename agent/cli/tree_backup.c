@@ -77,7 +77,8 @@ const struct command tree_backup[] = {
                   "`finish` drops the old keys. It refuses while something depends on them (exit status 2). "
                   "Kubeconfigs from before the rotation then stop working.\n"
                   "`undo` lets the old keys issue again, and `finish` then drops the new keys. After "
-                  "`finish`, `undo` accepts the old keys again, but they never issue again.",
+                  "`finish`, `undo all` or `undo` with a key's name accepts the old keys again, but they "
+                  "never issue again.",
           .examples = "# Replace all keys\ntriarch certs rotate-ca\n"
                       "# An hour later, drop the old keys\ntriarch certs rotate-ca finish\n"
                       "# Give all CAs ten more years\ntriarch certs rotate-ca --same-key",

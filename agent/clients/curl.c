@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { CA_CACHE_S = 60 };
 enum {
         OPTION_CAINFO_BLOB = CURLOPTTYPE_BLOB + 309,
         OPTION_MAXLIFETIME_CONN = CURLOPTTYPE_LONG + 314,
@@ -43,8 +44,9 @@ bool curl_try_connection_lifetime(CURL *easy, long seconds) {
                             "CURLOPT_MAXLIFETIME_CONN");
 }
 
-void curl_limit_ca_cache(CURL *easy, long seconds) {
-        (void)is_available((curl_easy_setopt)(easy, (CURLoption)OPTION_CA_CACHE_TIMEOUT, seconds),
+/* From 7.87 on, a handle caches the parsed CA file, by default for a day. A rotation replaces that file. */
+static void limit_ca_cache(CURL *easy) {
+        (void)is_available((curl_easy_setopt)(easy, (CURLoption)OPTION_CA_CACHE_TIMEOUT, (long)CA_CACHE_S),
                            "CURLOPT_CA_CACHE_TIMEOUT");
 }
 
@@ -67,6 +69,7 @@ void curl_defaults(CURL *easy, const char *url, const char *protocols) {
 void curl_mutual_tls(CURL *easy, const char *ca_file, const char *cert_file, const char *key_file) {
         curl_set(easy, CURLOPT_CAINFO, ca_file);
         curl_set(easy, CURLOPT_CAPATH, NULL);
+        limit_ca_cache(easy);
         curl_set(easy, CURLOPT_SSLCERT, cert_file);
         curl_set(easy, CURLOPT_SSLKEY, key_file);
 }

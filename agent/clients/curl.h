@@ -21,8 +21,6 @@ void curl_require(CURLcode code, const char *option);
  * library lacks the option. */
 __attribute__((warn_unused_result)) bool curl_try_ca_blob(CURL *easy, struct curl_blob *pem);    /* 7.77 */
 __attribute__((warn_unused_result)) bool curl_try_connection_lifetime(CURL *easy, long seconds); /* 7.80 */
-/* Limits how long libcurl caches a CA file. Before 7.87 it has no such cache. */
-void curl_limit_ca_cache(CURL *easy, long seconds);
 
 /* Sets the defaults. `protocols` is "https", "http" or "http,https", and restricts both the URL and any
  * redirect. */
@@ -30,7 +28,7 @@ void curl_defaults(CURL *easy, const char *url, const char *protocols);
 void curl_allow_protocols(CURL *easy, const char *protocols); /* only that restriction */
 
 /* Enables mutual TLS with this CA as the only trust anchor. If cert_file and key_file are NULL, no client
- * certificate is sent. */
+ * certificate is sent. New connections use a changed CA file within a minute. */
 void curl_mutual_tls(CURL *easy, const char *ca_file, const char *cert_file, const char *key_file);
 
 #endif

@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <sys/epoll.h>
 
-enum { LIFETIME_S = 60, CA_CACHE_S = 60, TIMER_ACCURACY_US = 1, MIN_TIMEOUT_MS = 1 };
+enum { LIFETIME_S = 60, TIMER_ACCURACY_US = 1, MIN_TIMEOUT_MS = 1 };
 
 DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
 DEFINE_CLEANUP(CURLU *, curl_url_cleanup)
@@ -262,7 +262,6 @@ static void set_tls(CURL *e, const struct http_request *q) {
         bool anonymous = awaits_signature(q->cert_file);
 
         curl_mutual_tls(e, q->ca_file, anonymous ? NULL : q->cert_file, anonymous ? NULL : q->key_file);
-        curl_limit_ca_cache(e, CA_CACHE_S);
         curl_set(e, CURLOPT_SSL_ENABLE_ALPN, 0L);
 }
 

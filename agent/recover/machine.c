@@ -185,7 +185,7 @@ static int restore_file(const struct recover *x, const struct source_file *f, gi
         bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
                      recover_pod_is_stopped(strrchr(f->path, '/') + 1);
         bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
-        const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/encryption-") ? 0700 : 0755;
+        const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/") ? 0700 : 0755;
         char path[PATH_MAX], dir[PATH_MAX];
         int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
 

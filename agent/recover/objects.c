@@ -81,8 +81,10 @@ int recover_objects(struct recover *x, struct error *e) {
                 leave_to_operator(e, "triarch init phase", "mark-control-plane");
         if (phase_kubelet_access(&ctx, "recover", e) < 0)
                 leave_to_operator(e, "triarch init phase", "bootstrap-token");
-        if (rotation_put_objects(x->config, e) < 0) /* older data has a CA that was dropped since */
+        if (rotation_put_objects(x->config, e) < 0) { /* older data has a CA that was dropped since */
+                leave_to_operator(e, "triarch init phase", "bootstrap-token");
                 leave_to_operator(e, "kubectl delete configmap -n kube-system",
                                   "extension-apiserver-authentication");
+        }
         return 0;
 }

@@ -181,8 +181,11 @@ int recover_ring_publish(const struct recover *x, struct kube *k, struct error *
 
         if (r < 0 || !(text = kube_string(map, "data", "ClusterConfiguration", NULL)))
                 return r == -ENOENT ? 0 : r;
-        if (key_state_is_off(&keys) ? !strstr(text, "/" KEY_RING_DIR "/encryption-")
-                                    : key_state_path(&keys, x->config->cert_dir, path) && strstr(text, path))
+        /* The files with which the controller manager signs depend on the stage of the cluster CA. */
+        if (!x->config->rotation.records[PKI_KIND_CLUSTER] &&
+            (key_state_is_off(&keys)
+                     ? !strstr(text, "/" KEY_RING_DIR "/encryption-")
+                     : key_state_path(&keys, x->config->cert_dir, path) && strstr(text, path)))
                 return 0;
         if ((r = live_config_by(x->config, x->root, k, &live, e)) < 0)
                 return r;

@@ -16,20 +16,31 @@ struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_k
         return w == PLAN_NEW ? rotation_view(to) : rotation_view_before(from, to);
 }
 
-int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
-                       struct rendered *ret_goal, struct error *e) {
-        CLEANUP(rendered_done) struct rendered other = { 0 };
+static int parse(const struct plan *plan, enum plan_direction w, struct config **ret, struct error *e) {
+        return config_parse(plan->config[w], strlen(plan->config[w]), "the plan", NULL, ret, e);
+}
+
+int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
+                            struct config **ret_goal, struct error *e) {
+        CLEANUP(config_freep) struct config *other = NULL;
         int r;
 
         *ret = (struct rotation_change){ 0 };
         if (!generation_names_rotation(plan->config[PLAN_NEW]))
                 return 0;
-        if ((r = plan_rendered(plan, w, ret_goal, e)) < 0 ||
-            (r = plan_rendered(plan, plan_other_direction(w), &other, e)) < 0)
+        if ((r = parse(plan, w, ret_goal, e)) < 0 ||
+            (r = parse(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
-        ret->v[w] = rotations_of(ret_goal->config);
-        ret->v[plan_other_direction(w)] = rotations_of(other.config);
+        ret->v[w] = rotations_of(*ret_goal);
+        ret->v[plan_other_direction(w)] = rotations_of(other);
         return !rotations_same(&ret->v[PLAN_OLD], &ret->v[PLAN_NEW]);
+}
+
+int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
+                       struct config **ret_goal, struct error *e) {
+        int r = rotation_change_offline(plan, w, ret, ret_goal, e);
+
+        return r <= 0 || (r = config_resolve(*ret_goal, e)) < 0 ? r : 1;
 }
 
 /* The agent reads the CA file again within a minute. Only without a cross certificate is that too late. */
@@ -172,33 +183,34 @@ static int store_current(const struct pki_params *p, enum pki_kind kind, struct 
 }
 
 int rotation_prepare(const struct etcd_client *c, const struct plan *plan, struct error *e) {
-        CLEANUP(rendered_done) struct rendered after = { 0 };
+        CLEANUP(config_freep) struct config *after = NULL;
         struct rotation_change change;
         struct pki_params p;
         double back_s;
         int r = rotation_change_of(plan, PLAN_NEW, &change, &after, e);
 
-        if (r <= 0 || (r = clock_may_sign("", after.config, &back_s, e)) < 0)
+        if (r <= 0 || (r = clock_may_sign("", after, &back_s, e)) < 0)
                 return r;
-        p = leaves_params("", after.config);
+        p = leaves_params("", after);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 if (rotation_changes(&change, k) && (r = store_current(&p, k, e)) < 0)
                         return r;
-        return generation_signers_fetch(c, after.config, &change.v[PLAN_OLD], &change.v[PLAN_NEW], e);
+        return generation_signers_fetch(c, after, &change.v[PLAN_OLD], &change.v[PLAN_NEW], e);
 }
 
 int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         struct pki_error why = { 0 };
         struct error unused;
         struct pki_params p;
         bool written = false;
-        int r = rotation_change_of(plan, w, &change, &goal, e);
+        int r = rotation_change_offline(plan, w, &change, &goal, e);
 
         if (r <= 0)
                 return r;
-        p = leaves_params("", goal.config);
+        (void)config_resolve(goal, &unused); /* if the network is not up yet, the existing SANs suffice */
+        p = leaves_params("", goal);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 const struct pki_view view = rotation_change_view(&change, k, w);
 
@@ -214,14 +226,14 @@ int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e
 }
 
 int rotation_put_for_pods(struct plan *plan, enum plan_direction w, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
-        int r = rotation_change_of(plan, w, &change, &goal, e);
+        int r = rotation_change_offline(plan, w, &change, &goal, e);
 
         if (r <= 0 || (!plan_is_at(plan, PLAN_KUBELET, w) &&
                        (r = plan_mark(plan, PLAN_KUBELET, PLAN_AT_BETWEEN, e)) < 0))
                 return r;
-        return rotation_put(plan, w, e);
+        return (r = rotation_put(plan, w, e)) < 0 ? r : 1;
 }
 
 /* ---- between masters ---- */

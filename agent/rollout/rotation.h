@@ -18,9 +18,12 @@ static inline bool rotation_changes(const struct rotation_change *c, enum pki_ki
 struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_kind kind,
                                      enum plan_direction w);
 /* Reads the change from a plan, and the configuration of direction `w`. Returns 1, or 0 if the plan changes
- * no key. *ret_goal needs rendered_done() in every case. */
+ * no key. *ret_goal needs config_free() in every case. */
 int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
-                       struct rendered *ret_goal, struct error *e);
+                       struct config **ret_goal, struct error *e);
+/* Does the same without config_resolve(), which fails at boot until the network is up. */
+int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
+                            struct config **ret_goal, struct error *e);
 
 /* Adds the restarts that no changed file causes. */
 void rotation_plan(const struct config *before, const struct config *after, struct plan *plan);
@@ -32,7 +35,7 @@ int rotation_prepare(const struct etcd_client *c, const struct plan *plan, struc
  * only what is missing. */
 int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e);
 /* Does so before a step of static pods. The kubelet then counts as changed, because it would load the new
- * files at a boot. */
+ * files at a boot. Returns 1, or 0 if the plan changes no key. */
 int rotation_put_for_pods(struct plan *plan, enum plan_direction w, struct error *e);
 
 /* Returns true if this master's servers accept and reject the keys as the plan's new state says. Otherwise

@@ -26,10 +26,10 @@ static int store_times(const struct etcd_client *c, const struct rotation_times 
 }
 
 int rotation_note_rollback(const struct etcd_client *c, const struct plan *plan, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         struct rotation_times t;
-        int r = rotation_change_of(plan, PLAN_OLD, &change, &goal, e);
+        int r = rotation_change_offline(plan, PLAN_OLD, &change, &goal, e);
 
         if (r <= 0 ||
             !rotation_drops(&change.v[PLAN_OLD].v[PKI_KIND_CLUSTER],
@@ -98,7 +98,7 @@ int rotation_put_objects(const struct config *c, struct error *e) {
 
 int rotation_publish(const struct etcd_client *c, const struct plan *plan, enum plan_direction w,
                      bool *ret_snapshot, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         int r = rotation_change_of(plan, w, &change, &goal, e);
 
@@ -106,9 +106,9 @@ int rotation_publish(const struct etcd_client *c, const struct plan *plan, enum 
         if (r <= 0)
                 return r;
         /* After a rollback, the old state may have no record that selects the objects. */
-        if (rotations_put(&change.v[PLAN_NEW], goal.config) < 0)
+        if (rotations_put(&change.v[PLAN_NEW], goal) < 0)
                 return error_memory(e);
-        if ((r = rotation_put_objects(goal.config, e)) < 0 || w == PLAN_OLD)
+        if ((r = rotation_put_objects(goal, e)) < 0 || w == PLAN_OLD)
                 return r;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 *ret_snapshot |= rotation_changes(&change, k) && change.v[w].v[k].stage != ROTATION_ACCEPT &&

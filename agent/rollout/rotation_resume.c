@@ -4,14 +4,14 @@
 #include "pki/install.h"
 
 static int revert_keys(const struct plan *plan, enum plan_direction w, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         struct pki_params p;
-        int r = rotation_change_of(plan, w, &change, &goal, e);
+        int r = rotation_change_offline(plan, w, &change, &goal, e);
 
         if (r <= 0)
                 return r;
-        p = leaves_params("", goal.config);
+        p = leaves_params("", goal);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 const struct pki_view ahead = rotation_change_view(&change, k, plan_other_direction(w));
                 struct pki_view files;
@@ -38,10 +38,10 @@ int rotation_match_manifests(struct error *e) {
 
 int rotation_match_configuration(const struct config *own, struct error *e) {
         CLEANUP(plan_freep) struct plan *plan = plan_load();
-        CLEANUP(rendered_done) struct rendered after = { 0 };
+        CLEANUP(config_freep) struct config *after = NULL;
         const struct rotations configured = rotations_of(own);
         struct rotation_change change;
-        int r = plan ? rotation_change_of(plan, PLAN_NEW, &change, &after, e) : 0;
+        int r = plan ? rotation_change_offline(plan, PLAN_NEW, &change, &after, e) : 0;
         enum plan_direction w;
 
         if (r <= 0)

@@ -131,6 +131,29 @@ static int start(struct routing *x, struct error *e) {
         return add_stage(x, rotation_issue, e);
 }
 
+/* ---- undo ---- */
+
+static bool undo_open(const struct rotation *now, struct rotation *ret) {
+        return rotation_is_open(now) && rotation_undo(now, ret);
+}
+
+/* A key stays at `finished` for years, and its predecessor may have been stolen. So the undo of another key's
+ * rotation leaves it alone. */
+static int undo(struct routing *x, struct error *e) {
+        bool open = false, finished = false;
+
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                open |= is_requested(x, k) && rotation_is_open(&x->state.v[k]);
+                finished |= is_requested(x, k) && x->state.v[k].stage == ROTATION_FINISHED;
+        }
+        if (!open && finished && x->q->keeps_finished)
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "the last rotation is finished; nothing was changed. To accept the dropped keys "
+                        "again, name them: `triarch certs rotate-ca undo all`, or one key instead of all");
+        return add_stage(x, open ? undo_open : rotation_undo, e);
+}
+
 int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
                    struct proposal *p, struct error *e) {
         CLEANUP(routing_done) struct routing x = { .root = root, .s = s, .q = q, .p = p };
@@ -141,7 +164,7 @@ int rotation_route(const char *root, const struct session *s, const struct rotat
         x.state = rotations_of(x.config);
         if (q->verb == ROTATION_DO_START)
                 return start(&x, e);
-        return add_stage(&x, q->verb == ROTATION_DO_FINISH ? rotation_finish : rotation_undo, e);
+        return q->verb == ROTATION_DO_FINISH ? add_stage(&x, rotation_finish, e) : undo(&x, e);
 }
 
 /* ---- a route that exists ---- */
@@ -161,18 +184,25 @@ static enum rotation_verb verb_of(enum rotation_stage stage) {
         return stage == ROTATION_UNDONE || stage == ROTATION_REOPENED ? ROTATION_DO_UNDO : ROTATION_DO_START;
 }
 
-bool rotation_is_in_progress(const struct session *s, enum rotation_verb verb) {
+enum rotation_progress rotation_progress_of(const struct session *s, const struct rotation_request *q) {
+        enum rotation_progress progress = ROTATION_OF_OTHER_KEYS;
         const struct declared *d = &s->declared;
         struct rotations from, to;
         struct error unused;
 
         if (!declared_wanted(d) || generation_rotations(d->current_gen, s->own, &from, &unused) < 0 ||
             generation_rotations(declared_wanted(d), s->own, &to, &unused) < 0)
-                return false;
-        for (enum pki_kind k = 0; k < PKI_KINDS; k++)
-                if (!rotation_same(&from.v[k], &to.v[k]) && verb_of(to.v[k].stage) == verb)
-                        return true;
-        return false;
+                return progress;
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                const enum rotation_stage stage = to.v[k].stage;
+
+                if (rotation_same(&from.v[k], &to.v[k]) || (q->kind != PKI_KINDS && k != q->kind))
+                        continue;
+                if (verb_of(stage) == q->verb && (q->crt_file || q->same_key == (stage == ROTATION_EXTENDED)))
+                        return ROTATION_AS_REQUESTED;
+                progress = ROTATION_OTHER_REQUEST;
+        }
+        return progress;
 }
 
 const char *rotation_describe(const json_t *from, const json_t *to, const struct config *own,

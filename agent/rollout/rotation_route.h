@@ -11,6 +11,7 @@ struct rotation_request {
         enum rotation_verb verb;
         enum pki_kind kind; /* PKI_KINDS: every kind to which the request applies */
         bool same_key;
+        bool keeps_finished;             /* an undo must not accept dropped keys again */
         const char *crt_file, *key_file; /* the operator's new CA; may be NULL */
 };
 
@@ -18,8 +19,13 @@ struct rotation_request {
  * to do. `root` is the prefix of this master's files. */
 int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
                    struct proposal *p, struct error *e);
-/* Returns true if the rollout in progress does what the verb asks for. */
-bool rotation_is_in_progress(const struct session *s, enum rotation_verb verb);
+/* Compares a request with the rollout in progress. */
+enum rotation_progress {
+        ROTATION_OF_OTHER_KEYS,
+        ROTATION_OTHER_REQUEST, /* it changes a requested key in another way */
+        ROTATION_AS_REQUESTED,
+};
+enum rotation_progress rotation_progress_of(const struct session *s, const struct rotation_request *q);
 /* Returns true if some generation of the route has another state than `from`. */
 bool rotation_route_changes(const json_t *from, const json_t *route);
 /* Returns how the new key of an open rotation reaches the clients that have loaded only the old one. */

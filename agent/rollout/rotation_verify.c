@@ -9,20 +9,18 @@
 #include "pki/probe.h"
 #include <errno.h>
 
-enum { ASK_MS = 3000 };
+enum { ASK_MS = 3000, HTTP_OK = 200, HTTP_FORBIDDEN = 403 };
 
-/* `accepted` is the status that the probe's user, who has no rights, gets after authentication. */
 static const struct server {
         enum pki_kind kind;
         const char *title, *leaf, *path;
-        long accepted;
         bool loads_both; /* it accepts both versions without a cross certificate as soon as the files do */
         bool required;   /* false: the operator may have configured it to ignore certificates */
 } servers[] = {
-        { PKI_KIND_CLUSTER, "the API server", "apiserver", "/api/v1/secrets?limit=1", 403, true, true },
-        { PKI_KIND_CLUSTER, "the kubelet", "kubelet-server", "/pods", 403, false, false },
-        { PKI_KIND_ETCD, "etcd", "etcd-server", "/version", 200, false, true },
-        { PKI_KIND_ETCD, "etcd", "etcd-peer", "/version", 200, false, false },
+        { PKI_KIND_CLUSTER, "the API server", "apiserver", "/api/v1/secrets?limit=1", true, true },
+        { PKI_KIND_CLUSTER, "the kubelet", "kubelet-server", "/pods", false, false },
+        { PKI_KIND_ETCD, "etcd", "etcd-server", "/version", false, true },
+        { PKI_KIND_ETCD, "etcd", "etcd-peer", "/version", false, false },
 };
 
 static size_t discard(char *data, size_t size, size_t n, void *userdata) {
@@ -65,6 +63,7 @@ static bool meets(const struct config *c, const struct server *s, struct expecta
         char url[CONFIG_URL_SIZE + 64], at[CONFIG_HOST_PORT_SIZE];
         CLEANUP(secret_freep) char *crt = NULL, *key = NULL;
         struct served_port port;
+        long status;
 
         if (!served_port_of(c, s->leaf, &port) || pki_authority_load(&p, x.ca, &ca, NULL) < 0 ||
             pki_probe_client(&ca, x.bridged, p.now, &crt, &key) < 0)
@@ -72,7 +71,9 @@ static bool meets(const struct config *c, const struct server *s, struct expecta
         snprintf(url, sizeof url, "https://%s%s", config_host_port(port.address, port.port, at), s->path);
         error_set(e, EXIT_FAILED, "%s on port %u %s certificates of the %s %s", s->title, port.port,
                   x.accepted ? "does not accept" : "still accepts", pki_kind_title(s->kind), x.ca.v);
-        return (status_for(url, crt, key) == s->accepted) == x.accepted;
+        status = status_for(url, crt, key);
+        return (status == HTTP_OK || status == HTTP_FORBIDDEN) ==
+               x.accepted; /* the probe's user has no rights */
 }
 
 static bool is_verified(const struct config *c, const struct server *s, const struct rotation *to,
@@ -114,7 +115,7 @@ static bool has_token_keys(const struct config *c, const struct pki_view *v, str
 }
 
 bool rotation_verified(const struct plan *plan, struct error *e) {
-        CLEANUP(rendered_done) struct rendered goal = { 0 };
+        CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         struct pki_view tokens;
         int r = rotation_change_of(plan, PLAN_NEW, &change, &goal, e);
@@ -123,9 +124,9 @@ bool rotation_verified(const struct plan *plan, struct error *e) {
                 return r == 0;
         for (const struct server *s = servers; s < servers + ARRAY_SIZE(servers); s++)
                 if (rotation_changes(&change, s->kind) &&
-                    !is_verified(goal.config, s, &change.v[PLAN_NEW].v[s->kind], e))
+                    !is_verified(goal, s, &change.v[PLAN_NEW].v[s->kind], e))
                         return false;
         tokens = rotation_change_view(&change, PKI_KIND_SERVICE_ACCOUNT, PLAN_NEW);
-        return !rotation_changes(&change, PKI_KIND_SERVICE_ACCOUNT) || goal.config->witness ||
-               has_token_keys(goal.config, &tokens, e);
+        return !rotation_changes(&change, PKI_KIND_SERVICE_ACCOUNT) || goal->witness ||
+               has_token_keys(goal, &tokens, e);
 }

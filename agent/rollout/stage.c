@@ -114,13 +114,18 @@ static void on_left_out(const char *path, const char *text) {
         clean_line(stdout, "snapshot: %s %s", path, text);
 }
 
+/* This process may have loaded its configuration before the first rotation recorded the cluster's ID. */
 static bool snapshot(struct stage *x, const char *of) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        struct config c = *x->config; /* a shallow copy */
         struct snapshot_day day = { 0 };
         char text[PATH_MAX + 400];
 
-        if (x->config->etcd_external.endpoints.n || x->config->witness)
+        if (c.etcd_external.endpoints.n || c.witness)
                 return true;
-        if (snapshot_extra("", x->config, on_left_out, &day, &x->why) < 0)
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &stored, &x->why) == 0)
+                c.rotation = stored->rotation;
+        if (snapshot_extra("", &c, on_left_out, &day, &x->why) < 0)
                 return false;
         snprintf(text, sizeof text, "the snapshot taken %s is %s on %s", of, day.file, x->config->node_name);
         progress_note(x->declared, text);

@@ -194,13 +194,6 @@ int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct 
         return put(plan, p, w, &unused, e);
 }
 
-static int restart_pods(const struct config *c, struct plan *plan, unsigned parts, enum plan_direction w,
-                        uint64_t until_us, struct error *e) {
-        int r = rotation_put_for_pods(plan, w, e);
-
-        return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);
-}
-
 /* Returns true for errors that say nothing about the generation. */
 static bool is_transient(int r) {
         return r == -EBUSY || r == -EAGAIN || r == -ENOSPC || r == -EDQUOT || r == -EROFS || r == -ENOMEM;
@@ -212,6 +205,16 @@ static bool in_time(enum plan_part p, uint64_t until_us, struct error *e) {
 
         error_set(e, EXIT_FAILED, "the health probe expired before the step could start");
         return upkeep_now_us() + lead_us < until_us;
+}
+
+/* New RSA keys can take longer than the probe is valid. The next attempt then finds them in place. */
+static int restart_pods(const struct config *c, struct plan *plan, unsigned parts, enum plan_direction w,
+                        uint64_t until_us, struct error *e) {
+        int r = rotation_put_for_pods(plan, w, e);
+
+        if (r > 0 && !in_time(parts & PACE_PART(PLAN_ETCD) ? PLAN_ETCD : PLAN_APISERVER, until_us, e))
+                return -EAGAIN;
+        return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);
 }
 
 static unsigned baseline_of(const struct config *c, enum plan_part lead, unsigned parts) {

@@ -19,7 +19,7 @@
  * started, and rarely after that, because the master that the rollout waits for may have been removed. */
 enum { SOON_MS = 2000, ROLLOUT_MS = 30000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
 
-enum { PROBE_MS = 10000, REPAIR_MS = 3000 };
+enum { PROBE_MS = 10000, REPAIR_MS = 3000, REPAIR_DOUBLINGS = 8 };
 
 struct probing {
         int64_t due_us;
@@ -27,6 +27,7 @@ struct probing {
         struct summary summary;
         struct waiting workers; /* until the next check for workers that have to catch up */
         struct waiting repair;  /* until the certificates may be repaired again */
+        unsigned repairs;       /* attempts since the certificates were last intact */
         uint64_t intact;        /* pki_install_stamp() when they last needed no repair */
 };
 
@@ -65,10 +66,12 @@ static void repair_if_due(const struct config *own, struct probing *p) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 if (pki_install_is_damaged(&params, k)) {
                         wake(UNIT_CERTS, 0);
-                        p->repair = wait_begin(REPAIR_MS * UINT64_C(1000), 0);
+                        p->repair = wait_begin(REPAIR_MS * UINT64_C(1000) << p->repairs, 0);
+                        p->repairs += p->repairs < REPAIR_DOUBLINGS;
                         return;
                 }
         p->intact = stamp;
+        p->repairs = 0;
 }
 
 static void begin_period(struct resting *x) {

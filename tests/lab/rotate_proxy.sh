@@ -22,6 +22,8 @@ expect_proxy_rotation() { # MASTER
         expect "the API server rejects the old certificate" poll 30 proxy_gets "$1" "$old" 401
         expect "and accepts the new one" poll 30 proxy_gets "$1" "$new" 200
         run "$1" certs rotate-ca undo "${quickly[@]}"
-        expect "undo accepts the old CA again" exited 0 'the old keys are still accepted'
+        expect "undo does not accept a dropped CA again unless it is named" exited 2 'the last rotation is finished'
+        run "$1" certs rotate-ca undo front-proxy "${quickly[@]}"
+        expect "then it accepts the old CA again" exited 0 'the old keys are still accepted'
         expect "and the old certificate" poll 30 proxy_gets "$1" "$old" 200
 }

@@ -62,7 +62,9 @@ status_of() { # CURL-ARGUMENT...
 
 # Prints the HTTP statuses from etcd's two ports, from the API server with a certificate and with a token, and from the kubelet.
 thief_gets() { # MASTER
-        local at=https://${machine_address[$1]} etcd=(--cert "$stolen/pki/etcd/peer.crt" --key "$stolen/pki/etcd/peer.key")
+        # The peer port accepts a certificate with addresses only from those addresses. This one has none.
+        local etcd=(--cert "$stolen/pki/etcd/healthcheck-client.crt" --key "$stolen/pki/etcd/healthcheck-client.key")
+        local at=https://${machine_address[$1]}
         local api=(--cert "$stolen/pki/apiserver-kubelet-client.crt" --key "$stolen/pki/apiserver-kubelet-client.key")
 
         echo "$(status_of "${etcd[@]}" "$at:2379/version") $(status_of "${etcd[@]}" "$at:2380/version")" \

@@ -115,8 +115,10 @@ part_second() {
         steal_disk host3
 
         key=$(on host2 cat "$pki/ca.key")
-        rotate host3 --no-wait "${quickly[@]}"
+        rotate host1 --no-wait "${quickly[@]}" # this master goes first, and the others by name
         exited 0 || give_up "the second rotation begins"
+        rotate host1 --same-key "${quickly[@]}"
+        expect "another request does not pass for this one" exited 1 'still in progress'
         machine_kill "$worker"
         wait_until 400 has_other_key host2 "$key" || give_up "host2 begins the issue stage"
         machine_kill host2
@@ -139,7 +141,9 @@ part_second_finish() {
         expect_thief_refused
         expect "a new pod works" poll 120 new_pod_works
         k rollout status deployment web --timeout 120s >/dev/null || fail "the application runs"
+        truncate -s 0 "$client_logs"/*
         clients_start
+        expect "triarch's services reach etcd with the new CA" on host2 triarch vip rotate-key
         k delete configmap rotated >/dev/null
         on "$worker" sh -c "rm $sync_drop_in && systemctl daemon-reload"
         masters=${machines[*]}

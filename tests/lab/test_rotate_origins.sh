@@ -25,6 +25,7 @@ begin_rotation() {
         run host1 snapshot save /root/before-rotation
         shown=4 rotate host1 "${quickly[@]}"
         exited 0 'the new keys issue' || give_up "the rotation reaches the issue stage"
+        issue_log=$log
         expect "kubectl logs works with the old kubeconfig" poll 60 old_kubeconfig_works
 }
 
@@ -81,6 +82,10 @@ publishes_only_own_ca() {
                 [[ $(k -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}') == *"$(base64 -w0 <<<"$own")"* ]]
 }
 
+cluster_of() { # SNAPSHOT
+        on host1 triarch snapshot check "$1" -o json | grep -o '"cluster": *"[0-9a-f]*"' || echo "none in $1"
+}
+
 part_released() {
         local released kubelet_minor=$kube_old_minor
 
@@ -93,6 +98,8 @@ part_released() {
         cluster_settle
         worker_join
         begin_rotation
+        expect "the rollout's snapshot has the cluster's original ID" \
+                [ "$(cluster_of "$(sed -n 's/.*with the new keys is \(.*\) on host1$/\1/p' "$issue_log")")" = "$(cluster_of /root/before-rotation)" ]
         finish_rotation
 
         shown=12 run host1 recover --from /root/before-rotation --go-back

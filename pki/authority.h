@@ -42,7 +42,8 @@ int pki_authority_current(const struct pki_params *p, enum pki_kind kind, bool a
 
 /* ---- successors (authority_make.c). The new CA is valid for p->ca_s from p->now ---- */
 
-/* Generates a successor with a new key. It has a cross certificate if the old CA is able to sign one. */
+/* Generates a successor with a new key. It has a cross certificate if the old CA is able to sign one.
+ * Returns -EREMOTE for an external or intermediate CA, as the next function does. */
 int pki_authority_generate(const struct pki_params *p, enum pki_kind kind, const struct pki_authority *old,
                            struct pki_authority *ret, struct pki_error *e);
 /* Issues the old CA's certificate again, with the same key, subject and extensions. */

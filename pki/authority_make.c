@@ -5,6 +5,7 @@
 #include "pki/fail.h"
 #include "pki/key.h"
 #include "pki/pair.h"
+#include "pki/signer.h"
 #include "pki/table.h"
 #include <errno.h>
 #include <openssl/rand.h>
@@ -91,9 +92,28 @@ static int fail_external(const struct pki_params *p, enum pki_kind kind, struct 
                                 "the file is missing, so the %s is external", pki_kind_title(kind));
 }
 
+/* A self-signed successor would silently take the cluster out of the operator's PKI. */
+static int check_self_signed(enum pki_kind kind, X509 *ca, const char *remedy, struct pki_error *e) {
+        if (pki_result(X509_self_signed(ca, 0) == 1, -EREMOTE) == 0)
+                return 0;
+        return pki_fail(e, -EREMOTE, NULL, remedy, "another CA has signed the %s", pki_kind_title(kind));
+}
+
+static int succeed_ca(const struct pki_params *p, enum pki_kind kind, const struct pki_authority *old,
+                      struct pki_pair *new, char **ret_cross, struct pki_error *e) {
+        CLEANUP(pki_pair_done) struct pki_pair before = { 0 };
+        int r;
+
+        if ((r = open_pair(old, &before, e)) < 0 ||
+            (r = check_self_signed(kind, before.crt, HAVE_IT_ISSUED " and --key", e)) < 0 ||
+            (r = issue_ca(p, kind, before.crt, new, e)) < 0)
+                return r;
+        return cross_sign(&before, new->crt, p->now, ret_cross, e);
+}
+
 int pki_authority_generate(const struct pki_params *p, enum pki_kind kind, const struct pki_authority *old,
                            struct pki_authority *ret, struct pki_error *e) {
-        CLEANUP(pki_pair_done) struct pki_pair before = { 0 }, new = { 0 };
+        CLEANUP(pki_pair_done) struct pki_pair new = { 0 };
         CLEANUP(freep) char *cross = NULL;
         EVP_PKEY **keys[] = { &new.key };
         int r;
@@ -102,9 +122,7 @@ int pki_authority_generate(const struct pki_params *p, enum pki_kind kind, const
                 return fail_external(p, kind, e);
         if (pki_keys_generate(p->alg, keys, 1) < 0)
                 return pki_fail_crypto(e, NULL, "generate a key");
-        if (kind != PKI_KIND_SERVICE_ACCOUNT &&
-            ((r = open_pair(old, &before, e)) < 0 || (r = issue_ca(p, kind, before.crt, &new, e)) < 0 ||
-             (r = cross_sign(&before, new.crt, p->now, &cross, e)) < 0))
+        if (kind != PKI_KIND_SERVICE_ACCOUNT && (r = succeed_ca(p, kind, old, &new, &cross, e)) < 0)
                 return r;
         return close_pair(&new, cross, ret, e);
 }
@@ -120,11 +138,9 @@ int pki_authority_extend(const struct pki_params *p, enum pki_kind kind, const s
 
         if (!old->key)
                 return fail_external(p, kind, e);
-        if ((r = open_pair(old, &before, e)) < 0)
+        if ((r = open_pair(old, &before, e)) < 0 ||
+            (r = check_self_signed(kind, before.crt, HAVE_IT_ISSUED, e)) < 0)
                 return r;
-        if (X509_self_signed(before.crt, 1) != 1)
-                return pki_fail(e, -EREMOTE, NULL, HAVE_IT_ISSUED, "another CA has signed the %s",
-                                pki_kind_title(kind));
         if (end && ASN1_TIME_compare(end, X509_get0_notAfter(before.crt)) < 0)
                 return pki_fail(e, -EINVAL, NULL, "leave this CA out",
                                 "a new certificate would expire before the current %s", pki_kind_title(kind));
@@ -161,11 +177,28 @@ static int check_extension(const char *path, X509 *old, X509 *new, struct pki_er
 
         if (X509_cmp(old, new) == 0)
                 return pki_fail(e, -EINVAL, path, NULL, "the cluster already uses this certificate");
+        if (ASN1_TIME_compare(X509_get0_notAfter(new), X509_get0_notAfter(old)) < 0)
+                return pki_fail(e, -EINVAL, path, "have it issued with a longer lifetime",
+                                "the certificate expires before the current one");
         if (has_same_subject(old, new) && (!before || (after && ASN1_OCTET_STRING_cmp(before, after) == 0)))
                 return 0;
         return pki_fail(e, -EINVAL, path, "have it issued with the same subject and subject key identifier",
                         "the certificate has the key of the current CA, but clients would not accept it for "
                         "the existing certificates");
+}
+
+/* The ring has one cross certificate for each CA, and masters that have the CA do not fetch it again. */
+static int check_unused(const struct pki_params *p, const char *path, X509 *old, const X509 *new,
+                        bool bridged, struct pki_error *e) {
+        CLEANUP(pki_authority_done) struct pki_authority stored = { 0 };
+        CLEANUP(X509_freep) X509 *cross = NULL;
+        struct pki_id id;
+
+        if (!bridged || authority_id_of(new, &id) < 0 || pki_authority_load(p, id, &stored, NULL) < 0 ||
+            (stored.cross && pki_cert_from_pem(stored.cross, strlen(stored.cross), &cross) == 0 &&
+             pki_signed_by(cross, old)))
+                return 0;
+        return pki_fail(e, -EINVAL, path, "use a new CA", "the cluster has used this CA before");
 }
 
 int pki_authority_import(const struct pki_params *p, const char *crt_path, const char *key_path,
@@ -188,6 +221,8 @@ int pki_authority_import(const struct pki_params *p, const char *crt_path, const
                 return pki_fail(e, -EINVAL, crt_path, before.key ? "add --key" : "omit --key",
                                 "the current CA is %s, and a rotation cannot change that",
                                 before.key ? "not external" : "external");
-        return (r = cross_sign(&before, new.crt, p->now, &cross, e)) < 0 ? r
-                                                                         : close_pair(&new, cross, ret, e);
+        if ((r = cross_sign(&before, new.crt, p->now, &cross, e)) < 0 ||
+            (r = check_unused(p, crt_path, before.crt, new.crt, cross != NULL, e)) < 0)
+                return r;
+        return close_pair(&new, cross, ret, e);
 }

@@ -84,41 +84,83 @@ static bool read_marker(struct install *x) {
 
 /* ---- writing ---- */
 
-int install_put(struct install *x, const char *path, const char *text, struct pki_error *e) {
+struct staged {
+        struct file_part part;
+        char path[PATH_MAX];
+};
+
+static void staged_done(struct staged *s) {
+        file_part_done(&s->part);
+}
+
+static int stage(const struct install *x, struct install_file f, mode_t allowed, struct staged *ret,
+                 struct pki_error *e) {
         struct stat st = { .st_mode = 0600, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1 };
-        char real[PATH_MAX];
-        int r = install_mark(x, e);
+        int r;
 
-        if (r < 0)
+        if (!f.text)
+                return 0;
+        snprintf(ret->path, sizeof ret->path, "%s", f.path);
+        renewal_follow(&x->p, ret->path);
+        (void)stat(ret->path, &st);
+        st.st_mode &= allowed;
+        if ((r = renewal_fill(&ret->part, ret->path, &st, f.text)) == 0 && fsync(ret->part.fd) < 0)
+                r = -errno;
+        return r < 0 ? pki_fail_errno(e, r, ret->path, "write") : 0;
+}
+
+static int commit(struct staged *s, struct pki_error *e) {
+        int r = s->part.fd < 0 ? 0 : file_end(&s->part);
+
+        return r < 0 ? pki_fail_errno(e, r, s->path, "write") : 0;
+}
+
+int install_put(struct install *x, struct install_file key, struct install_file public, struct pki_error *e) {
+        CLEANUP(staged_done) struct staged first = { .part = FILE_PART }, second = { .part = FILE_PART };
+        int r;
+
+        if (!key.text && !public.text)
+                return 0;
+        if ((r = install_mark(x, e)) < 0 || (r = stage(x, key, 0770, &first, e)) < 0 ||
+            (r = stage(x, public, 0777, &second, e)) < 0 || (r = commit(&first, e)) < 0)
                 return r;
-        snprintf(real, sizeof real, "%s", path);
-        renewal_follow(&x->p, real);
-        (void)stat(real, &st);
-        return (r = renewal_put(real, &st, text, e)) < 0 ? r : 0;
+        return commit(&second, e);
 }
 
-static int put_if_other(struct install *x, const char *path, const char *text, struct pki_error *e) {
-        CLEANUP(secret_freep) char *now = NULL;
-        int r = authority_read(path, &now, e);
-
-        return r < 0 || !text || (now && !strcmp(now, text)) ? r : install_put(x, path, text, e);
+static const char *if_other(const char *now, const char *text) {
+        return now && text && !strcmp(now, text) ? NULL : text;
 }
 
-static int put_authority(struct install *x, struct pki_error *e) {
+/* Only an external CA has no key in the ring. The operator may have put its key on this master since. */
+static int check_key(const struct install *x, const char *in_use, struct pki_error *e) {
+        CLEANUP(pki_authority_done) struct pki_authority pair = { 0 };
+        char path[PATH_MAX];
+
+        if (x->issuer.key || !in_use || pki_authority_parse(x->issuer.public, in_use, NULL, &pair) == 0)
+                return 0;
+        (void)pki_authority_path(&x->p, x->issuer.id, PKI_AUTHORITY_KEY, path);
+        return pki_fail(e, -ENOKEY, path, "copy it from another master or from a snapshot",
+                        "the file is missing");
+}
+
+static int put_authority(struct install *x, bool dry, struct pki_error *e) {
+        CLEANUP(secret_freep) char *key = NULL, *public = NULL;
         struct authority_files files;
         int r;
 
         if ((r = authority_files(&x->p, x->kind, &files, e)) < 0 ||
-            (r = put_if_other(x, files.key, x->issuer.key, e)) < 0)
+            (r = authority_read(files.key, &key, e)) < 0 ||
+            (r = authority_read(files.public, &public, e)) < 0 || (r = check_key(x, key, e)) < 0 || dry)
                 return r;
-        return put_if_other(x, files.public, x->accepted, e);
+        return install_put(x, (struct install_file){ files.key, if_other(key, x->issuer.key) },
+                           (struct install_file){ files.public, if_other(public, x->accepted) }, e);
 }
 
 static int converge(struct install *x, bool with_authority, struct pki_error *e) {
         char path[PATH_MAX];
         int r;
 
-        if ((r = load(x, e)) < 0 || (with_authority && (r = put_authority(x, e)) < 0))
+        if ((r = load(x, e)) < 0 || (with_authority && (r = put_authority(x, false, e)) < 0))
                 return r;
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
                 if (install_has_leaf(x, row) && (r = install_leaf(x, row, e)) < 0)
@@ -148,11 +190,24 @@ int pki_install(const struct pki_params *p, enum pki_kind kind, const struct pki
         x.view = *view;
         if (r < 0 && r != -ENOENT)
                 return r;
-        /* After an interruption, this call takes over the unfinished work, which may have had another view.
-         */
+        /* After an interruption, this call takes over the work, which may have had another view. */
         if (access(marker_path(&x, path), F_OK) == 0 && (r = install_mark(&x, e)) < 0)
                 return r;
         return converge(&x, true, e);
+}
+
+int pki_install_check(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+                      struct pki_error *e) {
+        CLEANUP(install_done) struct install x = install_of(p, kind);
+        int r = 0;
+
+        x.view = *view;
+        if (load(&x, NULL) == 0) /* otherwise the keys have yet to be fetched */
+                r = put_authority(&x, true, e);
+        for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS && r == 0; row++)
+                if (install_has_leaf(&x, row))
+                        r = install_check_leaf(&x, row, e);
+        return r;
 }
 
 /* ---- repair ---- */

@@ -5,7 +5,8 @@
  * - A leaf of the other version gets a new key and certificate, because old disks and snapshots contain its
  *   key. No backup is kept. A leaf of an unrelated or external CA stays.
  * - A leaf with its own file is followed by the issuer's cross certificate.
- * - A kubeconfig has the same CAs as the CA file, and keeps unrelated ones.
+ * - A kubeconfig has the same CAs as the CA file, and keeps unrelated ones. One without a usable client
+ *   certificate is skipped.
  *
  * Every function does only what is missing, and one process at a time runs them. ring/installing-KIND holds
  * the view from before the first write until after the last one, so that a boot can complete the work. */
@@ -19,6 +20,9 @@
 /* Returns 1 if a file was written, 0 if none had to be, or a negative errno with *e. */
 int pki_install(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
                 struct pki_error *e);
+/* Fails if pki_install() would lack the issuer's key, or would have to skip a kubeconfig. Read-only. */
+int pki_install_check(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+                      struct pki_error *e);
 
 /* Completes an interrupted pki_install(). Otherwise makes the leaves and kubeconfigs match the CA file, for
  * example after `kubeadm certs renew` has removed the cross certificates. Does nothing in a cluster that has

@@ -28,7 +28,8 @@ static void report(const struct install *x, const struct pki_row *row) {
 
 /* ---- a certificate with its own file ---- */
 
-/* With serverTLSBootstrap, the kubelet has its serving certificate and key in one file behind a symlink. */
+/* With serverTLSBootstrap, the kubelet has its serving certificate and key in one file behind a symlink. It
+ * returns to kubelet.crt if that setting is removed, so both are kept up to date. */
 struct pem_leaf {
         char path[PATH_MAX];
         bool holds_key;
@@ -41,12 +42,17 @@ static void pem_leaf_done(struct pem_leaf *l) {
         X509_free(l->crt);
 }
 
-static int read_leaf(const struct install *x, const struct pki_row *row, struct pem_leaf *ret,
+static bool is_kubelets(const struct pki_row *row) {
+        return row->dir == PKI_KUBELETS_DIR;
+}
+
+/* Reads the kubelet's rotated file if that is asked for and exists, and otherwise the row's own. */
+static int read_leaf(const struct install *x, const struct pki_row *row, bool rotated, struct pem_leaf *ret,
                      struct pki_error *e) {
         int r;
 
         snprintf(ret->path, sizeof ret->path, "%s" PKI_KUBELET_SERVER, x->p.root);
-        ret->holds_key = row->dir == PKI_KUBELETS_DIR && access(ret->path, F_OK) == 0;
+        ret->holds_key = rotated && access(ret->path, F_OK) == 0;
         if (!ret->holds_key && pki_row_path(row, &x->p, "crt", ret->path) < 0)
                 return pki_fail(e, -ENAMETOOLONG, x->p.cert_dir, NULL, "the path is too long");
         if ((r = authority_read(ret->path, &ret->text, e)) == 0 && ret->text)
@@ -63,7 +69,8 @@ static bool lacks_cross(const struct install *x, const struct pem_leaf *l) {
 bool install_lacks_cross(const struct install *x, const struct pki_row *row) {
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
 
-        return row->form == PKI_PAIR && read_leaf(x, row, &l, NULL) == 0 && lacks_cross(x, &l);
+        return row->form == PKI_PAIR && read_leaf(x, row, is_kubelets(row), &l, NULL) == 0 &&
+               lacks_cross(x, &l);
 }
 
 static int append_cross(struct install *x, const struct pem_leaf *l, struct pki_error *e) {
@@ -74,7 +81,7 @@ static int append_cross(struct install *x, const struct pem_leaf *l, struct pki_
                 text = NULL;
                 return pki_fail_errno(e, -ENOMEM, l->path, "write");
         }
-        return install_put(x, l->path, text, e);
+        return install_put(x, (struct install_file){ 0 }, (struct install_file){ l->path, text }, e);
 }
 
 /* Issues the successor of r->pair.crt, with the same subject and SANs. */
@@ -105,11 +112,14 @@ static int replace_pair(struct install *x, const struct pki_row *row, const stru
             (k = reissue(x, &r, &new.key, &new.crt, e)) < 0)
                 return k;
         if (pki_key_to_pem(new.key, &key_pem) < 0 || pki_cert_to_pem(new.crt, &crt_pem) < 0 ||
-            asprintf(&text, "%s%s%s", crt_pem, x->cross ? x->cross : "", l->holds_key ? key_pem : "") < 0)
+            asprintf(&text, "%s%s%s", crt_pem, x->cross ? x->cross : "", l->holds_key ? key_pem : "") < 0) {
+                text = NULL;
                 return pki_fail_crypto(e, l->path, "encode a certificate");
-        if (!l->holds_key && (k = install_put(x, r.want.pair.key_path, key_pem, e)) < 0)
-                return k;
-        return install_put(x, l->path, text, e);
+        }
+        if (l->holds_key)
+                return install_put(x, (struct install_file){ l->path, text }, (struct install_file){ 0 }, e);
+        return install_put(x, (struct install_file){ r.want.pair.key_path, key_pem },
+                           (struct install_file){ l->path, text }, e);
 }
 
 /* A rollback can find the key that an interrupted stage wrote for a certificate of the other CA. */
@@ -122,9 +132,9 @@ static bool is_half_replaced(const struct install *x, const struct pki_row *row,
                pki_result(EVP_PKEY_eq(X509_get0_pubkey(l->crt), key) == 1, -EINVAL) < 0;
 }
 
-static int install_pair(struct install *x, const struct pki_row *row, struct pki_error *e) {
+static int install_pair(struct install *x, const struct pki_row *row, bool rotated, struct pki_error *e) {
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
-        int r = read_leaf(x, row, &l, e);
+        int r = read_leaf(x, row, rotated, &l, e);
 
         if (r < 0)
                 return r;
@@ -177,12 +187,24 @@ static int put_client(struct install *x, struct renewal *r, struct pki_error *e)
         return 1;
 }
 
+/* The CA is loaded last, so the error is the kubeconfig's own if it was not reached. */
+static bool is_unusable(const struct renewal *r, int error) {
+        return error == -EINVAL && !r->ca.row;
+}
+
+int install_check_leaf(const struct install *x, const struct pki_row *row, struct pki_error *e) {
+        CLEANUP(renewal_done) struct renewal r = { 0 };
+
+        return row->form != PKI_PAIR && is_unusable(&r, load_conf(x, row, &r, e)) ? -EINVAL : 0;
+}
+
+/* One damaged file must not block a stage and its rollback. The daily renewal reports it. */
 static int install_conf(struct install *x, const struct pki_row *row, struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r;
         int ca, client, k = load_conf(x, row, &r, e);
 
         if (k < 0)
-                return k == -ENOENT ? 0 : k;
+                return k == -ENOENT || is_unusable(&r, k) ? 0 : k;
         if ((ca = put_ca(x, &r, e)) < 0)
                 return ca;
         if ((client = put_client(x, &r, e)) < 0)
@@ -195,7 +217,13 @@ static int install_conf(struct install *x, const struct pki_row *row, struct pki
 /* ---- both ---- */
 
 int install_leaf(struct install *x, const struct pki_row *row, struct pki_error *e) {
-        return row->form == PKI_PAIR ? install_pair(x, row, e) : install_conf(x, row, e);
+        int r;
+
+        if (row->form != PKI_PAIR)
+                return install_conf(x, row, e);
+        if (is_kubelets(row) && (r = install_pair(x, row, true, e)) < 0)
+                return r;
+        return install_pair(x, row, false, e);
 }
 
 bool install_is_stale(const struct install *x, const struct pki_row *row) {
@@ -204,6 +232,6 @@ bool install_is_stale(const struct install *x, const struct pki_row *row) {
         struct pki_error unused;
 
         if (row->form == PKI_PAIR)
-                return read_leaf(x, row, &l, NULL) == 0 && is_of_other(x, l.crt);
+                return read_leaf(x, row, is_kubelets(row), &l, NULL) == 0 && is_of_other(x, l.crt);
         return load_conf(x, row, &r, &unused) == 0 && is_of_other(x, r.pair.crt);
 }

@@ -21,11 +21,18 @@ struct install {
 
 /* Writes the marker, unless it is there. Call it before each write. */
 int install_mark(struct install *x, struct pki_error *e);
-/* Replaces a file, and keeps its owner and mode. A missing file gets the mode 0600. */
-int install_put(struct install *x, const char *path, const char *text, struct pki_error *e);
+struct install_file {
+        const char *path, *text; /* a NULL text leaves the file alone */
+};
+/* Replaces a key and then its public file. Both are on disk before either is renamed, so a full disk leaves
+ * a matching pair. The files keep their owner and mode, except that others lose access to the key. A missing
+ * file gets the mode 0600. */
+int install_put(struct install *x, struct install_file key, struct install_file public, struct pki_error *e);
 
 bool install_has_leaf(const struct install *x, const struct pki_row *row);
 int install_leaf(struct install *x, const struct pki_row *row, struct pki_error *e);
+/* Fails if the leaf is a kubeconfig that exists and cannot be loaded. */
+int install_check_leaf(const struct install *x, const struct pki_row *row, struct pki_error *e);
 /* Returns true if the leaf has its own file, and lacks the cross certificate there. */
 bool install_lacks_cross(const struct install *x, const struct pki_row *row);
 bool install_is_stale(const struct install *x, const struct pki_row *row);

@@ -1,5 +1,6 @@
 #include "pki/leaf.h"
 #include "agent/util/file.h"
+#include "pki/authority_priv.h"
 #include "pki/check.h"
 #include "pki/credential.h"
 #include "pki/fail.h"
@@ -93,6 +94,20 @@ static bool has_wrong_key(const struct pki_params *p, const struct pki_row *row,
                EVP_PKEY_eq(X509_get0_pubkey(crt), key) != 1;
 }
 
+/* Until a rotation is finished, clients may depend on either CA in the file. */
+static time_t earliest_end(const struct pki_params *p, const char *ca_path, time_t first) {
+        CLEANUP(X509_freep) X509 *other = NULL;
+        CLEANUP(freep) char *text = NULL;
+        const char *pem;
+        time_t end;
+
+        if (authority_read(ca_path, &text, NULL) < 0 || !text || !(pem = authority_next_block(text)) ||
+            pki_cert_from_pem(pem, strlen(pem), &other) < 0 || !authority_is_in_ring(ca_path, other) ||
+            !to_time(X509_get0_notAfter(other), &end))
+                return first;
+        return end < first && end > p->now ? end : first;
+}
+
 int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, struct pki_error *e) {
         bool foreign, rotated;
         const struct pki_row *row = row_at(p, i, &foreign);
@@ -118,6 +133,8 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
                 return r == -ENOENT ? 1 : r;
         if (!to_time(X509_get0_notBefore(crt), &ret->begins) || !to_time(X509_get0_notAfter(crt), &ret->ends))
                 return pki_fail(e, -EINVAL, path, NULL, "failed to parse the certificate's validity period");
+        if (!row->signer)
+                ret->ends = earliest_end(p, path, ret->ends);
         if (X509_digest(crt, EVP_sha256(), ret->hash, NULL) != 1)
                 return pki_fail_crypto(e, path, "hash a certificate");
         ret->unfit |= !foreign && !rotated && has_wrong_key(p, row, crt);

@@ -59,19 +59,25 @@ void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {
                 snprintf(path, PATH_MAX, "%s", real);
 }
 
-int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e) {
-        CLEANUP(file_part_done) struct file_part part = FILE_PART;
+int renewal_fill(struct file_part *part, const char *path, const struct stat *st, const char *text) {
         size_t size = strlen(text);
-        int k = file_begin(&part, path, 0600, 0);
+        int k = file_begin(part, path, 0600, 0);
 
         for (ssize_t n; k == 0 && size > 0; text += n, size -= (size_t)n)
-                if ((n = write(part.fd, text, size)) < 0) {
+                if ((n = write(part->fd, text, size)) < 0) {
                         k = errno == EINTR ? 0 : -errno;
                         n = 0;
                 }
         if (k == 0 &&
-            (fchown(part.fd, st->st_uid, st->st_gid) < 0 || fchmod(part.fd, st->st_mode & 07777) < 0))
+            (fchown(part->fd, st->st_uid, st->st_gid) < 0 || fchmod(part->fd, st->st_mode & 07777) < 0))
                 k = -errno;
+        return k;
+}
+
+int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e) {
+        CLEANUP(file_part_done) struct file_part part = FILE_PART;
+        int k = renewal_fill(&part, path, st, text);
+
         if (k == 0)
                 k = file_end(&part);
         return k < 0 ? pki_fail_errno(e, k, path, "write") : PKI_RENEW_DONE;

@@ -50,6 +50,9 @@ void renewal_follow(const struct pki_params *p, char path[PATH_MAX]);
 /* Writes the file with the mode, owner and group in *st, because operators let other users read
  * admin.conf. Returns PKI_RENEW_DONE on success. */
 int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e);
+/* Does the same up to file_end(), and returns 0 or a negative errno. */
+struct file_part;
+int renewal_fill(struct file_part *part, const char *path, const struct stat *st, const char *text);
 /* Backs up the file and replaces it with the text. Returns PKI_RENEW_DONE, or -EAGAIN if another process
  * has written the file since it was read. */
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e);

@@ -9,8 +9,15 @@ static bool same_subject(const X509 *a, const X509 *b) {
         return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
 }
 
-/* Installs a kubeconfig's signed certificate from NAME.conf.crt if it expires later than the current one.
- * That file remains after it has been used. The operator installs the certificate of a pair directly. */
+/* During a rotation, the new CA may grant a shorter lifetime than the old certificate has left. */
+static bool is_better(const struct renewal *r, X509 *crt) {
+        return ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) > 0 ||
+               (pki_signed_by(crt, r->ca.pair.crt) && !pki_signed_by(r->pair.crt, r->ca.pair.crt) &&
+                !pki_cert_expired(crt, r->x.p->now));
+}
+
+/* Installs a kubeconfig's signed certificate from NAME.conf.crt if it is better than the current one. That
+ * file remains after it has been used. The operator installs the certificate of a pair directly. */
 static int install_signed(struct renewal *r, struct pki_error *e) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
@@ -18,7 +25,7 @@ static int install_signed(struct renewal *r, struct pki_error *e) {
 
         if (r->row->dir != PKI_KUBE_DIR || pki_row_path(r->row, r->x.p, "conf.crt", path) < 0 ||
             pki_load_cert(path, &crt, NULL) < 0 || EVP_PKEY_eq(X509_get0_pubkey(crt), r->pair.key) != 1 ||
-            ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) <= 0)
+            !is_better(r, crt))
                 return PKI_RENEW_KEPT;
         if (!pki_signed_by(crt, r->ca.pair.crt))
                 return pki_fail(e, -EINVAL, path, "have that CA sign the CSR",

@@ -1,8 +1,8 @@
 /* The state of the rotation of each CA and of the service account key. The configuration holds only IDs:
  *
  *      keys:
- *        rotation: {cluster: RECORD, etcd: RECORD, frontProxy: RECORD, serviceAccount: RECORD, clusterID:
- * HEX}
+ *        rotation:
+ *          {cluster: RECORD, etcd: RECORD, frontProxy: RECORD, serviceAccount: RECORD, clusterID: HEX}
  *
  *      RECORD: STAGE:OLD-ID:NEW-ID:EPOCH
  *

@@ -1,5 +1,7 @@
 #include "agent/keys/rotation.h"
 
+enum { YEAR_S = 365 * 86400 };
+
 static bool reloads(enum rotation_stage stage) {
         return stage != ROTATION_ACCEPT && stage != ROTATION_ISSUE && stage != ROTATION_UNDONE;
 }
@@ -22,6 +24,10 @@ bool rotation_begin(const struct rotation *now, struct pki_id old, struct pki_id
         if (method == ROTATION_UNBRIDGED && ROTATION_RULE(TRUST))
                 return enter(&fresh, ROTATION_TRUST, ret);
         return enter(&fresh, ROTATION_RULE(ACCEPT) ? ROTATION_ACCEPT : ROTATION_ISSUE, ret);
+}
+
+void rotation_outlast_cross(struct rotation *first, long long cross_left_s) {
+        first->epoch += first->stage == ROTATION_ACCEPT && cross_left_s < YEAR_S;
 }
 
 bool rotation_issue(const struct rotation *now, struct rotation *ret) {

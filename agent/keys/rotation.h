@@ -9,7 +9,7 @@
  *   K2  No key issues before all listed masters accept it. A key that has issued stays accepted until the
  *       operator runs `finish`. Afterwards, nothing that an old disk contains is accepted.
  *   K5  Once faults stop, a rotation reaches the issue stage or waits for one named action of the operator.
- *       etcd stops once on each master, not counting rollbacks.
+ *       etcd stops once on each master, not counting rollbacks, or twice if its CA is about to expire.
  *
  * K3 and K4 are those of agent/keys/rules.h; the keys travel in the same way.
  *
@@ -69,6 +69,9 @@ enum rotation_method {
 /* Computes the first stage of a new rotation. */
 bool rotation_begin(const struct rotation *now, struct pki_id old, struct pki_id new,
                     enum rotation_method method, struct rotation *ret);
+/* Lets etcd restart in the accept stage too if its cross certificate expires within a year. Until it
+ * restarts, etcd accepts the new leaves only through that certificate. */
+void rotation_outlast_cross(struct rotation *first, long long cross_left_s);
 /* Computes the issue stage. */
 bool rotation_issue(const struct rotation *now, struct rotation *ret);
 bool rotation_finish(const struct rotation *now, struct rotation *ret);

@@ -139,6 +139,15 @@ static void check_leaves(const struct hop *l, enum pki_kind kind, const struct r
                         name, pki_kind_title(kind));
 }
 
+static void check_files(const struct hop *l, enum pki_kind kind, const struct rotation *to) {
+        const struct pki_params p = leaves_params("", l->own);
+        const struct pki_view view = rotation_view(to);
+        struct pki_error why = { 0 };
+
+        if (pki_install_check(&p, kind, &view, &why) < 0)
+                add_pki_error(l->findings, &why);
+}
+
 static void check_kind(const struct hop *l, enum pki_kind kind, const struct rotation *from,
                        const struct rotation *to) {
         const struct rotations own = rotations_of(l->own);
@@ -154,6 +163,8 @@ static void check_kind(const struct hop *l, enum pki_kind kind, const struct rot
                 check_first_stage(l, kind, to);
         else if (rotation_drops(from, to))
                 check_leaves(l, kind, to);
+        if (!rotation_same(from, to))
+                check_files(l, kind, to);
 }
 
 void rotation_check(const struct hop *l, const json_t *next) {

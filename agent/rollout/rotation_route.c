@@ -93,6 +93,8 @@ static int begin(struct routing *x, enum pki_kind kind, struct error *e) {
                                 "the certificate has another key than the current CA. Omit --same-key");
         (void)rotation_begin(&now, old.id, new.id, same_key ? ROTATION_SAME_KEY : method_with(kind, &new),
                              &x->state.v[kind]);
+        if (kind == PKI_KIND_ETCD)
+                rotation_outlast_cross(&x->state.v[kind], pki_probe_end(new.cross) - p.now);
         return ring_take_signer(&x->p->ring, &old) && ring_take_signer(&x->p->ring, &new) ? 0
                                                                                           : error_memory(e);
 }

@@ -1,7 +1,7 @@
 /* Renewal where the CA's key is elsewhere: requests, and what the CA makes of them. */
 #include "pki/leaf.h"
 #include "pki/renew.h"
-#include "tests/unit/pki_misfit.h"
+#include "tests/unit/rotation_fixture.h"
 #include <errno.h>
 #include <utime.h>
 
@@ -119,11 +119,35 @@ static void test_answers_that_are_none(void **state) {
         free(after);
 }
 
+static void test_shorter_lifetime_from_a_new_ca(void **state) {
+        struct pki_params p = fixture_params(*state);
+        CLEANUP(versions_done) struct versions v = { 0 };
+        struct fixture_log log;
+        struct pki_error e;
+
+        p.leaf_s = 3 * YEAR;
+        assert_int_equal(fixture_all(&p, &log, &e), 0);
+        p.now = LATER;
+        assert_int_equal(pki_authority_current(&p, PKI_KIND_CLUSTER, true, &v.old, &e), 0);
+        assert_int_equal(pki_authority_generate(&p, PKI_KIND_CLUSTER, &v.old, &v.new, &e), 0);
+        put(*state, AWAY, v.new.key, 0600);
+        free(TAKE_PTR(v.old.key));
+        free(TAKE_PTR(v.new.key));
+        assert_int_equal(unlink(tmp_path(*state, CERT_DIR "/ca.key", e.file)), 0);
+        assert_int_equal(pki_authority_store(&p, &v.old, &e) | pki_authority_store(&p, &v.new, &e), 0);
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_int_equal(renew(&p, "admin.conf", &e), PKI_RENEW_REQUESTED);
+        sign(*state, ADMIN ".csr", ADMIN ".crt", AWAY, NULL);
+        assert_int_equal(renew(&p, "admin.conf", &e), PKI_RENEW_DONE);
+        assert_int_equal(end_of(&p, "admin.conf"), LATER + YEAR);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_request_is_written_once),
                 tmp_test(test_the_answer_goes_into_the_kubeconfig),
                 tmp_test(test_answers_that_are_none),
+                tmp_test(test_shorter_lifetime_from_a_new_ca),
         };
 
         return cmocka_run_group_tests_name("pki_renew_external", tests, NULL, NULL);

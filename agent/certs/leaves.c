@@ -1,8 +1,11 @@
 #include "agent/certs/leaves.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/time_text.h"
 #include "agent/members/list.h"
 #include "agent/render/values.h"
+#include "pki/kind.h"
+#include "pki/leaf.h"
 
 struct pki_params leaves_params(const char *root, const struct config *c) {
         const struct phase_ctx ctx = { .root = root, .config = c, .placeless = true };
@@ -37,4 +40,18 @@ static unsigned find_place(const char *root, const char *name) {
 
 struct due leaves_due(const char *root, const struct config *c) {
         return (struct due){ .life_s = c->certificate_validity_s, .place = find_place(root, c->node_name) };
+}
+
+int leaves_check_cas(const struct pki_params *p, struct error *e) {
+        char day[TIME_TEXT_SIZE];
+        struct pki_leaf ca;
+
+        for (enum pki_kind k = PKI_KIND_CLUSTER; k <= PKI_KIND_ETCD; k++)
+                if (pki_leaf_named(p, pki_kind_row(k), &ca) > 0 && !ca.missing && ca.ends < p->now)
+                        return error_set(e, EXIT_PREFLIGHT,
+                                         "the %s expired on %.10s, so the control plane cannot roll out a "
+                                         "change. " LEAVES_CA_EXPIRED,
+                                         pki_kind_title(k),
+                                         time_text((struct timespec){ .tv_sec = ca.ends }, day));
+        return 0;
 }

@@ -148,8 +148,10 @@ static void report_expiring(struct run *r, const struct pki_leaf *leaf) {
                  leaf->ends < r->p.now ? "expired" : "expires in", days < 0 ? -days : days,
                  leaf->ends < r->p.now ? " ago" : "",
                  leaf->signer ? "triarch did not issue it. Have its issuer renew it"
-                              : "All certificates of this CA expire with it. Run `triarch certs rotate-ca "
-                                "--same-key` to extend it");
+                 : leaf->ends < r->p.now
+                         ? "No certificate of this CA works any more. " LEAVES_CA_EXPIRED
+                         : "All certificates of this CA expire with it. Run `triarch certs rotate-ca "
+                           "--same-key` to extend it");
         add(r, leaf, "ending", text);
         mark_overdue(r, leaf);
 }

@@ -1,4 +1,5 @@
 #include "agent/cli/certs_rotate.h"
+#include "agent/certs/leaves.h"
 #include "agent/cli/change.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
@@ -156,6 +157,18 @@ static int check_options(const struct input *in, struct error *e) {
         return 0;
 }
 
+/* An expired CA is the cause of any failure to reach etcd, so it is reported instead. */
+static int open_session(struct session *s, struct error *e) {
+        const int r = change_open(s, e);
+        struct pki_params p;
+        int k;
+
+        if (!s->own)
+                return r;
+        p = leaves_params("", s->own);
+        return (k = leaves_check_cas(&p, e)) < 0 ? k : r;
+}
+
 static int run(const struct common *common, struct input *in, struct error *e) {
         CLEANUP(session_done) struct session s = { 0 };
         int r;
@@ -163,7 +176,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
         in->flags.json = common->json;
         if ((r = opt_refuse(common, OPT_NO_ROOT, "certs rotate-ca", e)) < 0 ||
             (r = read_words(common, in, e)) < 0 || (r = check_options(in, e)) < 0 ||
-            (r = change_open(&s, e)) < 0)
+            (r = open_session(&s, e)) < 0)
                 return r;
         return in->status ? rotation_status(&s, common->json, e) : change(&s, in, e);
 }

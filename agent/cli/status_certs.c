@@ -87,6 +87,7 @@ bool status_certs_ca_expires(const json_t *certs) {
 }
 
 void status_certs_text(FILE *f, const json_t *certs) {
+        bool expired = false;
         const json_t *cert;
 
         for (size_t i = 0, others; (cert = json_array_get(certs, i)); i += 1 + others) {
@@ -95,7 +96,10 @@ void status_certs_text(FILE *f, const json_t *certs) {
                         continue;
                 fputs(i ? "         " : "certs    ", f);
                 print(f, cert, others);
+                expired |= is_authority(cert) && days_left(cert) < 0;
         }
-        if (status_certs_ca_expires(certs))
+        if (expired)
+                fputs("         follow docs/operations/ca-expiry.md to extend the CAs manually\n", f);
+        else if (status_certs_ca_expires(certs))
                 fputs("         run `triarch certs rotate-ca --same-key` to extend the CAs\n", f);
 }

@@ -275,8 +275,9 @@ static bool expired_certificate(const struct status_cluster *c, struct status_ve
         if (!c->ca_expired && !c->cert_expired)
                 return false;
         append(v->line, "Control plane is degraded and might not tolerate the failure of a master: %s",
-               c->ca_expired ? "a CA certificate has expired. See `triarch certs check-expiration`."
-                             : "a certificate on this master has expired. Run `triarch certs renew all`.");
+               c->ca_expired
+                       ? "a CA certificate has expired. To extend it, follow docs/operations/ca-expiry.md."
+                       : "a certificate on this master has expired. Run `triarch certs renew all`.");
         return true;
 }
 

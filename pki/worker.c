@@ -62,13 +62,17 @@ bool pki_worker_trusts(const struct pki_params *p, const char *accepted) {
 /* kubelet.conf comes first, because the old ca.crt tells which of its CAs are the cluster's. */
 int pki_worker_put_trust(const struct pki_params *p, const char *accepted, struct pki_error *e) {
         CLEANUP(trust_done) struct trust t = { 0 };
+        struct stat st = { .st_mode = 0644, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1 };
         int r;
 
         if ((r = load_trust(p, accepted, &t, e)) < 0 ||
             (t.conf_ca && (r = renewal_put_ca(&t.conf, t.conf_ca, e)) < 0))
                 return r;
+        if (has_ca_file(&t, accepted))
+                return 0;
         renewal_follow(p, t.files.public);
-        return has_ca_file(&t, accepted) ? 0 : pki_put(t.files.public, 0644, (gid_t)-1, accepted, true, e);
+        (void)stat(t.files.public, &st);
+        return (r = renewal_put(t.files.public, &st, accepted, e)) < 0 ? r : 0;
 }
 
 /* ---- the pairs ---- */
@@ -79,6 +83,12 @@ static const struct {
         [PKI_WORKER_CLIENT] = { PKI_KUBELET_CURRENT, "kubelet-client" },
         [PKI_WORKER_SERVING] = { PKI_KUBELET_SERVER, "kubelet-server" },
 };
+
+static const char *requested_key_path(const struct pki_params *p, enum pki_worker_leaf leaf,
+                                      char out[PATH_MAX]) {
+        snprintf(out, PATH_MAX, "%s" PKI_KUBELET_DIR "/%s-requested.key", p->root, leaves[leaf].prefix);
+        return out;
+}
 
 static int load_leaf(const struct pki_params *p, enum pki_worker_leaf leaf, X509 **ret, struct pki_error *e) {
         char path[PATH_MAX];
@@ -99,17 +109,27 @@ static bool is_signed_by_any(X509 *crt, const char *pem) {
         return pem != NULL;
 }
 
+static bool is_of_other(const struct trust *t, X509 *crt, const char *accepted) {
+        return crt && !is_signed_by_first(crt, accepted) && is_signed_by_any(crt, t->known);
+}
+
+bool pki_worker_file_is_stale(const struct pki_params *p, const char *file, const char *accepted) {
+        CLEANUP(trust_done) struct trust t = { 0 };
+        CLEANUP(X509_freep) X509 *crt = NULL;
+        char path[PATH_MAX];
+
+        snprintf(path, sizeof path, "%s%s", p->root, file);
+        return pki_load_cert(path, &crt, NULL) == 0 && load_trust(p, accepted, &t, NULL) == 0 &&
+               is_of_other(&t, crt, accepted);
+}
+
 /* A client certificate that is embedded in kubelet.conf counts too, although it cannot be replaced. */
 bool pki_worker_is_stale(const struct pki_params *p, enum pki_worker_leaf leaf, const char *accepted) {
-        CLEANUP(X509_freep) X509 *serving = NULL;
         CLEANUP(trust_done) struct trust t = { 0 };
-        X509 *crt;
 
-        if (load_trust(p, accepted, &t, NULL) < 0 ||
-            (leaf == PKI_WORKER_SERVING && load_leaf(p, leaf, &serving, NULL) < 0))
-                return false;
-        crt = serving ? serving : t.conf.pair.crt;
-        return crt && !is_signed_by_first(crt, accepted) && is_signed_by_any(crt, t.known);
+        if (leaf == PKI_WORKER_SERVING)
+                return pki_worker_file_is_stale(p, leaves[leaf].link, accepted);
+        return load_trust(p, accepted, &t, NULL) == 0 && is_of_other(&t, t.conf.pair.crt, accepted);
 }
 
 void pki_worker_request_done(struct pki_worker_request *q) {
@@ -129,23 +149,56 @@ static bool copy_sans(const X509 *from, X509_REQ *to) {
         return ok;
 }
 
+/* A new pair would be of no use, and each sync would request another one. */
+static int check_rotated(const struct pki_params *p, struct pki_error *e) {
+        CLEANUP(trust_done) struct trust t = { 0 };
+        int r = load_trust(p, "", &t, e);
+
+        if (r < 0 || t.conf.conf.form == PKI_CREDENTIAL_ROTATED)
+                return r;
+        return pki_fail(e, -EINVAL, t.conf.path,
+                        "set client-certificate and client-key to " PKI_KUBELET_CURRENT,
+                        "the file does not use the client certificate that the kubelet rotates");
+}
+
+/* The key is on disk, so that a later run can collect a CSR that the operator has approved meanwhile. */
+static int open_key(const struct pki_params *p, enum pki_worker_leaf leaf, EVP_PKEY **ret,
+                    struct pki_worker_request *q, struct pki_error *e) {
+        CLEANUP(pki_authority_done) struct pki_authority named = { 0 };
+        CLEANUP(freep) char *public = NULL;
+        EVP_PKEY **keys[] = { ret };
+        char path[PATH_MAX];
+
+        if ((pki_load_key(requested_key_path(p, leaf, path), 0600, ret, NULL) < 0 &&
+             pki_keys_generate(PKI_ECDSA_P256, keys, 1) < 0) ||
+            pki_key_to_pem(*ret, &q->key) < 0 || pki_key_public_to_pem(*ret, &public) < 0 ||
+            pki_authority_parse(public, NULL, NULL, &named) < 0)
+                return pki_fail_crypto(e, NULL, "generate a key");
+        q->id = named.id;
+        return pki_put(path, 0600, (gid_t)-1, q->key, true, e);
+}
+
+void pki_worker_forget(const struct pki_params *p, enum pki_worker_leaf leaf) {
+        char path[PATH_MAX];
+
+        (void)file_remove(requested_key_path(p, leaf, path));
+}
+
 int pki_worker_request(const struct pki_params *p, enum pki_worker_leaf leaf, struct pki_worker_request *ret,
                        struct pki_error *e) {
         CLEANUP(X509_REQ_freep) X509_REQ *request = X509_REQ_new();
         CLEANUP(BIO_free_allp) BIO *bio = BIO_new(BIO_s_mem());
         CLEANUP(pki_pair_done) struct pki_pair pair = { 0 }; /* the old certificate and the new key */
-        EVP_PKEY **keys[] = { &pair.key };
-        int r = load_leaf(p, leaf, &pair.crt, e);
+        int r;
 
-        if (r < 0)
+        if ((leaf == PKI_WORKER_CLIENT && (r = check_rotated(p, e)) < 0) ||
+            (r = load_leaf(p, leaf, &pair.crt, e)) < 0 || (r = open_key(p, leaf, &pair.key, ret, e)) < 0)
                 return r;
-        if (!request || !bio || pki_keys_generate(PKI_ECDSA_P256, keys, 1) < 0 ||
-            X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
+        if (!request || !bio || X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
             X509_REQ_set_subject_name(request, X509_get_subject_name(pair.crt)) != 1 ||
             X509_REQ_set_pubkey(request, pair.key) != 1 || !copy_sans(pair.crt, request) ||
             X509_REQ_sign(request, pair.key, EVP_sha256()) == 0 ||
-            PEM_write_bio_X509_REQ(bio, request) != 1 || pki_bio_text(bio, &ret->csr) < 0 ||
-            pki_key_to_pem(pair.key, &ret->key) < 0)
+            PEM_write_bio_X509_REQ(bio, request) != 1 || pki_bio_text(bio, &ret->csr) < 0)
                 return pki_fail_crypto(e, NULL, "create a CSR");
         return 0;
 }
@@ -182,6 +235,7 @@ int pki_worker_put(const struct pki_params *p, enum pki_worker_leaf leaf, const 
                 text = NULL;
                 return pki_fail_errno(e, -ENOMEM, path, "write");
         }
+        pki_worker_forget(p, leaf);
         if ((r = pki_put(path, 0600, (gid_t)-1, text, false, e)) < 0)
                 return r;
         snprintf(link, sizeof link, "%s%s", p->root, leaves[leaf].link);

@@ -3,10 +3,19 @@
 #include "agent/base/rootpath.h"
 #include "agent/enroll/proto.h"
 #include "agent/util/file.h"
+#include "pki/cert.h"
 #include "pki/kubelet.h"
+#include "pki/pin.h"
 
-int bundle_fetch_as_node(const char *cert_dir, const char *host, const char *version_or_id,
-                         struct bundle *ret, struct error *e) {
+static void add_pin(struct enroll_pins *pins, const char *pem) {
+        CLEANUP(X509_freep) X509 *ca = NULL;
+
+        if (pem && pki_cert_from_pem(pem, strlen(pem), &ca) == 0 && pki_cert_pin(ca, pins->v[pins->n]) == 0)
+                pins->n++;
+}
+
+int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char *host,
+                         const char *version_or_id, struct bundle *ret, struct error *e) {
         static const struct store store = { BUNDLE_STORE };
         struct enroll_pins pins = { .n = 1 };
         CLEANUP(secret_freep) char *pem = NULL;
@@ -17,6 +26,7 @@ int bundle_fetch_as_node(const char *cert_dir, const char *host, const char *ver
 
         if (root_path(ca, cert_dir, "/ca.crt") < 0 || pki_ca_pin(ca, pins.v[0], &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
+        add_pin(&pins, newer_ca);
         if ((r = file_read(PKI_KUBELET_CURRENT, ENROLL_TEXT_MAX, &pem, &size)) < 0)
                 return error_errno(e, r, PKI_KUBELET_CURRENT,
                                    "failed to read the certificate for fetching the bundle");

@@ -121,18 +121,43 @@ int kubelet_flags_upgrade(const char *flags, const char *version, char **ret) {
         return -ENOMEM;
 }
 
-const char *kubelet_cri_socket(const char *config, const char *flags, char out[KUBELET_SOCKET]) {
-        static const char flag[] = "--container-runtime-endpoint=";
-        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
-        const char *found = flags ? strstr(flags, flag) : NULL;
+/* A flag overrides the field. */
+static void find_setting(const char *flags, const char *flag, const struct ynode *field, const char *unset,
+                         char *out, size_t size) {
+        const char *at = flags ? strstr(flags, flag) : NULL,
+                   *found = at ? at + strlen(flag) : field_text(field);
+
+        if (!*found)
+                found = unset;
+        snprintf(out, size, "%.*s", (int)strcspn(found, WORD_END), found);
+}
+
+static const struct ynode *top_of(const char *config, struct ydocs *docs) {
         struct error unused;
 
-        if (found)
-                found += strlen(flag);
-        else if (config && parse_map(config, "", &docs, &unused) == 0)
-                found = field_text(ynode_get(docs.items[0], "containerRuntimeEndpoint"));
-        if (!found || !*found)
-                found = "unix:///var/run/containerd/containerd.sock";
-        snprintf(out, KUBELET_SOCKET, "%.*s", (int)strcspn(found, WORD_END), found);
+        return config && parse_map(config, "", docs, &unused) == 0 ? docs->items[0] : NULL;
+}
+
+const char *kubelet_cri_socket(const char *config, const char *flags, char out[KUBELET_SOCKET]) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+
+        find_setting(flags, "--container-runtime-endpoint=",
+                     ynode_get(top_of(config, &docs), "containerRuntimeEndpoint"),
+                     "unix:///var/run/containerd/containerd.sock", out, KUBELET_SOCKET);
         return out;
+}
+
+void kubelet_tls_of(const char *config, const char *flags, struct kubelet_tls *ret) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const struct ynode *top = top_of(config, &docs),
+                           *x509 = ynode_get(ynode_get(top, "authentication"), "x509");
+        char requests[8];
+
+        find_setting(flags, "--client-ca-file=", ynode_get(x509, "clientCAFile"), "", ret->client_ca,
+                     PATH_MAX);
+        find_setting(flags, "--tls-cert-file=", ynode_get(top, "tlsCertFile"),
+                     "/var/lib/kubelet/pki/kubelet.crt", ret->crt, PATH_MAX);
+        find_setting(flags, "--rotate-server-certificates", ynode_get(top, "serverTLSBootstrap"), "false",
+                     requests, sizeof requests);
+        ret->requests = !strcasestr(requests, "false");
 }

@@ -26,4 +26,12 @@ int kubelet_flags_upgrade(const char *flags, const char *version, char **ret);
 enum { KUBELET_SOCKET = 256 };
 const char *kubelet_cri_socket(const char *config, const char *flags, char out[KUBELET_SOCKET]);
 
+struct kubelet_tls {
+        char client_ca[PATH_MAX]; /* "" if it is not set */
+        char crt[PATH_MAX];       /* the serving certificate, unless the kubelet requests it */
+        bool requests;            /* serverTLSBootstrap */
+};
+/* Finds these settings in the two files, either of which may be NULL. */
+void kubelet_tls_of(const char *config, const char *flags, struct kubelet_tls *ret);
+
 #endif

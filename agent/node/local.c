@@ -149,7 +149,8 @@ int sync_report(struct sync *s, enum sync_state state, const char *why, struct e
         memcpy(report.applied, s->journal.applied.id, sizeof report.applied);
         memcpy(report.spec, s->desired.spec.id, sizeof report.spec);
         snprintf(report.why, sizeof report.why, "%s", why ? why : "");
-        if (state == SYNC_DONE && sync_ca_is_current(s))
+        if (rotation_same(&s->journal.applied.ca, &s->desired.spec.ca) && state != SYNC_APPLYING &&
+            !sync_has_failed(s) && sync_ca_is_current(s, report.why))
                 report.ca = s->desired.spec.ca;
         if (state == SYNC_PACKAGE)
                 report.packaging = kubelet_packaging(s->root);

@@ -133,7 +133,10 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
                                    .owns_kubelet = !*s->root && bundle_owns("", BUNDLE_KUBELET) };
         if (ret->changes & NODE_CHANGE_VERSION && runs_version(s, ret))
                 ret->changes &= ~(unsigned)NODE_CHANGE_VERSION;
-        ret->changes = (ret->changes & ~(unsigned)NODE_CHANGE_CA) | (sync_ca_is_due(s) ? NODE_CHANGE_CA : 0);
+        if (!sync_has_failed(s)) /* a failed change leaves the new files, but has not verified the kubelet */
+                ret->changes &= ~(unsigned)NODE_CHANGE_CA;
+        if (sync_ca_is_due(s))
+                ret->changes |= NODE_CHANGE_CA;
         if ((r = sync_ca_check(s, e)) < 0 || (r = plan_kubelet(s, ret, e)) < 0)
                 return r;
         plan_endpoint(s, ret);

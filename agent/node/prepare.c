@@ -69,8 +69,8 @@ static int fetch_bundle(const struct sync *s, const char *version, struct bundle
                 if (!bundle_is_served(host, PORT_BUNDLE))
                         continue;
                 bundle_done(ret);
-                if ((k = bundle_fetch_as_node(s->joined ? s->joined->cert_dir : KUBE_PKI_DIR, host, version,
-                                              ret, &why)) == 0)
+                if ((k = bundle_fetch_as_node(s->joined ? s->joined->cert_dir : KUBE_PKI_DIR, d->ca.accepted,
+                                              host, version, ret, &why)) == 0)
                         return 0;
                 if (k != -ENOENT) {
                         *e = why;

@@ -67,9 +67,11 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
 
 /* Tests whether sync_ca_put() has work. */
 bool sync_ca_is_due(const struct sync *s);
-/* Tests whether nothing on this worker depends on another version of the CA than the desired ones. */
-bool sync_ca_is_current(const struct sync *s);
-/* Fails if the desired CAs are older than those that the worker has had. */
+/* Tests whether nothing on this worker depends on another version of the CA than the desired ones. If a
+ * certificate does, and `why` is empty, describes it there. */
+bool sync_ca_is_current(const struct sync *s, char why[NODE_WHY]);
+/* Fails if the kubelet uses another CA file, or the desired CAs have expired or are older than those that the
+ * worker has had. */
 int sync_ca_check(const struct sync *s, struct error *e);
 /* Gets new certificates if needed, and writes them and the CAs. The kubelet must restart afterwards. */
 int sync_ca_put(struct sync *s, struct error *e);

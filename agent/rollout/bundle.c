@@ -60,7 +60,7 @@ static int obtain(const struct config *own, const char *reference, char ret_imag
                 r = store_commit(&store, &b, e); /* another bundle of its version may have replaced it */
         else {
                 bundle_done(&b);
-                r = bundle_fetch_as_node(own->cert_dir, at + 1, id, &b, e);
+                r = bundle_fetch_as_node(own->cert_dir, NULL, at + 1, id, &b, e);
         }
         if (r < 0)
                 return r;

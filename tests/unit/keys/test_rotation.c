@@ -3,11 +3,14 @@
 #include "agent/base/differences.h"
 #include "agent/certs/leaves.h"
 #include "agent/generation/keys.h"
+#include "agent/health/expiry.h"
 #include "agent/keys/cluster_id.h"
 #include "agent/node/report.h"
+#include "agent/node/sync_priv.h"
 #include "agent/render/values.h"
 #include "agent/rollout/rotation.h"
 #include "agent/rollout/rotation_route.h"
+#include "pki/kubelet.h"
 #include "tests/unit/rotation_fixture.h"
 
 #define A  "aaaaaaaaaaaaaaaa"
@@ -150,7 +153,10 @@ static void test_signing_files_and_kubeadm(void **state) {
 /* ---- routes ---- */
 
 static void open_session(void *state, const char *text, struct session *s) {
-        (void)fixture_master(state, FIXTURE_NOW);
+        struct pki_params p = fixture_params(state);
+
+        p.now = time(NULL); /* as in the routes */
+        assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, NULL), 0);
         s->own = parse(text);
         assert_int_equal(declared_assume(&s->declared, s->own, &e), 0);
 }
@@ -237,6 +243,124 @@ static void test_old_file_keeps_the_state(void **state) {
         assert_int_equal(rotations_of(w.config).v[PKI_KIND_ETCD].stage, ROTATION_FINISHED);
 }
 
+/* ---- checks ---- */
+
+static void test_master_from_an_old_image(void **state) {
+        CLEANUP(session_done) struct session now = { 0 }, next = { 0 };
+        CLEANUP(config_freep) struct config *image = parse(CONFIG("", ""));
+        CLEANUP(jread_decref) json_t *findings = json_array();
+
+        open_session(*state, AT("finished", "1"), &now);
+        next.own = parse(AT("reopened", "2"));
+        assert_int_equal(declared_assume(&next.declared, next.own, &e), 0);
+        rotation_check(
+                &(struct hop){ .own = now.own, .from = now.declared.current_gen, .findings = findings },
+                next.declared.current_gen);
+        assert_null(finding_first_error(findings));
+        rotation_check(&(struct hop){ .own = image, .from = now.declared.current_gen, .findings = findings },
+                       next.declared.current_gen);
+        assert_non_null(strstr(finding_first_error(findings), "Run `triarch reset` on it"));
+}
+
+/* The alert TriarchCAExpiring selects the metric by these names. */
+static void test_expiry_of_the_cas(void **state) {
+        struct pki_params p = fixture_master(*state, FIXTURE_NOW + 3649L * DAY);
+        char path[PATH_MAX], names[100] = "", *end = names;
+        struct expiry x;
+
+        assert_int_equal(expiry_write_to(&p, "/expiry.json", &e), 0);
+        assert_int_equal(expiry_read(tmp_path(*state, "/expiry.json", path), &x), 0);
+        for (size_t i = 0; i < x.n; i++)
+                if (x.v[i].ends > p.now)
+                        end = stpcpy(stpcpy(end, x.v[i].name), " ");
+        assert_string_equal(names, "ca front-proxy-ca etcd-ca ");
+        assert_int_equal(leaves_check_cas(&p, &e), 0);
+        p.now += 2L * DAY;
+        assert_true(leaves_check_cas(&p, &e) < 0);
+        assert_non_null(strstr(e.message, "the cluster CA expired on 2036-11-20"));
+}
+
+static void test_worker_refuses_outdated_cas(void **state) {
+        struct pki_params p = fixture_params(*state);
+        CLEANUP(sync_done) struct sync s = { .root = *state, .lock = -1 };
+
+        p.now = time(NULL);
+        assert_int_equal(pki_certs_ensure(&p, "ca", NULL, NULL, NULL), 0);
+        p.now -= 4000L * DAY;
+        assert_int_equal(pki_certs_ensure(&p, "etcd-ca", NULL, NULL, NULL), 0);
+        s.desired.ca.accepted = slurp(*state, CERT_DIR "/ca.crt");
+        assert_int_equal(sync_ca_check(&s, &e), 0);
+        s.journal.applied.ca.epoch = 1;
+        assert_true(sync_ca_check(&s, &e) < 0);
+        assert_non_null(strstr(e.message, "already dropped"));
+        free(s.desired.ca.accepted);
+        s.desired.ca.accepted = slurp(*state, CERT_DIR "/etcd/ca.crt");
+        assert_true(sync_ca_check(&s, &e) < 0);
+        assert_non_null(strstr(e.message, "has expired"));
+}
+
+/* The fixture's master plays a worker whose client certificate is of the issuing CA. */
+static void test_worker_with_its_own_settings(void **state) {
+        const struct pki_params p = fixture_master(*state, time(NULL));
+        CLEANUP(sync_done) struct sync s = { .root = *state, .lock = -1, .desired.ca.signs = true };
+        CLEANUP(versions_done) struct versions v = { 0 };
+        char why[NODE_WHY] = "", path[PATH_MAX];
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        copy(*state, CERT_DIR "/apiserver.crt", "/own.crt");
+        copy(*state, CERT_DIR "/ca.crt", "/ca.crt");
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        copy(*state, "/own.crt", PKI_KUBELET_SERVER);
+        s.desired.ca.accepted = slurp(*state, CERT_DIR "/ca.crt");
+        assert_false(sync_ca_is_due(&s)); /* it has left the hardened profile */
+        assert_true(sync_ca_is_current(&s, why));
+        put(*state, KUBELET_CONFIG_FILE, "serverTLSBootstrap: true\n", 0600);
+        assert_true(sync_ca_is_due(&s));
+
+        put(*state, KUBELET_CONFIG_FILE, "tlsCertFile: /own.crt\n", 0600);
+        assert_false(sync_ca_is_due(&s) || sync_ca_is_current(&s, why));
+        assert_non_null(strstr(why, "keeps /own.crt"));
+
+        put(*state, KUBELET_FLAGS_FILE, "A=\"--client-ca-file=/own.crt\"\n", 0600);
+        assert_true(sync_ca_check(&s, &e) < 0);
+        assert_non_null(strstr(e.message, "clientCAFile is /own.crt"));
+        put(*state, KUBELET_FLAGS_FILE, "A=\"--client-ca-file=" KUBE_DIR "/ca.crt\"\n", 0600);
+        copy(*state, "/ca.crt", KUBE_DIR "/ca.crt");
+        assert_true(sync_ca_is_due(&s));
+        assert_int_equal(sync_ca_put(&s, &e), 0);
+        assert_true(file_verifies(&p, KUBE_DIR "/ca.crt", v.new.public));
+        assert_int_equal(access(tmp_path(*state, PKI_KUBELET_SERVER, path), F_OK), -1);
+}
+
+static void test_failed_worker_is_verified_again(void **state) {
+        CLEANUP(config_freep) struct config *plain = parse(CONFIG("", "")), *issue = parse(AT("issue", "0"));
+        CLEANUP(sync_done) struct sync s = { .root = *state, .lock = -1 };
+        CLEANUP(sync_plan_done) struct sync_plan first = { 0 }, retry = { 0 };
+
+        assert_int_equal(node_spec_make(plain, &s.journal.applied, &e) |
+                                 node_spec_make(issue, &s.desired.spec, &e),
+                         0);
+        assert_int_equal(sync_plan_make(&s, &first, &e), 0);
+        assert_int_equal(first.changes, 0); /* its files need no change */
+        memcpy(s.journal.failure.spec, s.desired.spec.id, NODE_SPEC_ID);
+        assert_int_equal(sync_plan_make(&s, &retry, &e), 0);
+        assert_int_equal(retry.changes, NODE_CHANGE_CA);
+}
+
+static void test_etcd_restarts_before_its_old_ca_expires(void **state) {
+        CLEANUP(session_done) struct session s = { 0 };
+        struct pki_params p = fixture_params(*state);
+        struct rotations now;
+
+        p.now = time(NULL) - 3400L * DAY;
+        assert_int_equal(pki_certs_ensure(&p, "etcd-ca", NULL, NULL, NULL), 0);
+        open_session(*state, CONFIG("", ""), &s);
+        assert_string_equal(command(*state, &s, REQUEST(START, PKI_KIND_ETCD, )),
+                            "etcd CA (accept) -> etcd CA (issue)");
+        assert_int_equal(generation_rotations(s.declared.current_gen, s.own, &now, &e), 0);
+        assert_int_equal(rotation_etcd_restarts(&now.v[PKI_KIND_ETCD]), 1);
+}
+
 /* ---- messages ---- */
 
 static void test_transfer(void **state) {
@@ -297,6 +421,12 @@ int main(void) {
                 tmp_test(test_routes),
                 tmp_test(test_external_etcd_and_ca),
                 tmp_test(test_old_file_keeps_the_state),
+                tmp_test(test_master_from_an_old_image),
+                tmp_test(test_expiry_of_the_cas),
+                tmp_test(test_worker_refuses_outdated_cas),
+                tmp_test(test_worker_with_its_own_settings),
+                tmp_test(test_failed_worker_is_verified_again),
+                tmp_test(test_etcd_restarts_before_its_old_ca_expires),
                 tmp_test(test_transfer),
                 cmocka_unit_test(test_workers_spec),
                 tmp_test(test_older_release_is_named),

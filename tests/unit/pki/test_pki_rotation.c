@@ -174,6 +174,85 @@ static void test_ca_that_cannot_cross_sign(void **state) {
         assert_whole(&p);
 }
 
+static void test_intermediate_ca_is_not_replaced_by_a_root(void **state) {
+        const struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(versions_done) struct versions v = { 0 }, next = { 0 };
+        struct pki_error e;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        assert_int_equal(pki_authority_parse(v.new.cross, v.new.key, NULL, &next.old), 0);
+        assert_int_equal(pki_authority_generate(&p, PKI_KIND_CLUSTER, &next.old, &next.new, &e), -EREMOTE);
+        assert_true(ends_with(e.remedy, "with --cert and --key"));
+        assert_int_equal(pki_authority_extend(&p, PKI_KIND_CLUSTER, &next.old, &next.new, &e), -EREMOTE);
+}
+
+/* The oldest clusters of kubeadm have such a CA, and they are the first whose CA expires. */
+static void test_rsa_ca_without_key_identifier(void **state) {
+        struct pki_params p = fixture_params(*state);
+        CLEANUP(pki_authority_done) struct pki_authority extended = { 0 };
+        CLEANUP(versions_done) struct versions v = { 0 };
+        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+        CLEANUP(X509_freep) X509 *ca = NULL;
+        struct pki_error e;
+
+        p.alg = PKI_RSA_2048;
+        assert_int_equal(pki_certs_ensure(&p, "ca", NULL, NULL, &e), 0);
+        ca = fixture_cert(*state, CA_CRT);
+        key = fixture_key(*state, CERT_DIR "/ca.key");
+        X509_EXTENSION_free(X509_delete_ext(ca, X509_get_ext_by_NID(ca, NID_subject_key_identifier, -1)));
+        assert_true(X509_sign(ca, key, EVP_sha256()) > 0);
+        write_cert(*state, CA_CRT, ca);
+        p = fixture_master(*state, LATER);
+        p.alg = PKI_RSA_2048;
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        assert_non_null(strstr(v.new.key, "BEGIN RSA PRIVATE KEY"));
+        assert_int_equal(pki_authority_extend(&p, PKI_KIND_CLUSTER, &v.old, &extended, &e), 0);
+        assert_true(file_verifies(&p, API_CRT, extended.public));
+
+        p.alg = PKI_ECDSA_P256; /* RSA keys for all leaves would take seconds */
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_true(file_verifies(&p, API_CRT, v.old.public));
+        assert_true(file_verifies(&p, API_CRT, v.new.public));
+        assert_whole(&p);
+}
+
+static void test_witness(void **state) {
+        struct pki_params p = fixture_params(*state);
+        struct fixture_log log;
+        struct pki_error e;
+
+        p.witness = true;
+        assert_int_equal(fixture_all(&p, &log, &e), 0);
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                CLEANUP(versions_done) struct versions v = { 0 };
+
+                versions_make(&p, k, &v);
+                install(&p, k, VIEW_FINISHED(v));
+                assert_false(pki_install_find_stale(&p, k, VIEW_FINISHED(v), log.text));
+        }
+        assert_whole(&p);
+        assert_int_equal(access(tmp_path(*state, API_CRT, e.file), F_OK), -1);
+}
+
+/* The cluster may wait for a master for longer than a leaf is valid. */
+static void test_renewal_in_every_stage(void **state) {
+        struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(versions_done) struct versions v = { 0 };
+        struct pki_error e;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        for (int issues = 0; issues < 2; issues++) {
+                install(&p, PKI_KIND_CLUSTER, issues ? VIEW_ISSUE(v) : VIEW_ACCEPT(v));
+                p.now += 400L * DAY;
+                assert_false(file_verifies(&p, API_CRT, v.old.public));
+                assert_int_equal(pki_renew(&p, "apiserver", &e), PKI_RENEW_DONE);
+                assert_int_equal(pki_renew(&p, "admin.conf", &e), PKI_RENEW_DONE);
+                assert_true(file_verifies(&p, API_CRT, v.old.public));
+                assert_int_equal(file_verifies(&p, API_CRT, v.new.public), issues);
+                assert_conf(&p, issues ? v.new.public : v.old.public, issues ? v.old.public : v.new.public);
+        }
+}
+
 static void test_external_ca(void **state) {
         const struct pki_params p = fixture_master(*state, LATER);
         CLEANUP(versions_done) struct versions made = { 0 }, v = { 0 };
@@ -222,6 +301,83 @@ static void test_damaged_ring_changes_nothing(void **state) {
         assert_file(*state, CA_CRT, v.old.public, "");
 }
 
+static void test_ring_without_the_key(void **state) {
+        const struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(versions_done) struct versions v = { 0 };
+        char path[PATH_MAX];
+        struct pki_error e;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        assert_int_equal(pki_install_check(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v), &e), 0);
+        assert_true(pki_authority_path(&p, v.new.id, PKI_AUTHORITY_KEY, path) && unlink(path) == 0);
+        assert_int_equal(pki_install_check(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v), &e), -ENOKEY);
+        assert_string_equal(e.file, path);
+        assert_int_equal(pki_install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v), &e), -ENOKEY);
+        assert_file(*state, CA_CRT, v.old.public, "");
+}
+
+static void test_unusable_kubeconfig_blocks_only_the_start(void **state) {
+        const struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(versions_done) struct versions v = { 0 };
+        struct pki_error e;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        edit(*state, ADMIN, "client-certificate-data", "token");
+        assert_int_equal(pki_install_check(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v), &e), -EINVAL);
+        assert_true(ends_with(e.file, ADMIN));
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_true(file_verifies(&p, PKI_KUBELET_CURRENT, v.new.public));
+}
+
+/* A directory in the place of the temporary file makes the write fail. */
+static void test_failed_write_leaves_a_matching_pair(void **state) {
+        const struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(freep) char *key = slurp(*state, API_KEY);
+        CLEANUP(versions_done) struct versions v = { 0 };
+        char path[PATH_MAX];
+        struct stat st;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        set_mode(*state, API_KEY, 0644);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, CERT_DIR "/.apiserver.crt.triarch/x", path), 0700), 0);
+        assert_true(pki_install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v), NULL) < 0);
+        assert_file(*state, API_KEY, key, "");
+        assert_int_equal(rmdir(path), 0);
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_int_equal(stat(tmp_path(*state, API_KEY, path), &st), 0);
+        assert_int_equal(st.st_mode & 0777, 0640);
+}
+
+static void test_old_ca_expires_before_finish(void **state) {
+        struct pki_params p = fixture_master(*state, FIXTURE_NOW + 3600L * DAY);
+        CLEANUP(versions_done) struct versions v = { 0 };
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_int_equal(fixture_leaf(&p, "ca").ends, pki_probe_end(v.old.public));
+        p.now += 100L * DAY;
+        assert_int_equal(fixture_leaf(&p, "ca").ends, pki_probe_end(v.new.public));
+        assert_true(file_verifies(&p, API_CRT, v.new.public));
+        assert_false(pki_install_is_damaged(&p, PKI_KIND_CLUSTER));
+        install(&p, PKI_KIND_CLUSTER, VIEW_FINISHED(v));
+}
+
+static void test_ca_that_was_used_before(void **state) {
+        const struct pki_params p = fixture_master(*state, LATER);
+        CLEANUP(versions_done) struct versions v = { 0 }, again = { 0 };
+        char crt[PATH_MAX], key[PATH_MAX];
+        struct pki_error e;
+
+        versions_make(&p, PKI_KIND_CLUSTER, &v);
+        assert_true(pki_authority_path(&p, v.old.id, PKI_AUTHORITY_PUBLIC, crt) &&
+                    pki_authority_path(&p, v.old.id, PKI_AUTHORITY_KEY, key));
+        assert_int_equal(pki_authority_import(&p, crt, key, &v.new, &again.new, &e), -EINVAL);
+        assert_string_equal(e.remedy, "use a new CA");
+        assert_true(pki_authority_path(&p, v.new.id, PKI_AUTHORITY_PUBLIC, crt) &&
+                    pki_authority_path(&p, v.new.id, PKI_AUTHORITY_KEY, key));
+        assert_int_equal(pki_authority_import(&p, crt, key, &v.old, &again.new, &e), 0); /* after a cancel */
+}
+
 static void test_probes(void **state) {
         const struct pki_params p = fixture_master(*state, LATER);
         CLEANUP(freep) char *crt = NULL, *key = NULL, *bundle = NULL, *token = NULL;
@@ -248,6 +404,7 @@ static void test_worker(void **state) {
         CLEANUP(versions_done) struct versions v = { 0 };
         CLEANUP(freep) char *both = NULL;
         struct pki_error e;
+        struct stat st;
 
         p.runs = true;
         versions_make(&p, PKI_KIND_CLUSTER, &v);
@@ -270,22 +427,31 @@ static void test_worker(void **state) {
         assert_int_equal(pki_worker_put_trust(&p, both, &e), 0);
         assert_true(pki_worker_trusts(&p, both) && !pki_worker_is_stale(&p, PKI_WORKER_CLIENT, both));
 
+        set_mode(*state, CA_CRT, 0600);
         assert_int_equal(pki_worker_put_trust(&p, v.new.public, &e), 0);
         read_conf(*state, KUBE_DIR "/kubelet.conf", &k);
         assert_string_equal(k.ca_pem, v.new.public);
+        assert_int_equal(stat(tmp_path(*state, CA_CRT, e.file), &st), 0);
+        assert_int_equal(st.st_mode & 0777, 0600);
+
+        copy(*state, ADMIN, KUBE_DIR "/kubelet.conf");
+        assert_int_equal(pki_worker_request(&p, PKI_WORKER_CLIENT, &q, &e), -EINVAL);
+        assert_true(ends_with(e.remedy, PKI_KUBELET_CURRENT));
 }
 
 /* The approver accepts only requests in the kubelet's own form. */
 static void test_serving_certificate_with_its_key(void **state) {
         const struct pki_params p = fixture_master(*state, LATER);
-        CLEANUP(pki_worker_request_done) struct pki_worker_request q = { 0 };
+        CLEANUP(pki_worker_request_done) struct pki_worker_request q = { 0 }, repeated = { 0 }, next = { 0 };
         CLEANUP(versions_done) struct versions v = { 0 };
         struct pki_serving_request parsed;
         struct pki_error e;
 
         versions_make(&p, PKI_KIND_CLUSTER, &v);
         copy(*state, PKI_KUBELET_CURRENT, PKI_KUBELET_SERVER);
+        copy(*state, PKI_KUBELET_CURRENT, PKI_KUBELET_DIR "/kubelet.crt");
         install(&p, PKI_KIND_CLUSTER, VIEW_ISSUE(v));
+        assert_true(file_verifies(&p, PKI_KUBELET_DIR "/kubelet.crt", v.new.public));
         assert_true(file_verifies(&p, PKI_KUBELET_SERVER, v.new.public));
         assert_true(file_verifies(&p, PKI_KUBELET_SERVER, v.old.public));
         assert_int_equal(pki_worker_request(&p, PKI_WORKER_SERVING, &q, &e), 0);
@@ -293,6 +459,12 @@ static void test_serving_certificate_with_its_key(void **state) {
                 fail_msg("%s", e.reason);
         assert_string_equal(parsed.node, "host1");
         assert_int_equal(parsed.n, 2);
+
+        assert_int_equal(pki_worker_request(&p, PKI_WORKER_SERVING, &repeated, &e), 0);
+        assert_string_equal(repeated.key, q.key);
+        pki_worker_forget(&p, PKI_WORKER_SERVING);
+        assert_int_equal(pki_worker_request(&p, PKI_WORKER_SERVING, &next, &e), 0);
+        assert_string_not_equal(next.id.v, q.id.v);
 }
 
 int main(void) {
@@ -303,8 +475,17 @@ int main(void) {
                 tmp_test(test_renewals_keep_or_get_the_cross),
                 tmp_test(test_same_key),
                 tmp_test(test_ca_that_cannot_cross_sign),
+                tmp_test(test_intermediate_ca_is_not_replaced_by_a_root),
+                tmp_test(test_rsa_ca_without_key_identifier),
+                tmp_test(test_witness),
+                tmp_test(test_renewal_in_every_stage),
                 tmp_test(test_external_ca),
                 tmp_test(test_damaged_ring_changes_nothing),
+                tmp_test(test_ring_without_the_key),
+                tmp_test(test_unusable_kubeconfig_blocks_only_the_start),
+                tmp_test(test_failed_write_leaves_a_matching_pair),
+                tmp_test(test_old_ca_expires_before_finish),
+                tmp_test(test_ca_that_was_used_before),
                 tmp_test(test_probes),
                 tmp_test(test_worker),
                 tmp_test(test_serving_certificate_with_its_key),

@@ -1,4 +1,4 @@
-# One master with a real etcd and API server, for the encryption of Secrets; sourced after `alone`. No kubelet runs, so
+# One master with a real etcd and API server, for the tests of keys; sourced after `alone`. No kubelet runs, so
 # keystage performs the steps of a rollout. The caller has set `programs`.
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of alone.sh
 
@@ -37,6 +37,10 @@ start_watch() { # PROGRAM
 	pid[watch]=$!
 }
 
+create_master() { # writes the tree. A test may define its own
+	must env -i "$triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all
+}
+
 # The tree's directories are also mounted at their usual places, so commands work with and without --root.
 start_master() {
 	local d
@@ -57,15 +61,15 @@ start_master() {
 		kubernetesVersion: v1.33.4
 		controlPlaneEndpoint: 10.9.0.1:6443
 	END
-	must env -i "$triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all
+	create_master
 	for d in /etc/{kubernetes,triarch} /var/lib/{etcd,kubelet}; do
-		mkdir -p "$d" && mount --bind "$tree$d" "$d" || exit 1
+		mkdir -p "$d" "$tree$d" && mount --bind "$tree$d" "$d" || exit 1
 	done
 	# A preview requires a container runtime.
 	printf '%s\n' 'version = 2' '[plugins."io.containerd.internal.v1.opt"]' "path = '$dir/opt'" \
 		'[plugins."io.containerd.grpc.v1.cri".cni]' "conf_dir = '$dir/cni'" >"$dir/containerd.toml"
 	containerd -c "$dir/containerd.toml" >"$dir/containerd.log" 2>&1 &
-	start etcd
+	[ ! -f /etc/kubernetes/manifests/etcd.yaml ] || start etcd
 	start_api_server
 	must until_ok 120 kubectl get namespace default kube-system
 	must kubectl create clusterrolebinding admins --clusterrole cluster-admin --group kubeadm:cluster-admins

@@ -1,102 +1,47 @@
 #!/bin/bash
-# The rotation of all CAs and of the service account key with a real etcd, API server and controller manager, and a worker
-# that syncs. No kubelet runs, so rotatestage performs the steps. tests/lab/test_life_rotate.sh has the rollouts.
-# TEST_LONG=1: also a rollback, a second rotation with undo, and --same-key.
-# shellcheck disable=SC2317 # until_ok calls functions by name
+# The rotation of all CAs and of the service account key on a master that the first release has created, with a worker that
+# syncs: the stages, joins between them, what blocks finish, undo, --same-key and snapshots. tests/lab/test_life_rotate.sh has
+# the rollouts.
+# Runs only with TEST_LONG=1.
+# shellcheck disable=SC2317 # until_ok and start_master call functions by name
 set -u
 here=$(dirname "$0")
 # shellcheck source=tests/net/alone.sh
 . "$here/alone.sh"
 needs python3 curl containerd openssl
 programs=$("$here/../lab/programs" 1.33) || exit 1
+released=$("$here/../lab/released") || exit 1
 alone "$@"
-# shellcheck source=tests/net/secrets.sh
-. "$here/secrets.sh"
+# shellcheck source=tests/net/rotation.sh
+. "$here/rotation.sh"
 
-old=$dir/old worker=$dir/worker api=https://10.9.0.1:6443
-has() { # WHAT PATTERN
-	if grep -Eq -- "$2" <<<"$out"; then ok "$1"; else bad "$1" "wanted $2, got: $out"; fi
-}
-is() { out=$2; expect "$1" "^$3\$"; }
-rotatestage() { "$BUILD/tests/rotatestage" "$@"; }
-answered() { run "$triarch" certs rotate-ca "$@" </dev/null; ! grep -Eq 'did not respond|at the same time' <<<"$out"; }
-rotate() { until_ok 300 answered "$@"; }
-begin() {
-	rotate "$@" --yes --no-wait --settle 1s
-	grep -q 'continues in the background' <<<"$out" || { bad "rotate-ca $* begins" "$out"; exit 1; }
-}
-# Without an election, a new process need not wait for the lease of the one that was killed.
-kube-controller-manager() { exec "$programs/kube-controller-manager" "$@" --leader-elect=false; }
-restart() { # POD...
-	[[ $* != *etcd* ]] || { stop kube-apiserver && start etcd; }
-	[[ $* != *apiserver* ]] || start_api_server
-	[[ $* != *controller* ]] || start kube-controller-manager
-}
-enter() {
-	must rotatestage enter
-	restarted=$(xargs <<<"$out")
-	restart "$restarted"
-	until_ok 120 run rotatestage verify || { bad "the servers have the keys of the stage" "$out"; exit 1; }
-}
-stage() { enter && must rotatestage publish; }
-count() { grep -c 'BEGIN CERT'; }
+dpkg-deb -x "$released" "$dir/released"
+old_triarch=$dir/released/usr/bin/triarch
+create_master() { must env -i "$old_triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all; }
+
 cas_in() { kubectl -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" | count; }
 pods_get() { [ "$(cas_in default kube-root-ca.crt 'ca\.crt')" = "$1" ] || { sleep 0.5 && false; }; }
-code() { curl -s -m 20 -o /dev/null -w '%{http_code}' "$@"; }
-old_admin() { kubectl --kubeconfig "$old/super-admin.conf" get namespace default -o name 2>&1; }
-with_token() { code --cacert "$old/pki/ca.crt" -H "Authorization: Bearer $1" $api/api; }
-old_member() { code -k --cert "$old/pki/etcd/peer.crt" --key "$old/pki/etcd/peer.key" "https://10.9.0.1:$1/version"; }
-issuer() { openssl x509 -noout -issuer -nameopt compat -in "$1" | sed 's/.*CN=//'; }
+conf_cas() { sed -n 's/.*certificate-authority-data: *//p' "$1" | base64 -d | count; }
+trusted_by() { openssl verify -CAfile "$1" -untrusted "$2" "$2" 2>&1; } # CA CHAIN
 legacy_token() { out=$(kubectl get secret legacy -o 'jsonpath={.data.token}' | base64 -d) && [ -n "$out" ]; }
 
-# ---- a worker, of which only `triarch node sync` is real ----
-
-create_worker() {
-	local certs=$worker/var/lib/kubelet/pki
-	mkdir -p "$certs" "$worker$pki"
-	cp $pki/ca.crt "$worker$pki"
-	cp /var/lib/kubelet/{config.yaml,kubeadm-flags.env} "$worker/var/lib/kubelet"
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=system:nodes/CN=system:node:w1 -CA $pki/ca.crt -CAkey $pki/ca.key \
-		-addext basicConstraints=CA:FALSE -keyout "$dir/w1.key" -out "$dir/w1.crt" 2>/dev/null
-	cat "$dir"/w1.{crt,key} >"$certs/kubelet-client-2020-01-01-00-00-00.pem"
-	ln -s kubelet-client-2020-01-01-00-00-00.pem "$certs/kubelet-client-current.pem"
-	cp /etc/kubernetes/kubelet.conf "$worker/etc/kubernetes"
-	must kubectl create -f - <<-END
-		{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "w1"},
-		 "status": {"conditions": [{"type": "Ready", "status": "True"}], "nodeInfo": {"kubeletVersion": "v1.33.4"}}}
-		{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "w1", "namespace": "kube-node-lease"}}
-	END
-}
-# kubelet.conf names the certificate by its absolute path, which is the master's in this namespace.
-# shellcheck disable=SC2016 # the inner shell expands them
-on_worker() { unshare --mount sh -c 'mount --bind "$0/var/lib/kubelet" /var/lib/kubelet && exec "$@"' "$worker" "$@"; }
-beat() {
-	kubectl -n kube-node-lease patch lease w1 --type merge -p "{\"spec\": {\"renewTime\": \"$(date -u +%FT%T.%6NZ)\"}}"
-	kubectl patch node w1 --subresource status -p '{"status": {"conditions": [{"type": "Ready", "status": "True"}]}}'
-}
-has_synced() {
-	run on_worker "$triarch" node sync --root "$worker"
-	echo "$out" >>"$dir/worker.log"
-	kubectl get node w1 -o 'jsonpath={.metadata.annotations.triarch\.dev/sync}' | grep -q "\"ca\":\"$1:" || { sleep 0.5 && false; }
-}
-sync_worker() { # STAGE
-	while beat; do sleep 1; done >/dev/null 2>&1 &
-	pid[beat]=$!
-	run on_worker "$triarch" node sync --root "$worker"
-	while "$triarch" node coordinate; do sleep 1; done >>"$dir/coordinator.log" 2>&1 &
-	pid[coordinator]=$!
-	until_ok 300 has_synced "$1" || { bad "the worker syncs" "$(tail -n 5 "$dir"/{worker,coordinator}.log)"; exit 1; }
-	stop beat
-	stop coordinator
+listens() { : </dev/tcp/10.9.0.1/7644; }
+join_words() { "$triarch" token create --root "$tree" --print-join-command "$@" 2>&1 | grep -Eo '[a-z0-9]{6}\.[a-z0-9]{16}|sha256:[0-9a-f]+' | head -n 2; }
+has_joined() { [ -f "$1" ] || ! kill -0 "${pid[join]}" 2>/dev/null; }
+join() { # hostN ROLE WORDS: up to the point at which the machine would need a kubelet
+	local address=10.9.0.${1#host} last=manifests/etcd.yaml words
+	[ "$2" = master ] || last=kubelet.conf
+	mapfile -t words <<<"$3"
+	mkdir "$dir/$1" && ip addr add "$address/24" dev eth0
+	"$client" enrol "$dir/$1" "$1" "$address" "$2" 10.9.0.1 "${words[@]}" >"$dir/$1.log" 2>&1 &
+	pid[join]=$!
+	until_ok 120 has_joined "$dir/$1/etc/kubernetes/$last"
+	stop join
+	out=$(<"$dir/$1.log")
 }
 
-start_master
-must "$triarch" init phase upload-config all
-must "$triarch" init phase bootstrap-token
-start kube-controller-manager
+start_cluster
 create_worker
-cp -a /etc/kubernetes "$old"
-until_ok 300 run kubectl get serviceaccount default
 must kubectl create -f - <<-END
 	{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
 	 "metadata": {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}}
@@ -105,8 +50,8 @@ must kubectl create -f - <<-END
 	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 $pki/ca.crt)"}}]}
 END
 until_ok 120 legacy_token
-old_token=$(kubectl create token default)
-must "$triarch" snapshot save "$dir/before"
+must "$old_triarch" snapshot save "$dir/before"
+must ctl snapshot save "$dir/before.db"
 
 rotate
 has "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, front proxy CA, service account key \(issue\)'
@@ -114,13 +59,18 @@ is "and creates no key" "$(find $pki -name 'ring*')" ''
 rotate undo
 has "there is nothing to undo" 'no rotation to undo'
 
-if [ -n "${TEST_LONG:-}" ]; then
-	begin
-	enter
-	must rotatestage back
-	restart "$out"
-	is "a rollback restores every file" "$(diff -r -x ring -x '*.conf' "$old" /etc/kubernetes)" ''
-fi
+start_watch "$old_triarch"
+run "$triarch" certs rotate-ca --yes
+has "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
+has "and stops the command" 'nothing was changed'
+start_watch "$triarch"
+
+begin
+enter
+must rotatestage back
+restart "$out"
+is "a rollback restores every file" "$(diff -r -x ring -x '*.conf' "$old" /etc/kubernetes)" ''
+old_join=$(join_words)
 
 # ---- accept and issue ----
 begin
@@ -145,6 +95,20 @@ has "status notices that kubeadm has removed the cross certificate" 'lacks its c
 run "$triarch" certs renew --due --root "$tree"
 has "the renewal adds it again" '^repaired apiserver'
 is "once" "$(count <$pki/apiserver.crt)" 2
+
+# ---- joins between the stages ----
+"$triarch" enroll --root "$tree" --listen 10.9.0.1:7644 --idle-timeout 3600 >"$dir/enroll.log" 2>&1 &
+pid[enroll]=$!
+must until_ok 60 listens
+join host2 master "$old_join"
+has "a join token from before the rotation is refused" 'has the hash|invalid token'
+join host3 worker "$(join_words --worker)"
+is "a worker that joins accepts both CAs" "$(conf_cas "$dir/host3/etc/kubernetes/kubelet.conf") $(count <"$dir/host3$pki/ca.crt")" '2 2'
+join host4 master "$(join_words)"
+is "a master that joins gets the key ring" "$(diff -r -x '*.csr' $pki/ring "$dir/host4$pki/ring" 2>&1)" ''
+is "and serves the cross certificate" "$(trusted_by "$old/pki/ca.crt" "$dir/host4$pki/apiserver.crt")" '.*: OK'
+stop enroll
+for id in $(ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must ctl member remove "$id"; done
 
 # ---- finish ----
 rotate finish --yes
@@ -176,32 +140,38 @@ is "aggregated API servers get only the new CAs" "$(cas_in kube-system extension
 sync_worker finished
 is "the worker has only the new CA" "$(cmp $pki/ca.crt "$worker$pki/ca.crt" && on_worker kubectl --kubeconfig "$worker/etc/kubernetes/kubelet.conf" get node w1 -o name)" node/w1
 
-if [ -n "${TEST_LONG:-}" ]; then
-	first=$(issuer $pki/apiserver.crt)
-	begin undo cluster
-	stage
-	is "undo accepts the old CA again, but the new one issues" "$(old_admin) $(issuer $pki/apiserver.crt)" "namespace/default $first"
-	begin finish --without w1
-	stage
-	begin
-	stage
-	stage
-	begin undo
-	stage
-	begin finish --force --without w1
-	stage
-	is "a second rotation is undone" "$(count <$pki/ca.crt) $(issuer $pki/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
-	begin --same-key
-	stage
-	is "--same-key restarts everything once" "$restarted" 'etcd kube-apiserver kube-controller-manager kube-scheduler kubelet'
-	is "and keeps the clients working" "$(with_token "$new_token")" 200
-fi
+# ---- undo, a second rotation, and --same-key ----
+first=$(issuer $pki/apiserver.crt)
+begin undo cluster
+stage
+is "undo accepts the old CA again, but the new one issues" "$(old_admin) $(issuer $pki/apiserver.crt)" "namespace/default $first"
+begin finish --without w1
+stage
+begin
+stage
+stage
+begin undo
+stage
+begin finish --force --without w1
+stage
+is "a second rotation is undone" "$(count <$pki/ca.crt) $(issuer $pki/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
+begin --same-key
+stage
+is "--same-key restarts everything once" "$restarted" 'etcd kube-apiserver kube-controller-manager kube-scheduler kubelet'
+is "and keeps the clients working" "$(with_token "$new_token")" 200
 
-# ---- the data from before the rotation ----
+# ---- snapshots ----
+must "$triarch" snapshot save "$dir/after"
+mkdir "$dir"/bare{1,2}
+must "$triarch" recover --root "$dir/bare1" --from "$dir/after"
+is "a new machine gets the key ring from a snapshot" "$(diff -r $pki/ring "$dir/bare1$pki/ring" 2>&1)" ''
+must "$triarch" recover --root "$dir/bare2" --from "$dir/before"
+has "or a warning that the old keys return" 'the old keys return, and every worker must join again'
 for process in kube-controller-manager kube-apiserver etcd watch; do stop $process; done
 cp $pki/ca.crt "$dir/ca.crt"
+must "$triarch" recover --root "$tree" --from "$dir/before.db"
 must "$triarch" recover --root "$tree" --from "$dir/before"
-is "recover accepts an older snapshot, and keeps the new CA" "$(cmp $pki/ca.crt "$dir/ca.crt" 2>&1)" ''
+is "recover accepts an older backup or snapshot, and keeps the new CA" "$(cmp $pki/ca.crt "$dir/ca.crt" 2>&1)" ''
 restart etcd apiserver
 is "the old keys stay rejected" "$(with_token "$old_token") $(old_member 2379)" '401 000'
 exit $failed

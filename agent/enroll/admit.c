@@ -54,17 +54,19 @@ static int check_proof(struct session *x) {
         if (known < 0 && known != -ENOENT)
                 return refuse_failed(x, &e);
         r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
-        if (r < 0) {
+        if (r < 0 && r != -EBADMSG) { /* -EBADMSG: the previous CA's key has wrapped it */
                 error_set(&e, EXIT_FAILED, "failed to unwrap the token with the CA key: %s", strerror(-r));
                 return refuse_failed(x, &e);
         }
-        r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
+        if (r == 0)
+                r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
         if (known == 0 && r == 0)
                 return 0;
         x->wrong = true;
         error_set(&e, EXIT_FAILED,
-                  "invalid token: it is mistyped, deleted, expired, or known only to the master that created "
-                  "it. Run `triarch token create --print-join-command` on a master to create a new one");
+                  "invalid token: it is mistyped, deleted, expired, older than the last rotation of the "
+                  "cluster CA, or known only to the master that created it. Run `triarch token create "
+                  "--print-join-command` on a master to create a new one");
         return refuse(x, ENROLL_DENIED, 0, &e);
 }
 

@@ -57,7 +57,7 @@ steal_disk() { # MASTER
 }
 
 status_of() { # CURL-ARGUMENT...
-        on_client curl --noproxy '*' -sk -m 10 -o /dev/null -w '%{http_code}' "$@" || true
+        on_client curl --noproxy '*' --http1.1 -sk -m 10 -o /dev/null -w '%{http_code}' "$@" || true
 }
 
 # Prints the HTTP statuses from etcd's two ports, from the API server with a certificate and with a token, and from the kubelet.
@@ -119,7 +119,24 @@ old_pod_is_served() {
                 [ "$(k get pod old-client -o 'jsonpath={.status.phase}')" = Running ]
 }
 
+application_containers() {
+        k get pods -l app=web -o 'jsonpath={.items[*].status.containerStatuses[0].containerID}'
+}
+
+# A kubelet that starts reports its pods as not ready until their next readiness probe, and both of the application's pods are
+# on the worker. So its requests count only until that restart.
+expect_pods_kept() {
+        clients_report
+        experienced dns
+        expect "no DNS query was lost" [ "$lost" = 0 ]
+        experienced application "$(on "$worker" systemctl show --value -p ExecMainStartTimestampMonotonic kubelet)000"
+        expect "none of $requests requests to the application failed before the worker's kubelet restarted" [ "$failed" = 0 ]
+        expect "the application is served" wait_until 60 clients_served
+        expect "and has not restarted" [ "$(application_containers)" = "$(<"$lab_state/containers")" ]
+}
+
 old_clients_start() {
+        application_containers >"$lab_state/containers"
         k create secret generic client --from-literal value=plain-text >/dev/null
         old_pod_start
         cp "$stolen/admin.conf" "$lab_state/$worker/root/root/old.conf"

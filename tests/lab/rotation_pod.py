@@ -15,8 +15,11 @@ while True:
     connection = http.client.HTTPSConnection(os.environ["KUBERNETES_SERVICE_HOST"], timeout=3, context=context)
     try:
         connection.request("GET", "/api", headers={"Authorization": "Bearer " + (ACCOUNT / "token").read_text()})
-        status = connection.getresponse().status
-        outcome = "ok" if status == 200 else f"error {status}"
+        reply = connection.getresponse()
+        text = reply.read().decode(errors="replace").strip()
+        outcome = "ok" if reply.status == 200 else f"error {reply.status} {text}"
+        if reply.getheader("Retry-After") and "shutting down" in text:  # client libraries repeat the request
+            outcome = f"reconnect {text}"
     except (OSError, http.client.HTTPException) as error:
         outcome = f"reconnect {error}"
     connection.close()

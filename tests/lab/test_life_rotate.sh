@@ -21,7 +21,7 @@ part_cluster() {
         workload_ensure
         worker_syncs_often
         steal_disk host3
-        join_words host1 >"$stolen/join"
+        join_words host1 --ttl 2h >"$stolen/join"
 }
 
 part_rotate() {
@@ -34,7 +34,7 @@ part_rotate() {
         exited 0 'the new keys issue' || give_up "the rotation reaches the issue stage"
         expect_old_clients
         no_gap 1000
-        expect_pods_undisturbed
+        expect_pods_kept
         expect "etcd has not restarted" [ "$(etcd_processes)" = "$etcd_before" ]
         expect "the worker has followed" workers_synced
         k create -f - >/dev/null <<END
@@ -62,7 +62,7 @@ part_finish() {
         shown=4 rotate host1 finish --force "${quickly[@]}"
         exited 0 'only the current keys are accepted' 'triarch certs kubeconfig' || give_up "finish succeeds"
         no_gap 1000
-        expect_pods_undisturbed
+        expect_pods_kept
         expect_old_pod
         expect_thief_refused
         expect "nor from the log server" poll 10 log_server_refuses host1

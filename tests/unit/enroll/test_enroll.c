@@ -107,6 +107,21 @@ static void test_wrong_secret_is_denied(void **state) {
         end(s);
 }
 
+/* A rotation replaces the key with which the stored tokens are wrapped. */
+static void test_token_of_another_ca_key_is_denied(void **state) {
+        const struct token_terms terms = { .role = ENROLL_MASTER, .ttl_s = 600, .uses = 1 };
+        struct setup *s = begin(state, 1);
+        char other[PATH_MAX];
+        struct error e;
+
+        world_path(&s->w, "/etc/kubernetes/pki/front-proxy-ca.key", other);
+        assert_int_equal(
+                token_create(&(struct token_store){ .root = s->w.root }, other, &terms, s->token, &e), 0);
+        expect_refusal(s, ENROLL_DENIED, "older than the last rotation");
+        assert_int_equal(world_uses_left(&s->w, s->token), 1);
+        end(s);
+}
+
 static int64_t elapsed_ms(struct setup *s) {
         int64_t start = monotonic_us();
 
@@ -316,6 +331,7 @@ int main(void) {
                 tmp_test(test_external_etcd),
                 tmp_test(test_configuration_that_is_in_force),
                 tmp_test(test_wrong_secret_is_denied),
+                tmp_test(test_token_of_another_ca_key_is_denied),
                 tmp_test(test_unknown_id_looks_like_a_wrong_secret),
                 tmp_test(test_expired_token),
                 tmp_test(test_used_up_token_but_the_same_joiner_may_resume),

@@ -1,4 +1,4 @@
-/* The state of one leaf's renewal, internal to pki/renew*.c. */
+/* The state of one leaf's renewal, internal to pki/renew*.c and pki/install*.c. */
 #ifndef PKI_RENEW_PRIV_H
 #define PKI_RENEW_PRIV_H
 
@@ -26,6 +26,10 @@ struct renewal {
         bool backed_up;             /* PKI_BEFORE_DIR already has the file as it was before this renewal */
 };
 
+void renewal_done(struct renewal *r);
+/* Loads the leaf with this name, and its CA. r->x must be set. Errors are as for pki_renew(). */
+int renewal_load(struct renewal *r, const char *name, struct pki_error *e);
+
 /* Finds a row by kubeadm's name for it. Returns NULL if no leaf certificate has that name. */
 const struct pki_row *renewal_row(const char *name);
 
@@ -46,6 +50,9 @@ void renewal_follow(const struct pki_params *p, char path[PATH_MAX]);
 /* Writes the file with the mode, owner and group in *st, because operators let other users read
  * admin.conf. Returns PKI_RENEW_DONE on success. */
 int renewal_put(const char *path, const struct stat *st, const char *text, struct pki_error *e);
+/* Does the same up to file_end(), and returns 0 or a negative errno. */
+struct file_part;
+int renewal_fill(struct file_part *part, const char *path, const struct stat *st, const char *text);
 /* Backs up the file and replaces it with the text. Returns PKI_RENEW_DONE, or -EAGAIN if another process
  * has written the file since it was read. */
 int renewal_replace(const struct renewal *r, const char *text, struct pki_error *e);
@@ -54,6 +61,8 @@ int renewal_replace_crt(const struct renewal *r, X509 *crt, struct pki_error *e)
 
 /* Loads a kubeconfig and its client certificate (renew_conf.c). */
 int renewal_load_conf(struct renewal *r, struct pki_error *e);
+/* Replaces the kubeconfig's copy of the CA certificates. Returns PKI_RENEW_DONE on success. */
+int renewal_put_ca(struct renewal *r, const char *pem, struct pki_error *e);
 /* Updates the CA certificate and renews the client certificate. Returns an enum pki_renewed. */
 int renewal_renew_conf(struct renewal *r, struct pki_error *e);
 /* Stores the pair where the kubeconfig expects it, and may take ownership of *key and *crt. If *key is

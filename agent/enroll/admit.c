@@ -54,17 +54,19 @@ static int check_proof(struct session *x) {
         if (known < 0 && known != -ENOENT)
                 return refuse_failed(x, &e);
         r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
-        if (r < 0) {
+        if (r < 0 && r != -EBADMSG) { /* -EBADMSG: the previous CA's key has wrapped it */
                 error_set(&e, EXIT_FAILED, "failed to unwrap the token with the CA key: %s", strerror(-r));
                 return refuse_failed(x, &e);
         }
-        r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
+        if (r == 0)
+                r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
         if (known == 0 && r == 0)
                 return 0;
         x->wrong = true;
         error_set(&e, EXIT_FAILED,
-                  "invalid token: it is mistyped, deleted, expired, or known only to the master that created "
-                  "it. Run `triarch token create --print-join-command` on a master to create a new one");
+                  "invalid token: it is mistyped, deleted, expired, older than the last rotation of the "
+                  "cluster CA, or known only to the master that created it. Run `triarch token create "
+                  "--print-join-command` on a master to create a new one");
         return refuse(x, ENROLL_DENIED, 0, &e);
 }
 
@@ -353,9 +355,19 @@ static int add_files(const struct enroll_server *s, struct enroll_bundle *b, str
 /* A witness gets the keys too, because its snapshots must contain them. */
 static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
         const struct key_state keys = key_state_of(s->config);
+        const struct rotations rotations = rotations_of(s->config);
+        const struct pki_id *signer;
         const struct key_id *missing;
 
         ring_load(s->root, s->cert_dir, &keys, &b->keys);
+        ring_load_signers(s->root, s->cert_dir, NULL, &rotations, &b->keys);
+        if ((signer = ring_missing_signer(&b->keys, NULL, &rotations))) {
+                error_set(e, EXIT_FAILED,
+                          "the signing key %s is missing or damaged on this master. Join through another "
+                          "master",
+                          signer->v);
+                return -ENOTSUP;
+        }
         if (!(missing = ring_missing(&b->keys, &keys)))
                 return 0;
         error_set(e, EXIT_FAILED,

@@ -1,0 +1,177 @@
+#!/bin/bash
+# The rotation of all CAs and of the service account key on a master that the first release has created, with a worker that
+# syncs: the stages, joins between them, what blocks finish, undo, --same-key and snapshots. tests/lab/test_life_rotate.sh has
+# the rollouts.
+# Runs only with TEST_LONG=1.
+# shellcheck disable=SC2317 # until_ok and start_master call functions by name
+set -u
+here=$(dirname "$0")
+# shellcheck source=tests/net/alone.sh
+. "$here/alone.sh"
+needs python3 curl containerd openssl
+programs=$("$here/../lab/programs" 1.33) || exit 1
+released=$("$here/../lab/released") || exit 1
+alone "$@"
+# shellcheck source=tests/net/rotation.sh
+. "$here/rotation.sh"
+
+dpkg-deb -x "$released" "$dir/released"
+old_triarch=$dir/released/usr/bin/triarch
+create_master() { must env -i "$old_triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all; }
+
+cas_in() { kubectl -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" | count; }
+pods_get() { [ "$(cas_in default kube-root-ca.crt 'ca\.crt')" = "$1" ] || { sleep 0.5 && false; }; }
+conf_cas() { sed -n 's/.*certificate-authority-data: *//p' "$1" | base64 -d | count; }
+trusted_by() { openssl verify -CAfile "$1" -untrusted "$2" "$2" 2>&1; } # CA CHAIN
+legacy_token() { out=$(kubectl get secret legacy -o 'jsonpath={.data.token}' | base64 -d) && [ -n "$out" ]; }
+
+listens() { : </dev/tcp/10.9.0.1/7644; }
+join_words() { "$triarch" token create --root "$tree" --print-join-command "$@" 2>&1 | grep -Eo '[a-z0-9]{6}\.[a-z0-9]{16}|sha256:[0-9a-f]+' | head -n 2; }
+has_joined() { [ -f "$1" ] || ! kill -0 "${pid[join]}" 2>/dev/null; }
+join() { # hostN ROLE WORDS: up to the point at which the machine would need a kubelet
+	local address=10.9.0.${1#host} last=manifests/etcd.yaml words
+	[ "$2" = master ] || last=kubelet.conf
+	mapfile -t words <<<"$3"
+	mkdir "$dir/$1" && ip addr add "$address/24" dev eth0
+	"$client" enrol "$dir/$1" "$1" "$address" "$2" 10.9.0.1 "${words[@]}" >"$dir/$1.log" 2>&1 &
+	pid[join]=$!
+	until_ok 120 has_joined "$dir/$1/etc/kubernetes/$last"
+	stop join
+	out=$(<"$dir/$1.log")
+}
+
+start_cluster
+create_worker
+must kubectl create -f - <<-END
+	{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
+	 "metadata": {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}}
+	{"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration", "metadata": {"name": "hook"},
+	 "webhooks": [{"name": "a.b.example", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 $pki/ca.crt)"}}]}
+END
+until_ok 120 legacy_token
+must "$old_triarch" snapshot save "$dir/before"
+must ctl snapshot save "$dir/before.db"
+
+rotate
+has "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, front proxy CA, service account key \(issue\)'
+is "and creates no key" "$(find $pki -name 'ring*')" ''
+rotate undo
+has "there is nothing to undo" 'no rotation to undo'
+
+start_watch "$old_triarch"
+run "$triarch" certs rotate-ca --yes
+has "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
+has "and stops the command" 'nothing was changed'
+start_watch "$triarch"
+
+begin
+enter
+must rotatestage back
+restart "$out"
+is "a rollback restores every file" "$(diff -r -x ring -x '*.conf' "$old" /etc/kubernetes)" ''
+old_join=$(join_words)
+
+# ---- accept and issue ----
+begin
+mkdir "$dir/other" && cp $pki/sa.key "$dir/other"
+until_ok 120 run rotatestage fetch "$dir/other"
+is "another master fetches the keys" "$(find "$dir/other/ring" -name '*.key' -perm 600 | wc -l)" 8
+is "which are in none of etcd's files" "$(for f in "$pki"/ring/*.key; do grep -rlaF -e "$(sed -n 2p "$f")" /var/lib/etcd; done)" ''
+stage
+is "accept leaves etcd and the kubelet alone" "$restarted" 'kube-apiserver kube-controller-manager kube-scheduler'
+until_ok 300 pods_get 2
+is "pods get both CAs" $? 0
+stage
+is "the API server has a certificate of the new CA" "$(issuer $pki/apiserver.crt)" 'kubernetes-[0-9]{8}-[0-9a-f]{4}'
+is "etcd accepts it without a restart" "${restarted/*etcd*/etcd}$(ctl get / -w json | grep -c revision)" 'kube-apiserver.*kubelet1'
+is "the old kubeconfig works" "$(old_admin)" namespace/default
+is "the old token works" "$(with_token "$old_token")" 200
+new_token=$(kubectl create token default)
+
+kubeadm certs renew apiserver --config "$dir/config.yaml" >/dev/null 2>&1
+rotate status
+has "status notices that kubeadm has removed the cross certificate" 'lacks its cross certificate'
+run "$triarch" certs renew --due --root "$tree"
+has "the renewal adds it again" '^repaired apiserver'
+is "once" "$(count <$pki/apiserver.crt)" 2
+
+# ---- joins between the stages ----
+"$triarch" enroll --root "$tree" --listen 10.9.0.1:7644 --idle-timeout 3600 >"$dir/enroll.log" 2>&1 &
+pid[enroll]=$!
+must until_ok 60 listens
+join host2 master "$old_join"
+has "a join token from before the rotation is refused" 'has the hash|invalid token'
+join host3 worker "$(join_words --worker)"
+is "a worker that joins accepts both CAs" "$(conf_cas "$dir/host3/etc/kubernetes/kubelet.conf") $(count <"$dir/host3$pki/ca.crt")" '2 2'
+join host4 master "$(join_words)"
+is "a master that joins gets the key ring" "$(diff -r -x '*.csr' $pki/ring "$dir/host4$pki/ring" 2>&1)" ''
+is "and serves the cross certificate" "$(trusted_by "$old/pki/ca.crt" "$dir/host4$pki/apiserver.crt")" '.*: OK'
+stop enroll
+for id in $(ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must ctl member remove "$id"; done
+
+# ---- finish ----
+rotate finish --yes
+has "finish names the worker" '^    w1$'
+has "the legacy token" '^    default/legacy$'
+has "the webhook" '^    ValidatingWebhookConfiguration hook$'
+has "and the time at which the pods have new tokens" '^    20[0-9-]+T'
+rotate finish --yes --force
+has "--force does not abandon a worker" 'name them with --without'
+sync_worker issue
+is "the worker has a certificate of the new CA" "$(issuer "$worker/var/lib/kubelet/pki/kubelet-client-current.pem")" 'kubernetes-.*'
+kubectl patch secret legacy --type json -p '[{"op": "remove", "path": "/data/token"}]' >/dev/null
+kubectl delete validatingwebhookconfiguration hook >/dev/null
+until_ok 120 legacy_token
+rotate status -o json
+is "only the wait for the tokens is left" "$(python3 -c 'import json, sys; print(*(d["type"] for d in json.load(sys.stdin)["dependents"]))' <<<"$out")" freshTokens
+begin finish --force
+run rotatestage enter
+run rotatestage verify
+has "a server that has not restarted is noticed" 'etcd on port 2379 still accepts'
+restart etcd apiserver controller
+until_ok 120 run rotatestage verify || bad "the servers drop the old keys" "$out"
+must rotatestage publish
+is "the old kubeconfig is rejected" "$(old_admin | tail -n 1)" '.*(Unauthorized|logged in).*'
+is "the old token is rejected" "$(with_token "$old_token")" 401
+is "etcd rejects the old certificates on both ports" "$(old_member 2379) $(old_member 2380)" '000 000'
+is "a client that trusts only the old CA works with a new token" "$(with_token "$new_token")" 200
+is "aggregated API servers get only the new CAs" "$(cas_in kube-system extension-apiserver-authentication '*')" 2
+sync_worker finished
+is "the worker has only the new CA" "$(cmp $pki/ca.crt "$worker$pki/ca.crt" && on_worker kubectl --kubeconfig "$worker/etc/kubernetes/kubelet.conf" get node w1 -o name)" node/w1
+
+# ---- undo, a second rotation, and --same-key ----
+first=$(issuer $pki/apiserver.crt)
+begin undo cluster
+stage
+is "undo accepts the old CA again, but the new one issues" "$(old_admin) $(issuer $pki/apiserver.crt)" "namespace/default $first"
+begin finish --without w1
+stage
+begin
+stage
+stage
+begin undo
+stage
+begin finish --force --without w1
+stage
+is "a second rotation is undone" "$(count <$pki/ca.crt) $(issuer $pki/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
+begin --same-key
+stage
+is "--same-key restarts everything once" "$restarted" 'etcd kube-apiserver kube-controller-manager kube-scheduler kubelet'
+is "and keeps the clients working" "$(with_token "$new_token")" 200
+
+# ---- snapshots ----
+must "$triarch" snapshot save "$dir/after"
+mkdir "$dir"/bare{1,2}
+must "$triarch" recover --root "$dir/bare1" --from "$dir/after"
+is "a new machine gets the key ring from a snapshot" "$(diff -r $pki/ring "$dir/bare1$pki/ring" 2>&1)" ''
+must "$triarch" recover --root "$dir/bare2" --from "$dir/before"
+has "or a warning that the old keys return" 'the old keys return, and every worker must join again'
+for process in kube-controller-manager kube-apiserver etcd watch; do stop $process; done
+cp $pki/ca.crt "$dir/ca.crt"
+must "$triarch" recover --root "$tree" --from "$dir/before.db"
+must "$triarch" recover --root "$tree" --from "$dir/before"
+is "recover accepts an older backup or snapshot, and keeps the new CA" "$(cmp $pki/ca.crt "$dir/ca.crt" 2>&1)" ''
+restart etcd apiserver
+is "the old keys stay rejected" "$(with_token "$old_token") $(old_member 2379)" '401 000'
+exit $failed

@@ -50,7 +50,7 @@ must kubectl create -f - <<-END
 	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 $pki/ca.crt)"}}]}
 END
 until_ok 120 legacy_token
-must "$old_triarch" snapshot save "$dir/before"
+must "$triarch" snapshot save "$dir/before"
 must ctl snapshot save "$dir/before.db"
 
 rotate
@@ -60,7 +60,7 @@ rotate undo
 has "there is nothing to undo" 'no rotation to undo'
 
 start_watch "$old_triarch"
-run "$triarch" certs rotate-ca --yes
+run "$triarch" certs rotate-ca --yes --no-wait
 has "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
 has "and stops the command" 'nothing was changed'
 start_watch "$triarch"
@@ -105,7 +105,7 @@ has "a join token from before the rotation is refused" 'has the hash|invalid tok
 join host3 worker "$(join_words --worker)"
 is "a worker that joins accepts both CAs" "$(conf_cas "$dir/host3/etc/kubernetes/kubelet.conf") $(count <"$dir/host3$pki/ca.crt")" '2 2'
 join host4 master "$(join_words)"
-is "a master that joins gets the key ring" "$(diff -r -x '*.csr' $pki/ring "$dir/host4$pki/ring" 2>&1)" ''
+is "a master that joins gets the key ring" "$(diff -r "$dir/other/ring" "$dir/host4$pki/ring" 2>&1)" ''
 is "and serves the cross certificate" "$(trusted_by "$old/pki/ca.crt" "$dir/host4$pki/apiserver.crt")" '.*: OK'
 stop enroll
 for id in $(ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must ctl member remove "$id"; done

@@ -77,8 +77,7 @@ const char *rotation_advice(const struct rotations *now) {
                        "rotate-ca finish` to drop the new keys";
         if (any_at(now, ROTATION_ISSUE) || any_at(now, ROTATION_REOPENED))
                 return "the new keys issue, and the old keys are still accepted. Run `triarch certs "
-                       "rotate-ca "
-                       "finish` to drop the old keys";
+                       "rotate-ca finish` to drop the old keys";
         return "no rotation is in progress, and only the current keys are accepted";
 }
 
@@ -121,6 +120,14 @@ static int gather(const struct session *s, struct report *r, struct error *e) {
                                                                  : rotation_users_of(s, NULL, &r->users, e);
 }
 
+/* Returns the key that is accepted besides the issuing one, or NULL. During a rollout, this master's files
+ * may be one stage ahead of the current generation. */
+static const char *also_accepted(const struct pki_view *v, const struct row *x) {
+        if (!v->both)
+                return NULL;
+        return strcmp(v->other.v, x->issuer.v) == 0 ? v->issuer.v : v->other.v;
+}
+
 static json_t *report_to_json(const struct report *r) {
         json_t *keys = json_array();
         char text[TIME_TEXT_SIZE];
@@ -134,7 +141,7 @@ static json_t *report_to_json(const struct report *r) {
                                 keys,
                                 json_pack("{s:s, s:s, s:s, s:s?, s:s?, s:b, s:b}", "name", pki_kind_word(k),
                                           "stage", rotation_stage_word(r->now.v[k].stage), "issuer",
-                                          x->issuer.v, "alsoAccepted", v.both ? v.other.v : NULL, "notAfter",
+                                          x->issuer.v, "alsoAccepted", also_accepted(&v, x), "notAfter",
                                           x->ends ? time_text((struct timespec){ .tv_sec = x->ends }, text)
                                                   : NULL,
                                           "external", x->external, "lacksCross", x->damaged));
@@ -150,10 +157,11 @@ static void print_table(const struct report *r) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 const struct pki_view v = rotation_view(&r->now.v[k]);
                 const struct row *x = &r->rows[k];
+                const char *other = also_accepted(&v, x);
 
                 if (*x->issuer.v)
                         printf("%-16s %-9s %-17s %-17s %.10s%s\n", pki_kind_word(k),
-                               rotation_stage_word(r->now.v[k].stage), x->issuer.v, v.both ? v.other.v : "-",
+                               rotation_stage_word(r->now.v[k].stage), x->issuer.v, other ? other : "-",
                                x->ends ? time_text((struct timespec){ .tv_sec = x->ends }, text) : "-",
                                x->external ? " (external)" : "");
         }
@@ -168,8 +176,7 @@ static void print_text(const struct session *s, const struct report *r) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 if (r->rows[k].damaged)
                         printf("A certificate of the %s lacks its cross certificate on this master. Run "
-                               "`triarch "
-                               "certs renew --due` to add it.\n",
+                               "`triarch certs renew --due` to add it.\n",
                                pki_kind_title(k));
         if (!r->changing) {
                 rotation_users_print(&r->users, stdout);

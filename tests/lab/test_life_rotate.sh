@@ -125,6 +125,7 @@ part_second() {
         expect "while host2 is off, the API accepts a write" poll 60 k --request-timeout 2s create configmap rotated
         shown=4 rotate host1 status
         expect "status says that the rollout waits for it" exited 0 'is being rolled out' host2
+        expect "and shows two different keys" [ "$(awk '$1 == "cluster" { print ($3 != $4) }' "$log")" = 1 ]
         expect "and host3 has not gone ahead" [ "$(on host3 cat "$pki/ca.key")" = "$key" ]
         machine_boot host2
         poll 400 at_stage issue || give_up "the rotation continues when the master returns"

@@ -1,9 +1,12 @@
 #!/bin/bash
 # Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
-# which is in standby for a maintenance at that moment. It then gets a new key for the Secrets, and a new master joins.
+# which is in standby for a maintenance at that moment. It then gets a new key for the Secrets and a new front proxy CA, and a new
+# master joins.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
+# shellcheck source=tests/lab/rotate_proxy.sh
+source "$lab_dir/rotate_proxy.sh"
 
 pods() {
         k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place
@@ -70,12 +73,14 @@ expect "it does not restart the worker" [ "$(on "$worker" systemctl show -p Invo
 expect "the database has no plain text" [ "$(on "$survivor" grep -ac plain-text /var/lib/etcd/member/snap/db || true)" = 0 ]
 shown=0 run "$survivor" secrets-encrypt status -v
 expect "status shows the Secret under the new key" exited 0 '^Encryption of Secrets: enabled' "^$key +default/resting$"
+expect_proxy_rotation "$survivor"
 
 machine_boot "$first"
 wait_clocks "$first"
 cluster_join "$first" "$survivor"
 cluster_settle 120 "$first" "$survivor"
 expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"
+expect "it accepts the same front proxy CAs" poll 30 proxy_gets "$first" "$lab_state/old-proxy" 200
 expect_hardened "$first" "$survivor"
 expect "its API server decrypts the Secret" \
         [ "$(k --server "https://${machine_address[$first]}:6443" get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]

@@ -155,9 +155,9 @@ static void describe(const struct dns_plan *plan, struct error *e) {
                 error_set(e, EXIT_FAILED,
                           "no other node can run CoreDNS, so DNS lookups in pods fail while %s is down",
                           p->node);
-        else if (plan->action == DNS_WAIT)
+        else if (plan->action == DNS_WAIT || plan->action == DNS_TERMINATING)
                 error_set(e, EXIT_FAILED, "waiting for CoreDNS pod %s to %s", p->name,
-                          p->terminating ? "terminate" : "become ready");
+                          plan->action == DNS_TERMINATING ? "terminate" : "become ready");
 }
 
 int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e) {

@@ -141,7 +141,7 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
         if (surge && (p || !*surge->node)) /* an unscheduled surge pod may still land on this node */
                 return continue_move(surge, now);
         if (!p || p->terminating)
-                return step(p ? DNS_WAIT : DNS_DONE, p);
+                return step(p ? DNS_TERMINATING : DNS_DONE, p);
         if (has_target(pods, nodes, &plan, now, DNS_EVACUATE_RETRY_S))
                 return plan;
         if (!ready_pod(pods, node))

@@ -13,14 +13,15 @@ enum {
 };
 
 enum dns_action {
-        DNS_DONE,    /* nothing is left to do */
-        DNS_WAIT,    /* for `pod` to start or terminate */
-        DNS_SURGE,   /* create a surge pod that replaces `pod`, on any node except `avoid` */
-        DNS_ADOPT,   /* hand the surge pod `pod` over to its ReplicaSet */
-        DNS_ABANDON, /* delete the surge pod `pod`, which did not become ready */
-        DNS_EVICT,   /* evict `pod` without a replacement: another node has a ready pod */
-        DNS_CORDON,  /* like DNS_EVICT, but the caller must cordon the node first, or the pod would return */
-        DNS_STAYS,   /* `pod` cannot move, and no other node has a ready pod */
+        DNS_DONE,        /* nothing is left to do */
+        DNS_WAIT,        /* for `pod` to start */
+        DNS_TERMINATING, /* only `pod` is left on the node, and it has been replaced or evicted */
+        DNS_SURGE,       /* create a surge pod that replaces `pod`, on any node except `avoid` */
+        DNS_ADOPT,       /* hand the surge pod `pod` over to its ReplicaSet */
+        DNS_ABANDON,     /* delete the surge pod `pod`, which did not become ready */
+        DNS_EVICT,       /* evict `pod` without a replacement: another node has a ready pod */
+        DNS_CORDON, /* like DNS_EVICT, but the caller must cordon the node first, or the pod would return */
+        DNS_STAYS,  /* `pod` cannot move, and no other node has a ready pod */
 };
 
 /* Pointers are borrowed from the arguments of the function that returned the plan. */
@@ -33,7 +34,7 @@ struct dns_plan {
 /* Returns false if dns_plan_spread() would return DNS_DONE for any set of nodes. */
 bool dns_needs_spreading(const struct dns_pods *pods);
 /* Plans to have ready pods on two nodes. `nodes` is the array of Node objects. `busy` is the node that holds
- * the maintenance lock, or "". Never returns DNS_EVICT, DNS_CORDON or DNS_STAYS. */
+ * the maintenance lock, or "". Never returns DNS_TERMINATING, DNS_EVICT, DNS_CORDON or DNS_STAYS. */
 struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes, const char *busy,
                                 time_t now);
 /* Plans to have no pod on `node`. Returns DNS_DONE, too, if the node is not ready or the cluster has no ready

@@ -93,7 +93,10 @@ static int read_worker(struct kube *k, const struct kube_ref *ref, struct node_v
 }
 
 static int drain(struct kube *k, const struct config *own, const struct node_removal *q, struct error *e) {
-        const struct drain d = { q->name, "removal", q->no_eviction, !own->dns_disabled };
+        const struct drain d = { .node = q->name,
+                                 .reason = "removal",
+                                 .no_eviction = q->no_eviction,
+                                 .moves_dns = !own->dns_disabled };
         struct waiting w = wait_begin(q->timeout_us, PAUSE_MS);
         struct progress progress = { .phase = "drain", .verbose = true };
         struct error why, unused;

@@ -193,7 +193,8 @@ static bool is_drained(struct stage *x) {
         const struct drain drain = { .node = x->config->node_name,
                                      .reason = "upgrade",
                                      .no_eviction = x->declared->options.no_eviction,
-                                     .moves_dns = !x->config->dns_disabled };
+                                     .moves_dns = !x->config->dns_disabled,
+                                     .stays_up = true };
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error why;
         int r;

@@ -187,7 +187,10 @@ void workers_api_act(struct workers_api *a, struct workers_record *r, bool no_ev
 
         for (size_t left = r->n_members; left > 0 && r->n_members > 0 && !wait_is_over(&w); left--) {
                 struct workers_member *m = &r->members[a->next %= r->n_members];
-                const struct drain d = { m->name, "rollout", no_eviction, moves_dns };
+                const struct drain d = { .node = m->name,
+                                         .reason = "rollout",
+                                         .no_eviction = no_eviction,
+                                         .moves_dns = moves_dns };
                 size_t before = r->n_members;
                 struct error why;
 

@@ -128,7 +128,7 @@ static const struct row evacuate_rows[] = {
           { { BOTH_ON_A, POD("s", "b", .replaces = "p1", .unready = true) }, { A_B } }, "a", DNS_WAIT, "s" },
         { "the second pod follows",
           { { POD("p1", "a", .terminating = true), POD("p2", "a"), POD("p3", "b") }, { A_B } }, "a", DNS_SURGE, "p2" },
-        { "lameduck", { { POD("p1", "a", .terminating = true), POD("p2", "b") }, { A_B } }, "a", DNS_WAIT, "p1" },
+        { "lameduck", { { POD("p1", "a", .terminating = true), POD("p2", "b") }, { A_B } }, "a", DNS_TERMINATING, "p1" },
         { "a surge pod may still arrive",
           { { BOTH_ON_A, POD("s", NULL, .replaces = "p1", .unready = true) }, { A_B } }, "b", DNS_WAIT, "s" },
         { "one node", { { BOTH_ON_A }, { NODE("a") } }, "a", DNS_STAYS, "p1" },

@@ -51,7 +51,21 @@ struct dns_target *dns_monitor_down(struct dns_monitor *m) {
         return survivor ? down : NULL;
 }
 
+bool dns_monitor_is_calm(const struct dns_monitor *m) {
+        for (const struct dns_target *t = m->v; t < m->v + m->n; t++)
+                if (!t->armed || t->silent || t->skip)
+                        return false;
+        return true;
+}
+
 /* ---- probes ---- */
+
+/* This master cannot detect its own failure. Its pod matters as a survivor, once another target is silent. */
+static const struct dns_target *resting_target(struct dns_monitor *m) {
+        return m->own_node && ++m->round % DNS_OWN_ROUNDS && dns_monitor_is_calm(m)
+                       ? find(m->v, m->n, m->own_node)
+                       : NULL;
+}
 
 struct round {
         struct pollfd fds[DNS_MONITOR_NODES * PROBES];
@@ -110,6 +124,7 @@ static enum dns_answer answer_of(const bool answered[PROBES]) {
 
 void dns_monitor_round(struct dns_monitor *m) {
         const uint16_t node_ports[PROBES - 1] = { PORT_KUBELET, PORT_ETCD_CLIENTS, m->api_port };
+        const struct dns_target *resting = resting_target(m);
         struct round r = { 0 };
 
         for (size_t i = 0; i < ARRAY_SIZE(r.fds); i++)
@@ -117,7 +132,7 @@ void dns_monitor_round(struct dns_monitor *m) {
         for (size_t i = 0; i < m->n; i++) {
                 const struct dns_target *t = &m->v[i];
 
-                if (t->skip)
+                if (t->skip || t == resting)
                         continue;
                 start(&r, i * PROBES, &t->pod_ip, PORT_DNS);
                 for (size_t j = 1; j < PROBES && t->silent; j++)
@@ -127,6 +142,6 @@ void dns_monitor_round(struct dns_monitor *m) {
         for (size_t i = 0; i < m->n; i++)
                 if (m->v[i].skip)
                         m->v[i].skip--;
-                else
+                else if (&m->v[i] != resting)
                         dns_target_record(&m->v[i], answer_of(&r.answered[i * PROBES]));
 }

@@ -14,6 +14,7 @@ enum {
         DNS_ROUND_MS = 300,    /* length of a round, and timeout of a probe */
         DNS_SILENT_ROUNDS = 4, /* until a machine counts as down */
         DNS_SKIP_ROUNDS = 30,  /* pause if only the node answers, because its servers log each probe */
+        DNS_OWN_ROUNDS = 10,   /* between two probes of this master's own pod while all targets answer */
         DNS_NAME_SIZE = 254,
 };
 
@@ -28,6 +29,8 @@ struct dns_target {
 };
 struct dns_monitor {
         uint16_t api_port;
+        const char *own_node; /* borrowed; may be NULL */
+        unsigned round;
         struct dns_target v[DNS_MONITOR_NODES];
         size_t n;
 };
@@ -39,6 +42,8 @@ void dns_target_record(struct dns_target *t, enum dns_answer answer);
 /* Returns a target that is down, or NULL. Also returns NULL while no other target answers: the fault is then
  * more likely on this master, and no pod could take over. Pure. */
 struct dns_target *dns_monitor_down(struct dns_monitor *m);
+/* Returns true if each target's pod answered its last probe. Pure. */
+bool dns_monitor_is_calm(const struct dns_monitor *m);
 /* Probes all targets in parallel and records the results. Takes DNS_ROUND_MS. */
 void dns_monitor_round(struct dns_monitor *m);
 

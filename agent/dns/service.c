@@ -17,6 +17,7 @@ enum {
         URGENT_MS = 700,
         MOVE_MS = 5000,
         LIST_ROUNDS = 10,    /* between two listings of the pods */
+        CALM_ROUNDS = 20,    /* in addition, while the pods are spread and answer the probes */
         NODES_ROUNDS = 30,   /* between two listings of the nodes while no pod can move */
         RELOAD_ROUNDS = 200, /* until the configuration and admin.conf are read again */
         RETRY_MS = 2000,
@@ -28,7 +29,7 @@ struct service {
         struct kube *kube;
         struct dns_pods pods;
         struct dns_monitor monitor;
-        unsigned next_list, next_spread; /* in rounds from now */
+        unsigned next_list, next_calm_list, next_spread; /* in rounds from now */
         char logged[sizeof((struct error){ 0 }).message];
 };
 
@@ -88,15 +89,25 @@ static int spread(struct service *s, struct error *e) {
         return dns_perform(s->kube, &s->pods, &plan, e);
 }
 
+static bool is_settled(const struct dns_pods *pods) {
+        for (size_t i = 0; i < pods->n; i++)
+                if (!pods->v[i].ready)
+                        return false;
+        return pods->n > 1 && !dns_needs_spreading(pods);
+}
+
 static void reconcile(struct service *s) {
         struct error e;
         int r;
 
         s->next_list = LIST_ROUNDS;
+        s->next_calm_list = 0;
         kube_limits(s->kube, URGENT_MS, 0);
         if (dns_pods_load(s->kube, &s->pods, &e) < 0) /* `triarch status` reports the API server's health */
                 return;
         dns_monitor_update(&s->monitor, &s->pods);
+        if (is_settled(&s->pods))
+                s->next_calm_list = LIST_ROUNDS + CALM_ROUNDS;
         if (s->next_spread || !dns_needs_spreading(&s->pods))
                 return;
         if ((r = spread(s, &e)) != 0)
@@ -116,12 +127,15 @@ static bool is_suspicious(const struct dns_monitor *m) {
 static void run_round(struct service *s) {
         struct dns_target *down;
 
-        if (!s->next_list && !is_suspicious(&s->monitor))
+        if (!dns_monitor_is_calm(&s->monitor))
+                s->next_calm_list = 0;
+        if (!s->next_list && !s->next_calm_list && !is_suspicious(&s->monitor))
                 reconcile(s);
         dns_monitor_round(&s->monitor);
         if ((down = dns_monitor_down(&s->monitor)))
                 fail_over(s, down);
         s->next_list -= s->next_list > 0;
+        s->next_calm_list -= s->next_calm_list > 0;
         s->next_spread -= s->next_spread > 0;
 }
 
@@ -136,6 +150,7 @@ static int serve(struct service *s, struct config *c, struct error *e) {
                 return r;
         s->config = c;
         s->monitor.api_port = c->bind_port;
+        s->monitor.own_node = c->node_name;
         for (unsigned i = 0; i < RELOAD_ROUNDS; i++)
                 run_round(s);
         return 0;

@@ -7,7 +7,7 @@
 #define WHY_FILE "full.json"
 enum { ASK_MS = 1000, EVERY_US = 20000000 };
 
-static bool is_raised(const struct config *c) {
+static bool is_raised(const struct config *c, struct kept_connection *kept) {
         struct etcd_status status;
         struct upkeep_etcd x;
         struct error e;
@@ -15,16 +15,17 @@ static bool is_raised(const struct config *c) {
         if (!c->cluster || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
                 return false;
         x.client.timeout_ms = ASK_MS;
+        x.client.kept = kept;
         return etcd_status(&x.client, &status, &e) == 0 && status.full;
 }
 
-void nospace_alarm_wake(const struct config *c, uint64_t *next_us) {
+void nospace_alarm_wake(const struct config *c, struct kept_connection *kept, uint64_t *next_us) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         if (upkeep_now_us() < *next_us)
                 return;
         *next_us = upkeep_now_us() + EVERY_US;
-        if (is_raised(c) && unit_bus_open(&b, NULL) == 0)
+        if (is_raised(c, kept) && unit_bus_open(&b, NULL) == 0)
                 (void)unit_start(b, UNIT_UPKEEP, 0, NULL);
 }
 
@@ -41,5 +42,5 @@ void nospace_alarm_note(const char *why) {
 json_t *nospace_alarm_json(const struct config *c) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", WHY_FILE);
 
-        return is_raised(c) ? json_pack("{s:s}", "why", json_text(o, "why")) : json_null();
+        return is_raised(c, NULL) ? json_pack("{s:s}", "why", json_text(o, "why")) : json_null();
 }

@@ -4,12 +4,13 @@
 #ifndef AGENT_MAINTENANCE_NOSPACE_ALARM_H
 #define AGENT_MAINTENANCE_NOSPACE_ALARM_H
 
+#include "agent/clients/kept_connection.h"
 #include "agent/config/settings.h"
 #include <jansson.h>
 
 /* Starts triarch-upkeep.service during the alarm, because its timer fires only hourly. May be called
  * often: it queries etcd only when *next_us (initially 0) has been reached. */
-void nospace_alarm_wake(const struct config *c, uint64_t *next_us);
+void nospace_alarm_wake(const struct config *c, struct kept_connection *kept, uint64_t *next_us);
 
 /* Stores the reason. `why` is NULL if there is no alarm. */
 void nospace_alarm_note(const char *why);

@@ -56,6 +56,6 @@ _Noreturn void reconcile_follow(struct reconcile *x) {
                         wait_pause(RETRY_MS);
                 }
                 if (!*x->root)
-                        nospace_alarm_wake(x->config, &alarm_us);
+                        nospace_alarm_wake(x->config, &connections, &alarm_us);
         }
 }

@@ -261,11 +261,15 @@ static void plan_space(const struct runner *r, struct lock_facts *f) {
         }
 }
 
+static bool is_settling(const struct runner *r, enum lock_why why) {
+        return why == LOCK_WHY_VERIFYING && r->lock_state.steady_us != 0;
+}
+
 /* Shortens a wait of a rollout. Most of what it waits for happens within seconds, and the rest takes minutes
  * or needs the operator, so the interval between two probes grows with the duration of the wait. */
 static void pace_wait(struct runner *r, struct lock_action *a) {
         uint64_t now_us = r->facts.now_us, pause_us;
-        bool settling = a->why == LOCK_WHY_VERIFYING && r->lock_state.steady_us != 0;
+        bool settling = is_settling(r, a->why);
 
         if (a->what != LOCK_WAIT || r->waiting_us == 0 || a->why != r->waiting_for || settling)
                 r->waiting_us = now_us;
@@ -323,6 +327,8 @@ void runner_publish_state(struct runner *r, const char *why) {
 void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {
         bool for_lock = r->waiting_for != LOCK_WHY_NOTHING && r->waiting_for != LOCK_WHY_VERIFYING;
         const char *key = r->ops && r->ops->active && !for_lock ? r->ops->key : LOCK_KEY;
+        /* A watch costs a TLS handshake, and a rollout's healthy step can wait for its next probe. */
+        bool watches = r->etcd.at && !(r->ops && r->ops->active && is_settling(r, r->waiting_for));
         struct etcd_client client = r->etcd.client;
         uint64_t now_us;
 
@@ -331,7 +337,7 @@ void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_a
                 uint64_t left_ms = (until_us - now_us) / 1000 + 1;
                 unsigned ms = left_ms < WATCH_MS ? (unsigned)left_ms : WATCH_MS;
                 struct error e;
-                int k = r->etcd.at ? etcd_watch(&client, key, r->etcd.at, ms, &e) : -EAGAIN;
+                int k = watches ? etcd_watch(&client, key, r->etcd.at, ms, &e) : -EAGAIN;
 
                 if (k > 0)
                         return;

@@ -123,7 +123,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
 
         if ((r = upkeep_etcd_init(&s->etcd, s->own, e)) < 0)
                 return r;
-        s->etcd.client.kept = &s->connection;
+        s->etcd.client.kept = &probing->prober.connection; /* it outlives the session */
         if ((r = declared_load(&s->etcd.client, &s->declared, e)) < 0 ||
             (r = preview_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
                 return r;

@@ -96,6 +96,10 @@ observed() { # EVENT [LIMIT_MS]
         check "$1: both Services answer" wait_until 30 both_answer
 }
 
+owner_replies() {
+        [ "$(tcpdump -nr "$capture" "arp src host $local_ip and arp dst host $server_address" 2>/dev/null | wc -l)" -gt 0 ]
+}
+
 has_spare_pod() { # on a master other than the owner, and that master knows it
         local name
 
@@ -132,11 +136,15 @@ sed 's/^/    /' "$log"
 expect "the allocator is unprivileged" on host3 pgrep -u triarch-services -f 'services allocate'
 expect "the API server is not reachable on a Service address" [ -z "$(livez $cluster_ip 2>/dev/null && echo reachable)" ]
 
-vip=$local_ip capture_start
+# Only ARP shows the owners. kube-proxy on a former owner still answers a connection that began just before the takeover.
+capture_start arp
+python3 "$lab_dir/../net/service_client.py" ask "$bridge" "$server_address" $local_ip &
+capture_pid+=" $!"
 probe_log=$lab_state/$test_name.probe
 nsenter --net=/run/netns/client -- chrt --rr 1 python3 "$lab_dir/../net/service_client.py" probe $local_ip 80 "$probe_log" &
 probe_pid=$!
 wait_until 30 test -s "$probe_log" || die "the client gets no answer from $local_ip"
+wait_until 30 owner_replies || fail "the capture has no ARP reply for $local_ip"
 
 wait_until 30 has_spare_pod || fail "only one master has a pod"
 owner=$(holders $local_ip)

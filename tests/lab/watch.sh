@@ -2,14 +2,14 @@
 source "$lab_dir/../stall.sh"
 
 # Capture who answers for the virtual address until the test ends: of connections what begins and refuses them.
-capture_start() {
+capture_start() { # [FILTER]
         local answers="src host $vip and (not tcp or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0)"
 
         [[ $vip != *:* ]] || answers="src host $vip"
         capture=$lab_out/$test_name.pcap
         rm -f "$capture"
         tcpdump -i "$bridge" -Z root -U --immediate-mode -s 128 -w "$capture" \
-                "arp or icmp6 or ip proto 112 or ($answers)" 2>/dev/null &
+                "${1:-arp or icmp6 or ip proto 112 or ($answers)}" 2>/dev/null &
         capture_pid=$!
         probe_pid=
         trap watch_end EXIT

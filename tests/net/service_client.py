@@ -3,6 +3,7 @@
 
 usage: service_client.py serve NAME PORT...       answers each connection with "NAME CLIENT_IP"
        service_client.py probe ADDRESS PORT LOG [PERIOD_MS]
+       service_client.py ask INTERFACE OWN_IP ADDRESS   broadcasts an ARP request every 10 ms, which each owner answers
 
 probe opens a new connection in each period (default: 10 ms), whether or not earlier ones have completed. It appends the
 time of each success to LOG, in nanoseconds of CLOCK_MONOTONIC, for tests/lab/gap.py.
@@ -55,4 +56,15 @@ def probe(address, port, log, period_ms="10"):
             s.close()
 
 
-{"serve": serve, "probe": probe}[sys.argv[1]](*sys.argv[2:])
+def ask(interface, own_ip, address):
+    s = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+    s.bind((interface, 0))
+    mac = s.getsockname()[4]
+    frame = struct.pack("!6s6sHHHBBH6s4s6s4s", b"\xff" * 6, mac, 0x0806, 1, 0x0800, 6, 4, 1,
+                        mac, socket.inet_aton(own_ip), bytes(6), socket.inet_aton(address))
+    while True:
+        s.send(frame)
+        time.sleep(0.01)
+
+
+{"serve": serve, "probe": probe, "ask": ask}[sys.argv[1]](*sys.argv[2:])

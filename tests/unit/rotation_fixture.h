@@ -4,8 +4,16 @@
 
 #include "pki/authority.h"
 #include "pki/install.h"
+#include "pki/kubeconfig.h"
 #include "tests/unit/pki_leaf.h"
 #include "tests/unit/pki_misfit.h"
+
+#define CA_CRT  CERT_DIR "/ca.crt"
+#define API_CRT CERT_DIR "/apiserver.crt"
+#define API_KEY CERT_DIR "/apiserver.key"
+#define ADMIN   KUBE_DIR "/admin.conf"
+
+enum { LATER = FIXTURE_NOW + 30 * DAY };
 
 struct versions {
         struct pki_authority old, new;
@@ -38,6 +46,13 @@ static inline int install(const struct pki_params *p, enum pki_kind kind, const 
         if (r < 0)
                 fail_msg("%s: %s", e.file, e.reason);
         return r;
+}
+
+static inline void read_conf(void *state, const char *file, struct pki_kubeconfig *ret) {
+        CLEANUP(freep) char *text = slurp(state, file);
+        char why[200];
+
+        assert_int_equal(pki_kubeconfig_parse(text, strlen(text), ret, why), 0);
 }
 
 /* Returns true if a peer that trusts only `ca_pem` accepts the chain in the text. */

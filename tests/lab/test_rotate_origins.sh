@@ -1,7 +1,8 @@
 #!/bin/bash
-# Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, and a hardened
-# one. Each has one master and a worker. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before
-# the rotation, and undo. Run it with TEST_LONG=1, which raises the time limit. In a lab that is still up, arguments select the clusters.
+# Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, one with a
+# witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before the
+# rotation, and undo.
+# Run it with TEST_LONG=1, which raises the time limit. In a lab that is still up, arguments select the clusters.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
@@ -10,7 +11,7 @@ source "$lab_dir/kubeadm.sh"
 # shellcheck source=tests/lab/rotation.sh
 source "$lab_dir/rotation.sh"
 
-machines=(host1) flavor=small
+flavor=small
 
 old_kubeconfig_works() {
         cp "$stolen/admin.conf" "$lab_state/host1/root/root/old.conf"
@@ -118,6 +119,28 @@ worker_rejoins() {
         k delete node "$worker" && worker_boot && (worker_join) && poll 90 nodes_ready host1 "$worker"
 }
 
+part_witness() {
+        local words
+
+        small_cluster
+        machine_boot host2 host3
+        wait_clocks host2 host3
+        cluster_join host2
+        read -ra words <<<"$(join_words)"
+        run host3 join --witness "${words[@]}"
+        exited 0 'is now a witness' || give_up "host3 joins as a witness"
+        cluster_settle 180 host1 host2 host3
+        begin_rotation
+        expect "the witness has the new etcd CA" cmp "$lab_state"/host{1,3}/root$pki/etcd/ca.key
+        rotate host1 finish --force "${quickly[@]}"
+        exited 0 'only the current keys are accepted' || give_up "finish succeeds"
+        cluster_settle 180 host1 host2 host3
+        expect "the stolen disk gets nothing from the witness" [ "$(thief_gets host3)" = "000 000 000 000 401" ]
+        machine_kill host2
+        expect "the witness keeps the quorum" poll 60 k --request-timeout 2s create configmap witnessed
+        expect_thief_refused
+}
+
 part_hardened() {
         local key
 
@@ -136,9 +159,12 @@ part_hardened() {
         expect_hardened host1
 }
 
-[ $# -gt 0 ] || set -- adopted released hardened
+[ $# -gt 0 ] || set -- adopted released witness hardened
 for part; do
         say "$part, at $SECONDS s:"
+        machine_wipe host2
+        machine_wipe host3
+        machines=(host1)
         "part_$part"
 done
 finish

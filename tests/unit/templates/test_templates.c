@@ -40,7 +40,7 @@ static void test_everything_else(void **state) {
                 { "audit", "/var/log/audit", "/audit", false, "DirectoryOrCreate" },
                 { "kubeconfig", "/srv/kubeconfig", "/kubeconfig", false, NULL },
         };
-        struct tmpl_extra extra = { args, 5, volumes, 3, envs, 2 };
+        struct tmpl_extra extra = { args, 5, volumes, 3, envs, 2, NULL };
         struct tmpl_values v = measured_values();
 
         (void)state;
@@ -77,7 +77,7 @@ static struct tmpl_values with_arg(const char *name, const char *value) {
 
         arg = (struct tmpl_pair){ name, value };
         v.etcd = v.apiserver = v.controller_manager = v.scheduler =
-                (struct tmpl_extra){ &arg, 1, 0, 0, 0, 0 };
+                (struct tmpl_extra){ .args = &arg, .n_args = 1 };
         return v;
 }
 

@@ -75,7 +75,8 @@ int pki_bio_text(BIO *bio, char **ret) {
 
         if (n < 0 || !(copy = malloc((size_t)n + 1)))
                 return -ENOMEM;
-        memcpy(copy, data, (size_t)n);
+        if (n > 0) /* an empty BIO has no buffer */
+                memcpy(copy, data, (size_t)n);
         copy[n] = '\0';
         *ret = copy;
         return 0;

@@ -26,7 +26,7 @@ int rotation_change_offline(const struct plan *plan, enum plan_direction w, stru
         int r;
 
         *ret = (struct rotation_change){ 0 };
-        if (!generation_names_rotation(plan->config[PLAN_NEW]))
+        if (!plan->config[PLAN_NEW] || !generation_names_rotation(plan->config[PLAN_NEW]))
                 return 0;
         if ((r = parse(plan, w, ret_goal, e)) < 0 ||
             (r = parse(plan, plan_other_direction(w), &other, e)) < 0)

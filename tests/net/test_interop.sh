@@ -84,6 +84,8 @@ kill_others() {                            # their cables are cut first, so noth
 	ip -n h0 link set port3 down
 	{ kill -KILL ${pid[2]} ${pid[3]} $(cat "$dir/vrrp2.pid"); wait ${pid[2]} ${pid[3]}; } 2>/dev/null
 	unset "pid[2]" "pid[3]"
+	ip -n h2 -4 address flush to 0.0.0.0/0 # keepalived may have died before it removed its addresses
+	ip -n h2 -6 address flush to ::/0
 }
 
 # With virtual MACs on both sides the MAC that answers never changes.

@@ -36,7 +36,7 @@ foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${unit_exclude} ${source})
   target_link_libraries(${name} PRIVATE triarch-agent-cli PkgConfig::CMOCKA)
-  if(TRIARCH_SANITIZE OR TRIARCH_PORTABLE) # halves the time to compile; a test spends its own time in the product's code
+  if(TRIARCH_PORTABLE) # halves the time to compile; a test spends its own time in the product's code
     set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-O0;-U_FORTIFY_SOURCE")
   endif()
   if(TRIARCH_UNIT)

@@ -13,7 +13,9 @@ needs openssl python3 unshare
 # Downloads need the network, so they come before the namespaces.
 if [ -z "${ALONE:-}" ]; then
 	KUBEADM_DIRS=
-	minors=${*:-$("$here/../lab/programs" --minors)}
+	minors=$("$here/../lab/programs" --minors)
+	[ -n "${TEST_LONG:-}" ] || minors=$(xargs -n 1 <<<"$minors" | sed -n '1p;$p') # the oldest and the newest
+	minors=${*:-$minors}
 	for minor in $minors; do
 		KUBEADM_DIRS+="$("$here/../lab/programs" "$minor") " || exit 1
 	done

@@ -20,15 +20,15 @@ static const struct {
         const char *name;
         enum lock_step step;
         enum ts_truth truth;
-        unsigned faults;
+        unsigned faults, long_faults; /* the second with TEST_LONG */
 } orders[] = {
-        { "API server restarts", LOCK_STEP_APISERVER, TS_GOOD, 1 },
-        { "API server does not start", LOCK_STEP_APISERVER, TS_CRASHES, 1 },
-        { "API server dies later", LOCK_STEP_APISERVER, TS_DIES_LATER, 1 },
-        { "scheduler restarts", LOCK_STEP_SCHEDULER, TS_GOOD, 0 },
-        { "etcd restarts", LOCK_STEP_ETCD, TS_GOOD, 0 },
-        { "etcd is defragmented", LOCK_STEP_DEFRAGMENT, TS_GOOD, 0 },
-        { "machines reboot by command", LOCK_STEP_COMMAND, TS_GOOD, 1 },
+        { "API server restarts", LOCK_STEP_APISERVER, TS_GOOD, 0, 1 },
+        { "API server does not start", LOCK_STEP_APISERVER, TS_CRASHES, 0, 1 },
+        { "API server dies later", LOCK_STEP_APISERVER, TS_DIES_LATER, 1, 1 },
+        { "scheduler restarts", LOCK_STEP_SCHEDULER, TS_GOOD, 0, 0 },
+        { "etcd restarts", LOCK_STEP_ETCD, TS_GOOD, 0, 0 },
+        { "etcd is defragmented", LOCK_STEP_DEFRAGMENT, TS_GOOD, 0, 0 },
+        { "machines reboot by command", LOCK_STEP_COMMAND, TS_GOOD, 1, 1 },
 };
 
 static double seconds(void) {
@@ -40,16 +40,17 @@ static double seconds(void) {
 
 /* 0: no claim is violated, and what does no harm reaches its end. */
 static int one_order(unsigned k) {
+        unsigned faults = getenv("TEST_LONG") ? orders[k].long_faults : orders[k].faults;
         double begin = seconds();
         struct ts_orders o;
         unsigned all = 0;
 
-        ts_orders(orders[k].step, orders[k].truth, orders[k].faults, &o);
+        ts_orders(orders[k].step, orders[k].truth, faults, &o);
         for (unsigned c = 0; c < TS_N_CLAIMS; c++)
                 all += o.violations[c];
         printf("%12llu  states, %llu ends, %u violations: %s, %u fault (%.1f s)\n",
-               (unsigned long long)o.states, (unsigned long long)o.ends, all, orders[k].name,
-               orders[k].faults, seconds() - begin);
+               (unsigned long long)o.states, (unsigned long long)o.ends, all, orders[k].name, faults,
+               seconds() - begin);
         return all > 0 || o.cut || (orders[k].truth == TS_GOOD && o.ends == 0);
 }
 

@@ -38,6 +38,7 @@ rejects c tests/new/good.h bugprone-macro-parentheses <<<$'#define ANSWER 0\n#de
 rejects shell tests/new/bad.sh SC2086 <<<'rm $1'
 rejects shell tests/new/script SC2086 <<<$'#!/usr/bin/env bash\nrm $1'
 rejects shell .ci/script SC3010 <<<$'#!/bin/sh\n[[ -n $1 ]]'
+TEST_LONG=1 rejects shell tests/new/typo.sh SC2154 <<<$'. "$(dirname "$0")/library.sh"\necho "$greeting $unknown"'
 rejects python tests/new/bad.py F401 <<<'import os'
 rejects python tests/new/program F821 <<<$'#!/usr/bin/env python3\nprint(unknown)'
 exit "$failed"

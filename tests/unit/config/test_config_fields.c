@@ -5,6 +5,7 @@
 #include "agent/util/file.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_rows.h"
+#include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"
 #include <fcntl.h>
 #include <openssl/pem.h>
@@ -314,7 +315,7 @@ static void test_values_do_what_they_say(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(config_cases); i++) {
                 char dir[] = "/tmp/triarch-fields.XXXXXX";
 
-                if (!config_cases[i].file)
+                if (!config_cases[i].file || !test_sampled(i, 3))
                         continue;
                 assert_non_null(mkdtemp(dir));
                 make_tree(dir);

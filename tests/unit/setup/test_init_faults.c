@@ -23,7 +23,7 @@ static void empty(const struct tree *t) {
 
 /* Every so many points, and each in turn with TEST_LONG. The message of a failure has the point's number. */
 static size_t points_apart(void) {
-        return getenv("TEST_LONG") ? 1 : 23;
+        return getenv("TEST_LONG") ? 1 : 41;
 }
 
 static void at_many_points(struct tree *t, bool full, int want) {

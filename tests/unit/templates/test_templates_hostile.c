@@ -181,7 +181,7 @@ static void render_with(const char *value, const char *name, char **text, size_t
 
         if (strchr(name, '='))
                 env.name = "n";
-        v.scheduler = (struct tmpl_extra){ &arg, 1, &volume, 1, &env, 1 };
+        v.scheduler = (struct tmpl_extra){ &arg, 1, &volume, 1, &env, 1, NULL };
         v.image_repository = name;
         if (tmpl_render("kube-scheduler", &v, text, size, &e) < 0)
                 fail_msg("%s: %s", value, e.what);
@@ -345,7 +345,8 @@ static void test_python_reads_the_same(void **state) {
                 snprintf(names[i], sizeof names[i], "v%03zu", i);
                 pairs[i] = (struct tmpl_pair){ names[i], hostile[i] };
         }
-        v.scheduler = (struct tmpl_extra){ pairs, ARRAY_SIZE(pairs), NULL, 0, pairs, ARRAY_SIZE(pairs) };
+        v.scheduler =
+                (struct tmpl_extra){ pairs, ARRAY_SIZE(pairs), NULL, 0, pairs, ARRAY_SIZE(pairs), NULL };
         assert_int_equal(tmpl_render("kube-scheduler", &v, &text, &size, &e), 0);
         assert_non_null(mkdtemp(dir));
         snprintf(pod, sizeof pod, "%s/pod.yaml", dir);

@@ -13,8 +13,6 @@
 #define API_KEY CERT_DIR "/apiserver.key"
 #define ADMIN   KUBE_DIR "/admin.conf"
 
-enum { LATER = FIXTURE_NOW + 30 * DAY };
-
 struct versions {
         struct pki_authority old, new;
 };

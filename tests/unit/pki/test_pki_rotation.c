@@ -5,6 +5,8 @@
 #include "pki/renew.h"
 #include "tests/unit/rotation_fixture.h"
 
+enum { LATER = FIXTURE_NOW + 30 * DAY };
+
 static void assert_file(void *state, const char *file, const char *first, const char *second) {
         CLEANUP(freep) char *text = slurp(state, file);
 

@@ -5,6 +5,8 @@
 #include "pki/worker.h"
 #include "tests/unit/rotation_fixture.h"
 
+enum { LATER = FIXTURE_NOW + 30 * DAY };
+
 static void test_worker(void **state) {
         struct pki_params p = fixture_master(*state, LATER), signer = p;
         CLEANUP(pki_worker_request_done) struct pki_worker_request q = { 0 };

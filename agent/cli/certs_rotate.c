@@ -17,8 +17,8 @@ struct input {
 /* ---- what blocks a stage ---- */
 
 static bool is_listed(const char *list, const char *name) {
-        for (const char *at = list; at && *at; at += strcspn(at, ","), at += *at == ',')
-                if (strcspn(at, ",") == strlen(name) && !strncmp(at, name, strlen(name)))
+        for (const char *at = list; at && *at; at += strcspn(at, ", "), at += strspn(at, ", "))
+                if (strcspn(at, ", ") == strlen(name) && !strncmp(at, name, strlen(name)))
                         return true;
         return false;
 }

@@ -152,7 +152,7 @@ stage
 stage
 begin undo
 stage
-begin finish --force --without w1
+begin finish --force --without "w0, w1"
 stage
 is "a second rotation is undone" "$(count <$pki/ca.crt) $(issuer $pki/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
 begin --same-key

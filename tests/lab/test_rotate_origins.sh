@@ -131,7 +131,7 @@ part_witness() {
         exited 0 'is now a witness' || give_up "host3 joins as a witness"
         cluster_settle 180 host1 host2 host3
         begin_rotation
-        expect "the witness has the new etcd CA" cmp "$lab_state"/host{1,3}/root$pki/etcd/ca.key
+        expect "the witness has the new etcd CA" cmp "$lab_state"/host{1,3}/root"$pki"/etcd/ca.key
         rotate host1 finish --force "${quickly[@]}"
         exited 0 'only the current keys are accepted' || give_up "finish succeeds"
         cluster_settle 180 host1 host2 host3

@@ -48,13 +48,13 @@ new_ca() { # FILE-WITHOUT-ENDING NAME [OPENSSL-OPTION...]
 worker_certs=$worker/var/lib/kubelet/pki
 worker_pair() { # client|server [OPENSSL-OPTION...]
 	must openssl req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=system:nodes/CN=system:node:w1 \
-		-CA $pki/ca.crt -CAkey $pki/ca.key -addext basicConstraints=CA:FALSE -keyout "$dir/w1.key" -out "$dir/w1.crt" "${@:2}"
+		-CA "$pki"/ca.crt -CAkey "$pki"/ca.key -addext basicConstraints=CA:FALSE -keyout "$dir/w1.key" -out "$dir/w1.crt" "${@:2}"
 	cat "$dir"/w1.{crt,key} >"$worker_certs/kubelet-$1-2020-01-01-00-00-00.pem"
 	ln -s "kubelet-$1-2020-01-01-00-00-00.pem" "$worker_certs/kubelet-$1-current.pem"
 }
 create_worker() {
 	mkdir -p "$worker_certs" "$worker$pki"
-	cp $pki/ca.crt "$worker$pki"
+	cp "$pki"/ca.crt "$worker$pki"
 	cp /var/lib/kubelet/{config.yaml,kubeadm-flags.env} "$worker/var/lib/kubelet"
 	worker_pair client
 	cp /etc/kubernetes/kubelet.conf "$worker/etc/kubernetes"

@@ -132,4 +132,4 @@ until_ok 60 run on 1 master replace host2
 token=$(grep -oE '[a-z0-9]{6}\.[a-z0-9]{16}' <<<"$out")
 run "$client" enrol "$dir/host3" host3 172.18.0.153 master 172.18.0.151 "$token" "$pin"
 expect_line "join reports a file that is missing" 'FileRequired--audit-policy.yaml.*/etc/audit/policy.yaml on the host\), which does not exist'
-exit $failed
+exit "$failed"

@@ -151,7 +151,7 @@ one_version() { # DIRECTORY
 	triarch_adopts
 	triarch_adopts_special
 	kubeadm_accepts
-	exit $failed
+	exit "$failed"
 }
 
 jobs=()
@@ -163,4 +163,4 @@ for i in "${!jobs[@]}"; do
 	wait "${jobs[i]}" || failed=1
 	cat "$dir/log$i"
 done
-exit $failed
+exit "$failed"

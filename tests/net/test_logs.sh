@@ -210,4 +210,4 @@ logs n1 --since yesterday api
 noted "without a member list or etcd, masters may be missing" 0 'masters may be missing'
 logs n1 --since yesterday --node 10.9.0.2 kubelet
 check "and can be named by their address" printed 0 '12:00:05.000Z 10.9.0.2 kubelet: pod is crashing'
-exit $failed
+exit "$failed"

@@ -176,4 +176,4 @@ begin "expired, external CA"
 issue_expired /CN=system:kube-scheduler && embed $kube/scheduler.conf && rm $pki/ca.key
 renew 1 '"overdue": ?true' --due -o json
 
-exit $failed
+exit "$failed"

@@ -47,7 +47,7 @@ must kubectl create -f - <<-END
 	 "metadata": {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}}
 	{"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration", "metadata": {"name": "hook"},
 	 "webhooks": [{"name": "a.b.example", "sideEffects": "None", "admissionReviewVersions": ["v1"],
-	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 $pki/ca.crt)"}}]}
+	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 "$pki"/ca.crt)"}}]}
 END
 until_ok 120 legacy_token
 must "$triarch" snapshot save "$dir/before"
@@ -55,7 +55,7 @@ must ctl snapshot save "$dir/before.db"
 
 rotate
 has "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, front proxy CA, service account key \(issue\)'
-is "and creates no key" "$(find $pki -name 'ring*')" ''
+is "and creates no key" "$(find "$pki" -name 'ring*')" ''
 rotate undo
 has "there is nothing to undo" 'no rotation to undo'
 
@@ -74,7 +74,7 @@ old_join=$(join_words)
 
 # ---- accept and issue ----
 begin
-mkdir "$dir/other" && cp $pki/sa.key "$dir/other"
+mkdir "$dir/other" && cp "$pki"/sa.key "$dir/other"
 until_ok 120 run rotatestage fetch "$dir/other"
 is "another master fetches the keys" "$(find "$dir/other/ring" -name '*.key' -perm 600 | wc -l)" 8
 is "which are in none of etcd's files" "$(for f in "$pki"/ring/*.key; do grep -rlaF -e "$(sed -n 2p "$f")" /var/lib/etcd; done)" ''
@@ -83,7 +83,7 @@ is "accept leaves etcd and the kubelet alone" "$restarted" 'kube-apiserver kube-
 until_ok 300 pods_get 2
 is "pods get both CAs" $? 0
 stage
-is "the API server has a certificate of the new CA" "$(issuer $pki/apiserver.crt)" 'kubernetes-[0-9]{8}-[0-9a-f]{4}'
+is "the API server has a certificate of the new CA" "$(issuer "$pki"/apiserver.crt)" 'kubernetes-[0-9]{8}-[0-9a-f]{4}'
 is "etcd accepts it without a restart" "${restarted/*etcd*/etcd}$(ctl get / -w json | grep -c revision)" 'kube-apiserver.*kubelet1'
 is "the old kubeconfig works" "$(old_admin)" namespace/default
 is "the old token works" "$(with_token "$old_token")" 200
@@ -94,7 +94,7 @@ rotate status
 has "status notices that kubeadm has removed the cross certificate" 'lacks its cross certificate'
 run "$triarch" certs renew --due --root "$tree"
 has "the renewal adds it again" '^repaired apiserver'
-is "once" "$(count <$pki/apiserver.crt)" 2
+is "once" "$(count <"$pki"/apiserver.crt)" 2
 
 # ---- joins between the stages ----
 "$triarch" enroll --root "$tree" --listen 10.9.0.1:7644 --idle-timeout 3600 >"$dir/enroll.log" 2>&1 &
@@ -138,13 +138,13 @@ is "etcd rejects the old certificates on both ports" "$(old_member 2379) $(old_m
 is "a client that trusts only the old CA works with a new token" "$(with_token "$new_token")" 200
 is "aggregated API servers get only the new CAs" "$(cas_in kube-system extension-apiserver-authentication '*')" 2
 sync_worker finished
-is "the worker has only the new CA" "$(cmp $pki/ca.crt "$worker$pki/ca.crt" && on_worker kubectl --kubeconfig "$worker/etc/kubernetes/kubelet.conf" get node w1 -o name)" node/w1
+is "the worker has only the new CA" "$(cmp "$pki"/ca.crt "$worker$pki/ca.crt" && on_worker kubectl --kubeconfig "$worker/etc/kubernetes/kubelet.conf" get node w1 -o name)" node/w1
 
 # ---- undo, a second rotation, and --same-key ----
-first=$(issuer $pki/apiserver.crt)
+first=$(issuer "$pki"/apiserver.crt)
 begin undo cluster
 stage
-is "undo accepts the old CA again, but the new one issues" "$(old_admin) $(issuer $pki/apiserver.crt)" "namespace/default $first"
+is "undo accepts the old CA again, but the new one issues" "$(old_admin) $(issuer "$pki"/apiserver.crt)" "namespace/default $first"
 begin finish --without w1
 stage
 begin
@@ -154,7 +154,7 @@ begin undo
 stage
 begin finish --force --without "w0, w1"
 stage
-is "a second rotation is undone" "$(count <$pki/ca.crt) $(issuer $pki/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
+is "a second rotation is undone" "$(count <"$pki"/ca.crt) $(issuer "$pki"/apiserver.crt) $(with_token "$new_token")" "1 $first 200"
 begin --same-key
 stage
 is "--same-key restarts everything once" "$restarted" 'etcd kube-apiserver kube-controller-manager kube-scheduler kubelet'
@@ -164,14 +164,14 @@ is "and keeps the clients working" "$(with_token "$new_token")" 200
 must "$triarch" snapshot save "$dir/after"
 mkdir "$dir"/bare{1,2}
 must "$triarch" recover --root "$dir/bare1" --from "$dir/after"
-is "a new machine gets the key ring from a snapshot" "$(diff -r $pki/ring "$dir/bare1$pki/ring" 2>&1)" ''
+is "a new machine gets the key ring from a snapshot" "$(diff -r "$pki"/ring "$dir/bare1$pki/ring" 2>&1)" ''
 must "$triarch" recover --root "$dir/bare2" --from "$dir/before"
 has "or a warning that the old keys return" 'the old keys return, and every worker must join again'
 for process in kube-controller-manager kube-apiserver etcd watch; do stop $process; done
-cp $pki/ca.crt "$dir/ca.crt"
+cp "$pki"/ca.crt "$dir/ca.crt"
 must "$triarch" recover --root "$tree" --from "$dir/before.db"
 must "$triarch" recover --root "$tree" --from "$dir/before"
-is "recover accepts an older backup or snapshot, and keeps the new CA" "$(cmp $pki/ca.crt "$dir/ca.crt" 2>&1)" ''
+is "recover accepts an older backup or snapshot, and keeps the new CA" "$(cmp "$pki"/ca.crt "$dir/ca.crt" 2>&1)" ''
 restart etcd apiserver
 is "the old keys stay rejected" "$(with_token "$old_token") $(old_member 2379)" '401 000'
-exit $failed
+exit "$failed"

@@ -63,14 +63,14 @@ for ca in "${cas[@]}"; do
 	run openssl x509 -noout -checkend $((3649 * 86400)) -in "$pki/$ca.crt"
 	has "$ca has ten more years" 'will not expire'
 done
-is "no other certificate was replaced" "$(cmp {"$old/pki",$pki}/apiserver.crt; cmp {"$old/pki",$pki}/etcd/peer.crt)" ''
+is "no other certificate was replaced" "$(cmp {"$old/pki","$pki"}/apiserver.crt; cmp {"$old/pki","$pki"}/etcd/peer.crt)" ''
 is "the old kubeconfig and token work" "$(old_admin) $(with_token "$old_token")" 'namespace/default 200'
 
 # ---- new keys ----
 begin
 stage
 stage
-is "the new keys are RSA keys too" "$(key_type $pki/ca.crt) $(key_type $pki/apiserver.crt)" 'rsaEncryption rsaEncryption'
+is "the new keys are RSA keys too" "$(key_type "$pki"/ca.crt) $(key_type "$pki"/apiserver.crt)" 'rsaEncryption rsaEncryption'
 is "the old kubeconfig and token still work" "$(old_admin) $(with_token "$old_token")" 'namespace/default 200'
 must kubeadm certs renew all
 renew
@@ -81,4 +81,4 @@ stage
 is "finish rejects them" "$(with_token "$old_token") $(old_member 2379) $(old_member 2380)" '401 000 000'
 run kubeadm init phase certs all
 is "kubeadm accepts the files" "$? $(grep -c Generating <<<"$out")" '0 0'
-exit $failed
+exit "$failed"

@@ -57,7 +57,7 @@ stage
 rotate status
 has "the new CA issues" '^cluster +issue .*\(external\)$'
 has "and so do the other new keys" '^front-proxy +issue'
-is "but the old certificates still serve" "$(issuer $pki/apiserver.crt) $(old_admin)" 'first namespace/default'
+is "but the old certificates still serve" "$(issuer "$pki"/apiserver.crt) $(old_admin)" 'first namespace/default'
 rotate finish --force --yes
 has "finish names a certificate that the operator must replace" 'the certificate apiserver is signed by the cluster CA that would be dropped'
 
@@ -70,13 +70,13 @@ restart apiserver controller
 
 begin finish --force
 stage
-is "the old certificate is rejected" "$(old_admin --certificate-authority $pki/ca.crt | tail -n 1)" '.*(Unauthorized|logged in).*'
+is "the old certificate is rejected" "$(old_admin --certificate-authority "$pki"/ca.crt | tail -n 1)" '.*(Unauthorized|logged in).*'
 is "the master's kubeconfig works" "$(kubectl --kubeconfig /etc/kubernetes/admin.conf get namespace default -o name 2>&1)" namespace/default
 
 must openssl x509 -in "$dir/second.crt" -signkey "$dir/second.key" -days 7300 -out "$dir/extended.crt"
 begin cluster --same-key --cert "$dir/extended.crt"
 stage
-is "the CA is extended with a certificate from its owner" "$(cmp "$dir/extended.crt" $pki/ca.crt 2>&1)" ''
-is "no key of the CA is on the master" "$(grep -rlF -e "$(sed -n 2p "$dir/second.key")" /etc/kubernetes; find $pki -name ca.key)" ''
-is "the files for etcd are unchanged" "$(diff -r "$old/pki/etcd" $pki/etcd; cmp {"$old/pki",$pki}/apiserver-etcd-client.crt)" ''
-exit $failed
+is "the CA is extended with a certificate from its owner" "$(cmp "$dir/extended.crt" "$pki"/ca.crt 2>&1)" ''
+is "no key of the CA is on the master" "$(grep -rlF -e "$(sed -n 2p "$dir/second.key")" /etc/kubernetes; find "$pki" -name ca.key)" ''
+is "the files for etcd are unchanged" "$(diff -r "$old/pki/etcd" "$pki"/etcd; cmp {"$old/pki","$pki"}/apiserver-etcd-client.crt)" ''
+exit "$failed"

@@ -38,7 +38,7 @@ has "a wrong key is named" "$dir/root.key"
 begin cluster --cert "$dir/next.crt" --key "$dir/next.key"
 stage
 is "the trust stage also restarts the kubelet and the agent" "$restarted" 'kube-apiserver kube-controller-manager kube-scheduler kubelet triarch-agent'
-is "and the old CA still issues" "$(issuer $pki/apiserver.crt) $(count <$pki/ca.crt)" 'first 2'
+is "and the old CA still issues" "$(issuer "$pki"/apiserver.crt) $(count <"$pki"/ca.crt)" 'first 2'
 rotate status
 has "status names the next step" 'has no cross certificate. Restart all pods'
 rotate cluster --yes
@@ -48,8 +48,8 @@ is "which accepts both CAs, and keeps its certificate" "$(count <"$worker$pki/ca
 
 begin cluster
 stage
-is "the new CA issues, without a cross certificate" "$(issuer $pki/apiserver.crt) $(count <$pki/apiserver.crt)" 'second 1'
-is "the old certificate works for a client that has both CAs" "$(old_admin --certificate-authority $pki/ca.crt)" namespace/default
+is "the new CA issues, without a cross certificate" "$(issuer "$pki"/apiserver.crt) $(count <"$pki"/apiserver.crt)" 'second 1'
+is "the old certificate works for a client that has both CAs" "$(old_admin --certificate-authority "$pki"/ca.crt)" namespace/default
 sync_worker issue
 out=$(<"$dir/approver.log")
 has "the approver accepts the worker's request" '^approved the serving certificate of w1 \(w1-serving-'
@@ -58,9 +58,9 @@ has "the new serving certificate has the old names" ': OK$'
 
 begin finish cluster
 stage
-is "the old certificate is rejected" "$(old_admin --certificate-authority $pki/ca.crt | tail -n 1)" '.*(Unauthorized|logged in).*'
+is "the old certificate is rejected" "$(old_admin --certificate-authority "$pki"/ca.crt | tail -n 1)" '.*(Unauthorized|logged in).*'
 sync_worker finished
 is "the worker has only the new CA" "$(cmp "$dir/next.crt" "$worker$pki/ca.crt" 2>&1)" ''
 is "no file has become readable for others" \
-	"$(find $pki/ring $pki/*.key /etc/kubernetes/*.conf "$worker$pki/ca.crt" "$serving" -follow -perm /077 2>&1)" ''
-exit $failed
+	"$(find "$pki"/ring "$pki"/*.key /etc/kubernetes/*.conf "$worker$pki/ca.crt" "$serving" -follow -perm /077 2>&1)" ''
+exit "$failed"

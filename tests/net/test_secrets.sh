@@ -21,9 +21,9 @@ is() { out=$2; expect "$1" "^$3\$"; }
 status() { run "$triarch" secrets-encrypt status "$@"; }
 answered() { run "$triarch" secrets-encrypt "$@" </dev/null; ! grep -q 'did not respond' <<<"$out"; }
 active_key() { sed -n 's/^ *active: //p' /etc/triarch/config.yaml; }
-flag() { sed -n 's/.*--encryption-provider-config=.*\/encryption-\(.*\)\.yaml/\1/p' $manifest; }
-add_flag() { cp $manifest "$dir/manifest" && sed -i "s|^\( *\)- kube-apiserver$|&\n\1- $1|" $manifest; }
-restore_manifest() { cp "$dir/manifest" $manifest; }
+flag() { sed -n 's/.*--encryption-provider-config=.*\/encryption-\(.*\)\.yaml/\1/p' "$manifest"; }
+add_flag() { cp "$manifest" "$dir/manifest" && sed -i "s|^\( *\)- kube-apiserver$|&\n\1- $1|" "$manifest"; }
+restore_manifest() { cp "$dir/manifest" "$manifest"; }
 route_length() { ctl get --print-value-only /triarch/declared/state | python3 -c 'import json, sys; print(len(json.load(sys.stdin)["route"]))'; }
 overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -Eq 'did not respond|failed to check' <<<"$out"; }
 enter() { for stage; do must keystage enter "$stage"; done; }
@@ -43,8 +43,8 @@ has "there is nothing to rotate" 'cannot rotate the key'
 until_ok 300 answered enable
 has "the preview lists the steps" 'rewrite the Secrets and compact etcd'
 has "and names the stages" '^generation 3 -> 4: the close stage'
-is "and creates no key" "$(find $pki -name 'ring*')" ''
-add_flag --encryption-provider-config=$pki/own.yaml
+is "and creates no key" "$(find "$pki" -name 'ring*')" ''
+add_flag --encryption-provider-config="$pki"/own.yaml
 for verb in enable rotate disable; do
 	run "$triarch" secrets-encrypt $verb --yes
 	out="$? $out"
@@ -52,7 +52,7 @@ for verb in enable rotate disable; do
 done
 status
 has "status says so" '^Encryption of Secrets: custom'
-is "and nothing was changed" "$(diff "$dir/manifest" $manifest | grep -c '^[<>]') $(ctl get --keys-only /triarch/declared/state)" '1 '
+is "and nothing was changed" "$(diff "$dir/manifest" "$manifest" | grep -c '^[<>]') $(ctl get --keys-only /triarch/declared/state)" '1 '
 restore_manifest
 if [ -n "${released:-}" ]; then
 	dpkg-deb -x "$released" "$dir/released"
@@ -71,10 +71,10 @@ out=$(ctl get --print-value-only /triarch/declared/workers)
 has "workers that were skipped stay skipped" '"maxUnavailable":3,.*"skipFrom":1,"skipTo":4'
 run "$triarch" secrets-encrypt rotate --yes --no-wait
 has "rotate does not pass off this change as its own" '^triarch: .*is still in progress'
-mkdir "$dir/other" && cp $pki/sa.key "$dir/other"
+mkdir "$dir/other" && cp "$pki"/sa.key "$dir/other"
 until_ok 120 run keystage fetch "$dir/other"
-is "another master fetches the key" "$(diff -r $pki/ring "$dir/other/ring" && stat -c %a "$dir"/other/ring/*.key)" 600
-is "which is in none of etcd's files" "$(grep -rlaF -e "$(cat $pki/ring/*.key)" /var/lib/etcd)" ''
+is "another master fetches the key" "$(diff -r "$pki"/ring "$dir/other/ring" && stat -c %a "$dir"/other/ring/*.key)" 600
+is "which is in none of etcd's files" "$(grep -rlaF -e "$(cat "$pki"/ring/*.key)" /var/lib/etcd)" ''
 is "and leaves nothing behind" "$(ctl get --prefix --keys-only /triarch/declared/keys/)" ''
 run keystage enter 1
 has "a master that has missed a stage refuses the next" 'other encryption keys than the cluster'
@@ -135,7 +135,7 @@ second=$(active_key)
 stop kube-apiserver
 stop etcd
 stop watch
-rm $pki/ring/*"$first"*
+rm "$pki"/ring/*"$first"*
 run "$triarch" recover --root "$tree" --from /var/lib/etcd
 has "data without its key is refused" "need the encryption key $first.*Copy $pki/ring/encryption-$first.key"
 mkdir "$dir/bare"
@@ -156,4 +156,4 @@ is "kubeadm-config gets the new flag, and keeps its other settings" \
 status
 has "status says what is left to do" 'secrets-encrypt enable. to complete'
 has "and where the Secrets are" "^$first +previous +25$"
-exit $failed
+exit "$failed"

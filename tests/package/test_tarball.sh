@@ -72,4 +72,4 @@ is "removed: all is as before" "$before" "$(files)"
 is "the configuration stays" config "$(cat "$root/etc/triarch/config.yaml")"
 run_install
 is "installed again: enabled as before" "$enabled" "$(files)"
-exit $failed
+exit "$failed"

@@ -213,7 +213,14 @@ static void test_masters(void **state) {
                                        .peer_url = "https://[fd00::2]:2380" };
         assert_int_equal(masters_render(&m, &text), 0);
         assert_int_equal(masters_parse(text, strlen(text), &got), 0);
-        assert_memory_equal(&got, &m, sizeof m);
+        assert_int_equal(got.n, m.n);
+        for (size_t i = 0; i < m.n; i++) {
+                assert_int_equal(got.v[i].id, m.v[i].id);
+                assert_string_equal(got.v[i].name, m.v[i].name);
+                assert_string_equal(got.v[i].peer_url, m.v[i].peer_url);
+                assert_string_equal(got.v[i].client_url, "");
+                assert_false(got.v[i].learner);
+        }
         for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
                 assert_int_equal(masters_parse(wrong[i], strlen(wrong[i]), &got), -EBADMSG);
         for (size_t n = 0; n < strlen(text); n++)

@@ -16,6 +16,7 @@ enum {
         INTERVAL_MS = 10,
         REQUEST_TIMEOUT_MS = 1000,
         SETTLE_MS = 2000,
+        RESPOND_MS = 2 * REQUEST_TIMEOUT_MS,
         MOVE_MS = 5000,
         POLL_MS = 20,
         HEALTH_MS = 20000,
@@ -151,14 +152,20 @@ static int report_move(struct drill *d, const char *from, const char *to, const 
         return 0;
 }
 
+/* Checks that responses still arrive: those during the move may have come from the previous owner. */
 static int check_responds(const struct drill *d, struct error *e) {
-        struct gap_meter_measure m;
+        struct waiting w = wait_begin(RESPOND_MS * UINT64_C(1000), POLL_MS);
+        struct gap_meter_measure m = { 0 };
+        char problem[sizeof m.problem] = "no response yet";
 
-        wait_pause(SETTLE_MS / 4);
-        gap_meter_take(d->probe, &m);
+        while (m.answered == 0 && wait_more(&w)) {
+                gap_meter_take(d->probe, &m);
+                if (*m.problem)
+                        memcpy(problem, m.problem, sizeof problem);
+        }
         return m.answered > 0 ? 0
                               : error_set(e, EXIT_FAILED, "%s does not respond while %s holds the VIP: %s",
-                                          d->url, d->owner, *m.problem ? m.problem : "no response yet");
+                                          d->url, d->owner, problem);
 }
 
 static int move_to(struct drill *d, const char *to, struct error *e) {

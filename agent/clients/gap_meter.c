@@ -4,16 +4,21 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/socket.h>
 
 enum { MAX_PENDING = 256 };
+
+struct request {
+        CURL *easy;
+        bool pending;
+        curl_socket_t socket; /* valid while the request is pending; libcurl owns it */
+};
 
 struct gap_meter {
         struct gap_meter_request question;
         CURLM *multi;
-        CURL *free_handle[MAX_PENDING]; /* idle handles */
-        size_t n_free;
-        CURL *handle[MAX_PENDING];
-        size_t n_handles;
+        struct request requests[MAX_PENDING];
+        size_t n_requests;
         pthread_t thread;
         bool running;
         atomic_bool stopping;
@@ -28,11 +33,19 @@ static size_t ignore(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-static CURL *new_handle(const struct gap_meter_request *q) {
-        CURL *c = curl_easy_init();
+static int note_socket(void *userdata, curl_socket_t socket, curlsocktype purpose) {
+        struct request *r = userdata;
+
+        (void)purpose;
+        r->socket = socket;
+        return CURL_SOCKOPT_OK;
+}
+
+static bool request_init(struct request *r, const struct gap_meter_request *q) {
+        CURL *c = r->easy = curl_easy_init();
 
         if (!c)
-                return NULL;
+                return false;
         curl_defaults(c, q->url, "https");
         curl_mutual_tls(c, q->ca_file, NULL, NULL);
         curl_set(c, CURLOPT_TIMEOUT_MS, (long)q->timeout_ms);
@@ -41,25 +54,48 @@ static CURL *new_handle(const struct gap_meter_request *q) {
         curl_set(c, CURLOPT_SSL_SESSIONID_CACHE, 0L);
         curl_set(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
         curl_set(c, CURLOPT_WRITEFUNCTION, ignore);
-        return c;
+        curl_set(c, CURLOPT_SOCKOPTFUNCTION, note_socket);
+        curl_set(c, CURLOPT_SOCKOPTDATA, r);
+        return true;
 }
 
-static CURL *take_handle(struct gap_meter *p) {
-        if (p->n_free == 0 && p->n_handles < MAX_PENDING &&
-            (p->free_handle[0] = new_handle(&p->question)) != NULL) {
-                p->handle[p->n_handles++] = p->free_handle[0];
-                p->n_free = 1;
-        }
-        return p->n_free > 0 ? p->free_handle[--p->n_free] : NULL;
+static bool is_connected(const struct request *r) {
+        struct sockaddr_storage peer;
+        socklen_t size = sizeof peer;
+
+        return r->pending && r->socket != CURL_SOCKET_BAD &&
+               getpeername(r->socket, (struct sockaddr *)&peer, &size) == 0;
+}
+
+/* Returns the time between two requests, which grows with the server's backlog. At a fixed rate, a server
+ * that is slower than the meter falls further and further behind, until every request times out. Requests
+ * without a connection cost the server nothing, so the end of an outage is still measured precisely. */
+static int64_t interval_us(const struct gap_meter *p) {
+        int64_t backlog = 0;
+
+        for (size_t i = 0; i < p->n_requests; i++)
+                backlog += is_connected(&p->requests[i]);
+        return (int64_t)p->question.interval_ms * 1000 * (backlog > 2 ? backlog - 1 : 1);
+}
+
+static struct request *idle_request(struct gap_meter *p) {
+        for (size_t i = 0; i < p->n_requests; i++)
+                if (!p->requests[i].pending)
+                        return &p->requests[i];
+        if (p->n_requests == MAX_PENDING || !request_init(&p->requests[p->n_requests], &p->question))
+                return NULL;
+        return &p->requests[p->n_requests++];
 }
 
 /* Sends one request, unless MAX_PENDING requests are already pending, which is enough to detect a
  * response. */
 static void send_request(struct gap_meter *p) {
-        CURL *c = take_handle(p);
+        struct request *r = idle_request(p);
 
-        if (!c || curl_multi_add_handle(p->multi, c) != CURLM_OK)
+        if (!r || curl_multi_add_handle(p->multi, r->easy) != CURLM_OK)
                 return;
+        r->pending = true;
+        r->socket = CURL_SOCKET_BAD;
         pthread_mutex_lock(&p->lock);
         p->measure.asked++;
         pthread_mutex_unlock(&p->lock);
@@ -98,29 +134,29 @@ static void collect(struct gap_meter *p) {
                 curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
                 record_result(p, code, status);
                 curl_multi_remove_handle(p->multi, c);
-                p->free_handle[p->n_free++] = c;
+                for (size_t i = 0; i < p->n_requests; i++)
+                        p->requests[i].pending &= p->requests[i].easy != c;
         }
 }
 
 static void *run(void *arg) {
         struct gap_meter *p = arg;
-        int64_t next_us = monotonic_us();
+        int64_t sent_us = 0; /* when the last request was due */
         int running;
 
         while (!p->stopping) {
-                int64_t now_us = monotonic_us();
+                int64_t now_us = monotonic_us(), pause_us = interval_us(p), left_us;
 
-                if (now_us >= next_us) {
+                if (now_us >= sent_us + pause_us) {
                         send_request(p);
-                        next_us += (int64_t)p->question.interval_ms * 1000;
-                        if (next_us < now_us) /* skip missed intervals */
-                                next_us = now_us;
+                        sent_us += pause_us;
+                        if (sent_us + pause_us < now_us) /* skip missed intervals */
+                                sent_us = now_us;
                 }
                 curl_multi_perform(p->multi, &running);
                 collect(p);
-                now_us = monotonic_us();
-                curl_multi_poll(p->multi, NULL, 0,
-                                now_us < next_us ? (int)((next_us - now_us + 999) / 1000) : 0, NULL);
+                left_us = sent_us + interval_us(p) - monotonic_us();
+                curl_multi_poll(p->multi, NULL, 0, left_us > 0 ? (int)((left_us + 999) / 1000) : 0, NULL);
         }
         return NULL;
 }
@@ -157,9 +193,9 @@ void gap_meter_free(struct gap_meter *p) {
         p->stopping = true;
         if (p->running)
                 pthread_join(p->thread, NULL);
-        for (size_t i = 0; i < p->n_handles; i++) {
-                curl_multi_remove_handle(p->multi, p->handle[i]);
-                curl_easy_cleanup(p->handle[i]);
+        for (size_t i = 0; i < p->n_requests; i++) {
+                curl_multi_remove_handle(p->multi, p->requests[i].easy);
+                curl_easy_cleanup(p->requests[i].easy);
         }
         curl_multi_cleanup(p->multi);
         pthread_mutex_destroy(&p->lock);

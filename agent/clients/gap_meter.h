@@ -1,5 +1,5 @@
 /* The gap meter, which measures how long an endpoint is unavailable. A separate thread sends requests to
- * it at a fixed interval. */
+ * it at a short interval. */
 #ifndef AGENT_CLIENTS_GAP_METER_H
 #define AGENT_CLIENTS_GAP_METER_H
 
@@ -17,8 +17,9 @@ struct gap_meter_measure {
         char problem[256];        /* error of the last failed request, or "" */
 };
 /* Starts the meter. It opens a new, verified TLS connection every `interval_ms`, even while earlier requests
- * are pending. Any HTTP status below 500 counts as a response, because anonymous requests may be
- * forbidden. curl_global_init() must have been called. */
+ * are pending, and less often while the server has a backlog of accepted connections. Any HTTP status below
+ * 500 counts as a response, because anonymous requests may be forbidden. curl_global_init() must have been
+ * called. */
 int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e);
 /* Returns the measurements since the last call or the start, and resets them. */
 void gap_meter_take(struct gap_meter *p, struct gap_meter_measure *ret);

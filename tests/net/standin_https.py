@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """An HTTPS service to be checked: answers every GET, 500 while the file DIR/sick exists, late while DIR/slow
-has a number of seconds.
+has a number of seconds. DIR/overloaded has the seconds that it needs for each connection, one after the other.
 
 usage: standin_https.py PORT DIR [MIB]    (DIR/server.pem: certificate and key; MIB: memory it holds)
 """
@@ -17,15 +17,19 @@ for page in range(0, len(MEMORY), 4096):
     MEMORY[page] = 1
 
 
+def delay(name):
+    try:
+        with open(f"{DIR}/{name}") as file:
+            time.sleep(float(file.read()))
+    except (FileNotFoundError, ValueError):
+        pass
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        try:
-            with open(DIR + "/slow") as file:
-                time.sleep(float(file.read()))
-        except (FileNotFoundError, ValueError):
-            pass
+        delay("slow")
         self.send_response(500 if os.path.exists(DIR + "/sick") else 200)
         self.send_header("Content-Length", "3")
         self.end_headers()
@@ -42,6 +46,7 @@ class Server(socketserver.ThreadingMixIn, http.server.HTTPServer):
 
     def get_request(self):
         sock, address = self.socket.accept()
+        delay("overloaded")
         return CONTEXT.wrap_socket(sock, server_side=True, do_handshake_on_connect=False), address
 
     def handle_error(self, request, client_address):

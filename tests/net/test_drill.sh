@@ -99,7 +99,8 @@ sleep 1.2
 refused "one is down" "n$elsewhere is unreachable"
 start_agent $elsewhere
 wait_for 20 ready
-drill $home && ok "and again when all are well" "$(said)" || bad "again" "$(cat "$dir/out")"
+echo 0.04 >"$dir/s$elsewhere/overloaded" # a quarter of the drill's rate
+drill $home && ok "and again when all are healthy, and one is slow" "$(said)" || bad "again" "$(cat "$dir/out")"
 drill $home --group 7
 [ $? = 3 ] && ok "no such group" "$(said)" || bad "no such group" "$(cat "$dir/out")"
 in_ns $home "$triarch" drill --config "$dir/a$home/config.yaml" --socket "$dir/a$home/agent.sock" --url https://10.77.0.100:6443/ >"$dir/out" 2>&1

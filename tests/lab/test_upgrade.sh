@@ -36,7 +36,7 @@ cluster_settle
 before=$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)
 words=$(join_words host1 --worker)
 capture_start
-probe_start
+probe_start $((${TEST_LONG:-0} ? 10 : 40)) # a hundred TLS handshakes a second take half a core
 
 # The owner in the middle: its address goes to an older master, and is heard by a newer one.
 owner=$(vip_holders)

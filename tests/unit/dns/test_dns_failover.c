@@ -53,6 +53,24 @@ static void test_only_a_machine_that_fell_silent_is_down(void **state) {
         }
 }
 
+static void test_any_doubt_ends_the_slow_polling(void **state) {
+        static const struct {
+                const char *machine;
+                bool calm;
+        } rows[] = {
+                { "pp", true }, { "p-p", true }, { "", false }, { "p-", false }, { "p-n", false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                struct dns_monitor m = { .n = 2 };
+
+                play(&m.v[0], "p");
+                play(&m.v[1], rows[i].machine);
+                assert_int_equal(dns_monitor_is_calm(&m), rows[i].calm);
+        }
+}
+
 #define POD(name, node, ready)                                                                               \
         "{'metadata': {'name': '" name "', 'namespace': 'kube-system', 'labels': {'k8s-app': 'kube-dns'}},"  \
         " 'spec': {'nodeName': '" node "'}, 'status': {'podIP': '10.244.0.2', 'hostIP': '192.0.2.1',"        \
@@ -141,6 +159,7 @@ static void test_the_agents_can_veto(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_a_machine_that_fell_silent_is_down),
+                cmocka_unit_test(test_any_doubt_ends_the_slow_polling),
                 cmocka_unit_test(test_a_new_list_keeps_the_state_of_a_node),
                 cmocka_unit_test(test_a_failover_leaves_a_ready_endpoint),
                 cmocka_unit_test(test_the_agents_can_veto),

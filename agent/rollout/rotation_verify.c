@@ -28,15 +28,17 @@ static size_t discard(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-/* The server is not verified, because the request is about its own verification and reveals nothing. */
+/* Returns the HTTP status, a negative errno, or 0 if the connection or the handshake was refused. The server
+ * is not verified, because the request is about its own verification and reveals nothing. */
 static long status_for(const char *url, char *crt, char *key) {
         struct curl_blob crt_blob = { crt, strlen(crt), CURL_BLOB_NOCOPY },
                          key_blob = { key, strlen(key), CURL_BLOB_NOCOPY };
         CURL *easy = curl_easy_init();
         long status = 0;
+        CURLcode code;
 
         if (!easy)
-                return 0;
+                return -ENOMEM;
         curl_defaults(easy, url, "https");
         curl_set(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
         curl_set(easy, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -45,10 +47,10 @@ static long status_for(const char *url, char *crt, char *key) {
         curl_set(easy, CURLOPT_SSLKEY_BLOB, &key_blob);
         curl_set(easy, CURLOPT_TIMEOUT_MS, (long)ASK_MS);
         curl_set(easy, CURLOPT_WRITEFUNCTION, discard);
-        if (curl_easy_perform(easy) == CURLE_OK)
+        if ((code = curl_easy_perform(easy)) == CURLE_OK)
                 curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_easy_cleanup(easy);
-        return status;
+        return code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : status;
 }
 
 struct expectation {
@@ -56,7 +58,8 @@ struct expectation {
         bool bridged, accepted;
 };
 
-/* Nothing can be shown for an external CA. */
+/* Nothing can be shown for an external CA. A closed port counts as a rejection, because its server will start
+ * with the current files. A server that hangs may still have the old keys. */
 static bool meets(const struct config *c, const struct server *s, struct expectation x, struct error *e) {
         const struct pki_params p = leaves_params("", c);
         CLEANUP(pki_authority_done) struct pki_authority ca = { 0 };
@@ -69,9 +72,13 @@ static bool meets(const struct config *c, const struct server *s, struct expecta
             pki_probe_client(&ca, x.bridged, p.now, &crt, &key) < 0)
                 return true;
         snprintf(url, sizeof url, "https://%s%s", config_host_port(port.address, port.port, at), s->path);
+        if ((status = status_for(url, crt, key)) < 0) {
+                error_set(e, EXIT_FAILED, "cannot verify the keys of %s on port %u: %s", s->title, port.port,
+                          strerror((int)-status));
+                return false;
+        }
         error_set(e, EXIT_FAILED, "%s on port %u %s certificates of the %s %s", s->title, port.port,
                   x.accepted ? "does not accept" : "still accepts", pki_kind_title(s->kind), x.ca.v);
-        status = status_for(url, crt, key);
         return (status == HTTP_OK || status == HTTP_FORBIDDEN) ==
                x.accepted; /* the probe's user has no rights */
 }

@@ -131,6 +131,10 @@ run rotatestage verify
 has "a server that has not restarted is noticed" 'etcd on port 2379 still accepts'
 restart etcd apiserver controller
 until_ok 120 run rotatestage verify || bad "the servers drop the old keys" "$out"
+run python3 -c 'import socket, subprocess, sys
+with socket.create_server(("", 10250)):
+    subprocess.run(sys.argv[1:])' "$BUILD/tests/rotatestage" verify
+has "a kubelet that hangs does not count as verified" 'cannot verify the keys of the kubelet on port 10250: .*timed out'
 must rotatestage publish
 is "the old kubeconfig is rejected" "$(old_admin | tail -n 1)" '.*(Unauthorized|logged in).*'
 is "the old token is rejected" "$(with_token "$old_token")" 401

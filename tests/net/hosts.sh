@@ -59,9 +59,10 @@ build_hosts() { # N
 }
 remove_hosts() {
 	local i children
-	# All at once: bash 5.2 may wait for a process substitution that ended long ago, as long as any other child is alive.
+	# Without arguments, bash 5.2's `wait` may wait for a process substitution that ended long ago, for as long as any other child
+	# is alive. This shell is PID 1, so the orphans of the killed processes become such children.
 	read -ra children </proc/$BASHPID/task/$BASHPID/children
-	{ kill -KILL ${children[@]}; wait; } 2>/dev/null
+	[ ${#children[@]} = 0 ] || { kill -KILL ${children[@]}; wait ${children[@]}; } 2>/dev/null
 	for i in 0 $hosts; do ip netns pids h$i 2>/dev/null | xargs -r kill -KILL 2>/dev/null; ip netns del h$i 2>/dev/null; done
 	[ -n "${KEEP:-}" ] || rm -rf "$dir"
 }

@@ -28,9 +28,9 @@ says() { out=$("${@:2}" 2>&1); [[ $out =~ $1 ]]; } # PATTERN COMMAND...
 must() { if wait_for 60 says "${@:2}"; then ok "$1"; else bad "$1" "$out"; fi; } # WHAT PATTERN COMMAND...
 get() { in_ns "$1" curl -sg --noproxy '*' -m 10 -w '%{http_code}' "${@:2}"; } # I ARGUMENT...
 see() { # STATE [SELECTOR PATTERN]...: see browser.py
-	local IFS=$'\t' answer='the browser has exited'
+	local IFS=$'\t' answer
 	printf '%s\n' "$*" >&"${browser[1]}"
-	read -r answer <&"${browser[0]}"
+	read -rt 180 answer <&"${browser[0]}" || answer='the browser has exited or hangs'
 	if [ "$answer" = ok ]; then ok "the page: $1"; else bad "the page: $1" "$answer $(grep -v dbus "$dir/browser" | tail -n 5)"; fi
 }
 

@@ -23,11 +23,11 @@ report_driver() { # STATUS SECONDS NAME PREFIX
 	[ "$1" = 0 ] || grep -q "^FAILED .* $4/" "$results" || report "$1" "$2" "$3"
 }
 
-# Runs one test and returns its status. A program that hangs is killed after 30 minutes, with --long after 6 hours.
+# Runs one test and returns its status. A program that hangs is killed after $limit_s or 30 minutes, with --long after 6 hours.
 one() { # NAME COMMAND...
 	local name=$1 log=$TRIARCH_LOG/$1.log begin=$SECONDS status
 	shift
-	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 $((${TEST_LONG:-0} ? 21600 : 1800)) "$@"
+	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 $((${TEST_LONG:-0} ? 21600 : ${limit_s:-1800})) "$@"
 	mkdir -p "${log%/*}"
 	"$@" >"$log" 2>&1 </dev/null
 	status=$?
@@ -59,10 +59,16 @@ step() { # NAME DESCRIPTION COMMAND...
 
 count() { grep -c "^$1" "$results"; }
 
+# Prints the first failed checks in a test's log, each with the lines before it. A test continues after a failed check, so the end
+# of its log may show none.
+failed_checks() { # NAME
+	grep -a -m 2 -B 5 --no-group-separator -E '^ *FAILED' "$TRIARCH_LOG/$1.log" | cut -c1-300 | sed 's/^/    | /'
+}
+
 # Prints the timings, the output of COMMAND, the end of each failed test's log, and the counts. Returns 0 if the run passed.
 # The failures come last, because CI systems often show only the end of the output.
 summary() { # COMMAND...
-	local name passed failed skipped
+	local name line passed failed skipped
 	printf '\n=== summary\n   start duration  step\n'
 	sort -sn "$timings"
 	printf '%6d s %6d s  total\n' 0 $SECONDS
@@ -72,7 +78,10 @@ summary() { # COMMAND...
 		tail -n 60 "$TRIARCH_LOG/$name.log"
 	done < <(grep '^FAILED' "$results")
 	echo
-	grep -v '^passed' "$results"
+	while IFS= read -r line; do
+		printf '%s\n' "$line"
+		failed_checks "${line##* }"
+	done < <(grep -v '^passed' "$results")
 	passed=$(count passed) failed=$(count FAILED) skipped=$(count SKIPPED)
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] && { [ "$skipped" = 0 ] || [ "$TRIARCH_STRICT" = 0 ]; }

@@ -162,7 +162,7 @@ uses_programs() { # NAME
 
 # GOGC=300 saves the API servers a tenth of their processor time.
 net_one() { # NAME
-	one "net/$1" env GOGC=300 no_proxy='*' NO_PROXY='*' OPENSSL_CONF="$PWD/tests/openssl.cnf" "tests/net/test_$1.sh"
+	limit_s=600 one "net/$1" env GOGC=300 no_proxy='*' NO_PROXY='*' OPENSSL_CONF="$PWD/tests/openssl.cnf" "tests/net/test_$1.sh"
 }
 # The timed tests mostly wait, and each has namespaces of its own, so two of them run at a time.
 net_group() { # GROUP

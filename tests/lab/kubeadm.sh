@@ -67,6 +67,7 @@ END
         keepalived_start host1
         wait_until 30 holder_is host1 || die "keepalived does not take the VIP"
         kubeadm_run host1 init --config /root/kubeadm.yaml --upload-certs
+        poll 120 dns_is_on host1 || die "CoreDNS does not start" # a slow scheduler would also see the nodes that join next
         read -ra words <<<"$(on host1 kubeadm token create --print-join-command)"
         for name; do
                 kubeadm_run "$name" "${words[@]:1}" --control-plane --certificate-key "$key"

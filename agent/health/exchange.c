@@ -76,6 +76,9 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
         send_message(x, 0, &m);
         if (own->upkeep) /* a separate message: older releases drop reports with unknown flags */
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_UPKEEP });
+        else if (x->sent_upkeep)
+                send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_IDLE });
+        x->sent_upkeep = own->upkeep;
         if (own->space.size)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
 }
@@ -207,6 +210,9 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
                 break;
         case EXCHANGE_UPKEEP:
                 p->upkeep_us = now.us;
+                break;
+        case EXCHANGE_IDLE:
+                p->upkeep_us = 0;
                 break;
         }
 }

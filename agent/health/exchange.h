@@ -58,6 +58,7 @@ struct exchange {
         int64_t sent_ns; /* corrected clock_ns of the last report to all peers, which an ECHO refers to */
         int64_t sent_correction_ns;
         uint64_t sent_us;
+        bool sent_upkeep;
         bool owes; /* a peer may lack our report: call exchange_send_report() now */
         size_t n;
         struct exchange_peer peer[EXCHANGE_PEERS];

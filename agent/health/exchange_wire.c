@@ -87,6 +87,7 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
                 vrrp_write_uint(&w, m->space.quota, 8);
                 break;
         case EXCHANGE_UPKEEP:
+        case EXCHANGE_IDLE:
                 break;
         case EXCHANGE_CLIENTS:
         case EXCHANGE_INFO:
@@ -188,7 +189,8 @@ static void take_report(struct vrrp_reader *r, struct exchange_report *report) {
 
 /* Checks the nonce. Requests and replies must have one, other messages must not, and a report may. */
 static bool nonce_fits(const struct exchange_message *m) {
-        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP || m->type == EXCHANGE_SPACE;
+        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP || m->type == EXCHANGE_IDLE ||
+                     m->type == EXCHANGE_SPACE;
 
         return m->type == EXCHANGE_REPORT || alone == (m->nonce == 0);
 }
@@ -224,6 +226,7 @@ bool exchange_decode(const uint8_t *body, size_t size, struct exchange_message *
                         (enum exchange_moved)take_known(&r, EXCHANGE_MOVED_RESULTS, EXCHANGE_MOVED_UNFIT);
                 break;
         case EXCHANGE_UPKEEP:
+        case EXCHANGE_IDLE:
                 break;
         case EXCHANGE_SPACE:
                 ret->space.size = take_size(&r);

@@ -12,6 +12,7 @@
  *            every requested and enabled check has a result from a probe that started after the request.
  *   MOVE     A request to hand the VIP of a group over to a member. The reply is MOVED.
  *   UPKEEP   Follows each report to all peers while the sender runs a step of automatic maintenance.
+ *   IDLE     Follows the first report after that step. If it is lost, the last UPKEEP expires like a report.
  *   SPACE    Follows each report to all peers if the size of the sender's etcd database is known.
  *   CLIENTS  The connections to the VIP. agent/daemon/clients_wire.h encodes and decodes it.
  *   INFO     Facts for the status page. agent/daemon/info_wire.h encodes and decodes it.
@@ -61,6 +62,7 @@
  *   MOVE     group (4 bytes), member ID (8 bytes; 0: the best one), flags (1 byte; 1: forced)
  *   MOVED    1 byte: enum exchange_moved
  *   UPKEEP   nothing
+ *   IDLE     nothing
  *   SPACE    8 bytes each: size, size in use, and quota (0: none), in bytes, at most 2^50
  *
  * tests/fuzz/corpus/exchange/report is an example of a complete REPORT. */
@@ -90,6 +92,7 @@ enum exchange_type {
         EXCHANGE_SPACE,
         EXCHANGE_CLIENTS,
         EXCHANGE_INFO,
+        EXCHANGE_IDLE,
 };
 enum exchange_moved {
         EXCHANGE_MOVED_DONE,       /* the owner has released the VIP and named the successor */

@@ -34,7 +34,7 @@ static struct exchange_report full_report(void) {
         return r;
 }
 
-static size_t full_messages(struct exchange_message out[8]) {
+static size_t full_messages(struct exchange_message out[9]) {
         out[0] = (struct exchange_message){ .type = EXCHANGE_REPORT, .report = full_report() };
         out[1] = (struct exchange_message){ .type = EXCHANGE_REPORT, .nonce = 9, .report = full_report() };
         out[2] = (struct exchange_message){ .type = EXCHANGE_ECHO,
@@ -46,11 +46,12 @@ static size_t full_messages(struct exchange_message out[8]) {
                                             .moved = EXCHANGE_MOVED_UNFIT };
         out[6] = (struct exchange_message){ .type = EXCHANGE_UPKEEP };
         out[7] = (struct exchange_message){ .type = EXCHANGE_SPACE, .space = { 5, 3, ETCD_SPACE_MAX } };
-        return 8;
+        out[8] = (struct exchange_message){ .type = EXCHANGE_IDLE };
+        return 9;
 }
 
 static void test_every_field_survives(void **state) {
-        struct exchange_message m[8];
+        struct exchange_message m[9];
         size_t n = full_messages(m);
 
         (void)state;
@@ -105,7 +106,7 @@ static void test_vectors(void **state) {
         static const uint8_t move[] = {
                 1, 4, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 51, 0, 0, 0, 0, 0, 0, 0, 88, 1
         };
-        struct exchange_message m[8];
+        struct exchange_message m[9];
         uint8_t a[EXCHANGE_MAX];
 
         (void)state;
@@ -117,7 +118,7 @@ static void test_vectors(void **state) {
 }
 
 static void test_every_cut_is_refused_and_what_follows_passed_over(void **state) {
-        struct exchange_message m[8], got;
+        struct exchange_message m[9], got;
         size_t n = full_messages(m);
 
         (void)state;
@@ -147,7 +148,7 @@ static void test_values_out_of_range_are_refused(void **state) {
                 { 2, 9, 1 },                    /* an echo with one */
                 { 7, 10, 1 },                   /* a size that no disk has */
         };
-        struct exchange_message m[8], got;
+        struct exchange_message m[9], got;
 
         (void)state;
         full_messages(m);
@@ -322,6 +323,23 @@ static void test_reports_reach_everyone_and_grow_old(void **state) {
         assert_false(exchange_fresh(peer(&net, 1, 0), net.now_us + MS(3001)));
 }
 
+static void test_end_of_a_step_is_announced_once(void **state) {
+        struct net net;
+
+        (void)state;
+        net_init(&net);
+        net.node[0].own.upkeep = true;
+        report(&net.node[0]);
+        net_run(&net);
+        assert_int_not_equal(peer(&net, 1, 0)->upkeep_us, 0);
+        net.node[0].own.upkeep = false;
+        report(&net.node[0]);
+        net_run(&net);
+        assert_int_equal(peer(&net, 1, 0)->upkeep_us, 0);
+        report(&net.node[0]);
+        assert_int_equal(net.n, NODES - 1);
+}
+
 static void test_clocks_are_compared(void **state) {
         struct net net;
 
@@ -478,6 +496,7 @@ int main(void) {
                 cmocka_unit_test(test_what_a_later_release_adds_is_passed_over),
                 cmocka_unit_test(test_a_question_for_a_later_check_is_taken),
                 cmocka_unit_test(test_reports_reach_everyone_and_grow_old),
+                cmocka_unit_test(test_end_of_a_step_is_announced_once),
                 cmocka_unit_test(test_clocks_are_compared),
                 cmocka_unit_test(test_comparison_across_a_step_is_dropped),
                 cmocka_unit_test(test_late_echo_is_dropped),

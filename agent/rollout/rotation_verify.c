@@ -9,7 +9,7 @@
 #include "pki/probe.h"
 #include <errno.h>
 
-enum { ASK_MS = 3000, HTTP_OK = 200, HTTP_FORBIDDEN = 403 };
+enum { ASK_MS = 3000, HTTP_OK = 200, HTTP_FORBIDDEN = 403, HTTP_BUSY = 429, HTTP_SERVER_ERROR = 500 };
 
 static const struct server {
         enum pki_kind kind;
@@ -59,7 +59,7 @@ struct expectation {
 };
 
 /* Nothing can be shown for an external CA. A closed port counts as a rejection, because its server will start
- * with the current files. A server that hangs may still have the old keys. */
+ * with the current files. A server that hangs, is busy or fails may still have the old keys. */
 static bool meets(const struct config *c, const struct server *s, struct expectation x, struct error *e) {
         const struct pki_params p = leaves_params("", c);
         CLEANUP(pki_authority_done) struct pki_authority ca = { 0 };
@@ -75,6 +75,11 @@ static bool meets(const struct config *c, const struct server *s, struct expecta
         if ((status = status_for(url, crt, key)) < 0) {
                 error_set(e, EXIT_FAILED, "cannot verify the keys of %s on port %u: %s", s->title, port.port,
                           strerror((int)-status));
+                return false;
+        }
+        if (status == HTTP_BUSY || status >= HTTP_SERVER_ERROR) {
+                error_set(e, EXIT_FAILED, "cannot verify the keys of %s on port %u: HTTP %ld", s->title,
+                          port.port, status);
                 return false;
         }
         error_set(e, EXIT_FAILED, "%s on port %u %s certificates of the %s %s", s->title, port.port,

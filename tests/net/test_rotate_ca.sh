@@ -135,6 +135,13 @@ run python3 -c 'import socket, subprocess, sys
 with socket.create_server(("", 10250)):
     subprocess.run(sys.argv[1:])' "$BUILD/tests/rotatestage" verify
 has "a kubelet that hangs does not count as verified" 'cannot verify the keys of the kubelet on port 10250: .*timed out'
+run python3 -c 'import http.server, ssl, subprocess, sys, threading
+server, tls = http.server.HTTPServer(("", 10250), http.server.BaseHTTPRequestHandler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain(sys.argv[1] + ".crt", sys.argv[1] + ".key")
+server.socket = tls.wrap_socket(server.socket, server_side=True)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+subprocess.run(sys.argv[2:])' "$pki/apiserver" "$BUILD/tests/rotatestage" verify
+has "nor does one that reports an error of its own" 'cannot verify the keys of the kubelet on port 10250: HTTP 501'
 must rotatestage publish
 is "the old kubeconfig is rejected" "$(old_admin | tail -n 1)" '.*(Unauthorized|logged in).*'
 is "the old token is rejected" "$(with_token "$old_token")" 401

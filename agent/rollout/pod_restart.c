@@ -5,6 +5,7 @@
 #include "agent/maintenance/restart.h"
 #include "agent/render/static_pod.h"
 #include "agent/rollout/credentials.h"
+#include "agent/rollout/leader_lease.h"
 #include "agent/runtime/cri_container.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -13,7 +14,7 @@
 
 /* The kubelet polls the runtime once a second, and needs two polls to finish a pod's termination. */
 enum { KUBELET_MS = 2000 };
-enum { WAIT_S = 10, PAUSE_MS = 200, PATH_SIZE = sizeof KUBE_MANIFESTS_DIR + 64 };
+enum { WAIT_S = 10, NEW_KUBELET_S = 20, PAUSE_MS = 200, PATH_SIZE = sizeof KUBE_MANIFESTS_DIR + 64 };
 
 struct restarting {
         const struct config *config;
@@ -21,7 +22,9 @@ struct restarting {
         unsigned parts;
         enum plan_direction way;
         uint64_t until_us;
+        unsigned wait_s; /* for each container */
         struct cri *cri;
+        time_t controllers_exited; /* 0: the controller manager is not known to have exited */
 };
 
 /* ---- hiding a manifest ---- */
@@ -98,16 +101,26 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
 
 /* ---- the containers ---- */
 
-/* These only save time, so an error of the runtime ends them silently. */
-static void await_container(const struct restarting *x, enum plan_part p, bool running) {
-        struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), PAUSE_MS);
+/* Returns true if the container has reached that state. These functions only save time, so an error of the
+ * runtime ends them silently. */
+static bool await_container(const struct restarting *x, enum plan_part p, bool running) {
+        struct waiting w = wait_begin(x->wait_s * UINT64_C(1000000), PAUSE_MS);
         struct cri_container container;
         struct error unused;
+        int r;
 
-        while (cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused) ==
-                       !running &&
-               wait_more(&w))
-                ;
+        do
+                r = cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused);
+        while (r == !running && wait_more(&w));
+        return r == running;
+}
+
+static bool await_exit(struct restarting *x, enum plan_part p) {
+        bool exited = await_container(x, p, false);
+
+        if (exited && p == PLAN_CONTROLLER_MANAGER)
+                x->controllers_exited = time(NULL);
+        return exited;
 }
 
 static void stop_api_server(const struct restarting *x) {
@@ -131,7 +144,7 @@ static int overwrite(const struct restarting *x, unsigned parts, struct error *e
 }
 
 /* etcd is last, because a stopping API server removes its endpoint from the `kubernetes` Service there. */
-static int stop(const struct restarting *x, unsigned pods, struct error *e) {
+static int stop(struct restarting *x, unsigned pods, struct error *e) {
         int r;
 
         for (enum plan_part p = PLAN_APISERVER; p <= PLAN_SCHEDULER; p++)
@@ -146,15 +159,23 @@ static int stop(const struct restarting *x, unsigned pods, struct error *e) {
                 return r;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 if (pods & PACE_PART(p))
-                        await_container(x, p, false);
+                        await_exit(x, p);
         wait_pause(KUBELET_MS);
         return 0;
+}
+
+static int start(const struct restarting *x, struct error *e) {
+        int r = show_all(e);
+
+        if (x->controllers_exited)
+                leader_lease_release(x->config->node_name, x->controllers_exited);
+        return r;
 }
 
 int pod_restart(const struct config *c, const struct plan *plan, unsigned parts, enum plan_direction w,
                 uint64_t until_us, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
-        struct restarting x = { .config = c, .plan = plan, .way = w, .until_us = until_us };
+        struct restarting x = { .config = c, .plan = plan, .way = w, .until_us = until_us, .wait_s = WAIT_S };
         bool etcd_first;
         unsigned pods;
         int r, k;
@@ -171,6 +192,27 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
         r = stop(&x, pods, e);
         if (r == 0 && etcd_first && (r = show(PLAN_ETCD, e)) == 0)
                 await_container(&x, PLAN_ETCD, true);
-        k = show_all(e);
+        k = start(&x, e);
         return r < 0 ? r : k;
+}
+
+/* ---- a kubelet of another minor version ---- */
+
+void pod_restart_hide_all(void) {
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
+                struct paths x = paths_of(p);
+
+                (void)rename(x.shown, x.hidden); /* a witness has only etcd */
+        }
+}
+
+bool pod_restart_by_kubelet(const struct config *c) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct error unused;
+        bool exited = cri_new(c->cri_socket, &cri, &unused) == 0;
+        struct restarting x = { .config = c, .cri = cri, .wait_s = NEW_KUBELET_S };
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && exited; p++)
+                exited = await_exit(&x, p);
+        return start(&x, &unused) == 0 && exited;
 }

@@ -18,6 +18,17 @@
  * probe that allowed it has expired. After an error, some pods may have their manifests. */
 int pod_restart(const struct config *c, const struct plan *plan, unsigned parts, enum plan_direction w,
                 uint64_t until_us, struct error *e);
+
+/* A kubelet of another minor version computes other hashes for the static pods. It starts the new pods before
+ * it stops the old ones, so they find their ports in use, exit, and wait out a back-off of 10 to 30 seconds.
+ * Without the manifests it only stops the old ones. triarch leaves that to the kubelet, so that the pods keep
+ * running if the new kubelet does not work.
+ *
+ * Call pod_restart_hide_all() while no kubelet runs, and pod_restart_by_kubelet() once the new one has
+ * started. It puts the manifests back, and returns true if the old containers had exited by then. */
+void pod_restart_hide_all(void);
+bool pod_restart_by_kubelet(const struct config *c);
+
 /* Puts back the manifests that are still hidden, because a process was killed or the power failed. */
 void pod_restart_resume(void);
 

@@ -123,15 +123,18 @@ int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct 
         return 0;
 }
 
-static int restart(const char *unit, struct step *s, struct error *e) {
+static int restart(const char *unit, bool hide_pods, struct step *s, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32] = "";
         int r;
 
         /* The kubelet package may have installed a new unit file. */
         if ((r = unit_bus_open(&b, e)) < 0 ||
-            (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0) ||
-            (r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = step_read_unit(b, unit, s, e)) < 0)
+            (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0))
+                return r;
+        if (hide_pods && unit_stop(b, unit, RESTART_S, NULL) == 0)
+                pod_restart_hide_all();
+        if ((r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = step_read_unit(b, unit, s, e)) < 0)
                 return r;
         if (!strcmp(unit, UNIT_AGENT) && unit_state(b, UNIT_RECONCILE, state, NULL) == 0 &&
             !strcmp(state, "active"))
@@ -178,12 +181,13 @@ static int put_contents(const struct plan *plan, enum plan_part p, enum plan_dir
 
 /* Applies a part other than a pod. A process that is killed midway leaves it marked as neither old nor new,
  * so that both directions apply it again. */
-static int put(struct plan *plan, enum plan_part p, enum plan_direction w, struct step *s, struct error *e) {
+static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool hide_pods, struct step *s,
+               struct error *e) {
         const char *unit = unit_of(plan, p);
         int r;
 
         if ((r = plan_mark(plan, p, PLAN_AT_BETWEEN, e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
-            (unit && (r = restart(unit, s, e)) < 0))
+            (unit && (r = restart(unit, hide_pods, s, e)) < 0))
                 return r;
         return plan_mark(plan, p, (enum plan_at)w, e);
 }
@@ -191,7 +195,19 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, struc
 int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         struct step unused;
 
-        return put(plan, p, w, &unused, e);
+        return put(plan, p, w, false, &unused, e);
+}
+
+/* Applies a part as a step of its own, which may stop the pods. A rollback may not (rule 7). */
+static int apply(const struct config *c, struct plan *plan, enum plan_part p, struct step *s,
+                 struct error *e) {
+        bool replaces_pods = p == PLAN_KUBELET && plan->drains;
+        int r = put(plan, p, s->way, replaces_pods, s, e);
+
+        if (r == 0 && replaces_pods && pod_restart_by_kubelet(c))
+                s->healthy_us = step_wall_us();
+        pod_restart_resume();
+        return r;
 }
 
 /* Returns true for errors that say nothing about the generation. */
@@ -237,7 +253,7 @@ enum lock_result step_act(const struct config *c, struct plan *plan, struct step
         if (step_store(s, e) < 0 || !in_time(p, until_us, e))
                 return LOCK_ERROR;
         r = plan_part_is_pod(p) ? restart_pods(c, plan, s->parts, s->way, until_us, e)
-                                : put(plan, p, s->way, s, e);
+                                : apply(c, plan, p, s, e);
         if (plan_part_is_pod(p) || is_transient(r))
                 return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         if (r < 0)
@@ -260,7 +276,7 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
         if (!in_time(p, until_us, e))
                 return LOCK_ERROR;
         if ((plan_part_is_pod(p) ? restart_pods(c, plan, s.parts | PACE_PART(p), w, until_us, e)
-                                 : put(plan, p, w, &s, e)) < 0)
+                                 : put(plan, p, w, false, &s, e)) < 0)
                 return LOCK_IN_DOUBT;
         s.rolled_back = true;
         return step_store(&s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;

@@ -24,7 +24,7 @@ struct step {
         bool observed;
         enum plan_direction way;
         int64_t began_us;       /* wall clock */
-        int64_t healthy_us;     /* wall clock: since when the verification of an observed step has passed */
+        int64_t healthy_us;     /* wall clock: since when the component of an observed step has worked */
         bool done, rolled_back; /* for parts other than pods */
         int64_t unit_us;        /* when its unit became active after the last restart */
         int failures;           /* the unit's failure count at that time */

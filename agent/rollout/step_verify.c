@@ -222,6 +222,7 @@ static enum lock_check verify_unit(struct verifying *x, const char *unit) {
                 return LOCK_CHECK_PASSED;
         /* Operators often restart the kubelet after installing its package. The verification then starts
          * over. */
+        now.healthy_us = 0;
         (void)step_store(&now, NULL);
         return pending(x, "become ready again", "");
 }
@@ -339,9 +340,12 @@ static void record_no_return(struct verifying *x, const struct etcd_client *etcd
         (void)step_store(&x->step, NULL);
 }
 
-/* Notes when the step became healthy, because its observation counts from then. */
+/* Notes when the step became healthy, because its observation counts from then. A new kubelet has worked
+ * since it stopped the old pods, however long the new ones take to start. */
 static void record_healthy(struct verifying *x, bool passed) {
-        if (passed && !x->watch->passed && x->step.observed) {
+        bool noted = x->lead == PLAN_KUBELET && x->plan->drains && x->step.healthy_us != 0;
+
+        if (passed && !x->watch->passed && x->step.observed && !noted) {
                 x->step.healthy_us = step_wall_us();
                 (void)step_store(&x->step, NULL);
         }

@@ -37,6 +37,10 @@ enable_by_command() {
         expect "one command enables it" node_is "$worker" "worker +Ready .* (idle|synced)$"
 }
 
+etcd_started_once() {
+        [ "$(k -n kube-system get pods -l component=etcd -o 'jsonpath={.items[*].status.containerStatuses[0].restartCount}')" = "0 0 0" ]
+}
+
 # The tests that follow expect packages, and no bundle.
 return_to_packages() {
         local name
@@ -88,6 +92,7 @@ expect "all nodes have the new kubelet" kubelets_are "$kube_version" "${machines
 expect "$second got kube-proxy's image from the bundle" grep -q "loaded $proxy_image" <(on "$second" journalctl -u triarch-node-sync)
 expect "and keeps neither the bundle nor the old kubelet" on "$second" test ! -e /var/lib/triarch/bundles -a ! -e /usr/local/bin/.kubelet.previous
 expect "the API server is $kube_version" grep -q "Server Version: $kube_version" <(k version 2>&1)
+expect "no new etcd found the old one still running" poll 60 etcd_started_once
 expect "the data is there" k get configmap before
 expect "all nodes are Ready, and none is cordoned" poll 60 nodes_ready "${machines[@]}" "$worker" "$second"
 shown=8 run host2 node list

@@ -2,6 +2,7 @@
 #include "agent/base/jread.h"
 #include "agent/base/time_text.h"
 #include "agent/rollout/leader_lease.h"
+#include "agent/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

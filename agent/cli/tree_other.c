@@ -9,7 +9,8 @@ const struct command tree_diagnose[] = {
           .description =
                   "Tests failover by moving the VIP to each master and back to its original owner. "
                   "Meanwhile, this machine sends an API request to the VIP every 10 ms, each on a new TLS "
-                  "connection. The command prints the longest gap between responses for each move.\n"
+                  "connection, or less often while the API server has a backlog. The command prints the "
+                  "longest gap between responses for each move.\n"
                   "After each move, the API must respond and the cluster must become healthy again. "
                   "Otherwise, the VIP is moved back and the exit status is 1. The drill refuses to start "
                   "(exit status 2) unless the API responds, every master is healthy, reachable and not in "

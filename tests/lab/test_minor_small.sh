@@ -35,6 +35,7 @@ say "  a master alone"
 machines_fresh
 first_master --ignore-preflight-errors CRI
 api PATCH $coredns '{"data": {"Corefile": ".:53 {\n    forward . 192.0.2.53\n}\n"}}' >/dev/null
+wait_until 60 api GET /api/v1/namespaces/default/serviceaccounts/default
 api POST /api/v1/namespaces/default/pods '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"},
         "spec": {"nodeName": "host1", "terminationGracePeriodSeconds": 0, "containers": [{"name": "web", "image": "web"}]}}' >/dev/null
 files=$(files_of host1)

@@ -13,11 +13,11 @@ waits_for() { # VERSION
 }
 
 manifests_are_hidden() {
-        on host1 test -e $manifests/.etcd.yaml.restarting
+        on host1 test -e "$manifests/.etcd.yaml.restarting"
 }
 
 manifests_are_shown() {
-        [ "$(on host1 ls -A $manifests | xargs)" = "${pods[*]/%/.yaml}" ]
+        [ "$(on host1 ls -A "$manifests" | xargs)" = "${pods[*]/%/.yaml}" ]
 }
 
 control_plane() {

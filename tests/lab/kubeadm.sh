@@ -47,6 +47,10 @@ kubeadm_run() { # MACHINE WORD...
         say "  kubeadm $2 on $1: $seconds s"
 }
 
+dns_is_scheduled() {
+        [ "$(k -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={.items[*].spec.nodeName}')" = "host1 host1" ]
+}
+
 # kubeadm_cluster MASTER...: host1, these further masters, and the worker. The machines are running.
 kubeadm_cluster() {
         local name key words
@@ -67,7 +71,7 @@ END
         keepalived_start host1
         wait_until 30 holder_is host1 || die "keepalived does not take the VIP"
         kubeadm_run host1 init --config /root/kubeadm.yaml --upload-certs
-        poll 120 dns_is_on host1 || die "CoreDNS does not start" # a slow scheduler would also see the nodes that join next
+        poll 120 dns_is_scheduled || die "CoreDNS is not scheduled" # a slow scheduler would also see the nodes that join next
         read -ra words <<<"$(on host1 kubeadm token create --print-join-command)"
         for name; do
                 kubeadm_run "$name" "${words[@]:1}" --control-plane --certificate-key "$key"

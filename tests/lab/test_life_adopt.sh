@@ -53,7 +53,7 @@ run_healthy() { # STATUS MACHINE WORD...
 machines_fresh "${machines[@]}" "$worker"
 kubeadm_cluster host2
 workload_start
-expect "kubeadm leaves both CoreDNS pods on the first master" dns_is_on host1
+expect "kubeadm leaves both CoreDNS pods on the first master" [ "$(dns_nodes)" = host1 ]
 processes=$(control_plane)
 capture_start
 probe_start 50

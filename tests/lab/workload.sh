@@ -35,10 +35,6 @@ dns_nodes() {
         nodes_of kube-system k8s-app=kube-dns
 }
 
-dns_is_on() { # NODE...
-        [ "$(dns_nodes)" = "$*" ]
-}
-
 dns_is_spread() {
         [[ $(dns_nodes) == *" "* ]]
 }

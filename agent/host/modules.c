@@ -12,7 +12,7 @@ static const struct module {
 } modules[] = {
         { "overlay", "/sys/module/overlay", "container file systems", false, false },
         { "br_netfilter", "/proc/sys/net/bridge", "filtering of traffic between pods", false, false },
-        { "nf_conntrack", "/proc/sys/net/netfilter", "kube-proxy", false, false },
+        { "nf_conntrack", "/proc/sys/net/netfilter/nf_conntrack_max", "kube-proxy", false, false },
         { "ip_vs", "/proc/sys/net/ipv4/vs", "kube-proxy in ipvs mode", true, false },
         { "ip_vs_rr", "/sys/module/ip_vs_rr", "kube-proxy in ipvs mode", true, false },
         { "ip_vs_wrr", "/sys/module/ip_vs_wrr", "kube-proxy in ipvs mode", true, false },

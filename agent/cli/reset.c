@@ -20,14 +20,18 @@ static int confirm(const struct reset *r, struct error *e) {
                 return error_set(e, EXIT_INPUT,
                                  "reset deletes keys and data, and there is no terminal to ask for "
                                  "confirmation. Use --force to continue");
-        if (r->worker)
+        if (r->keep_kubernetes)
+                printf("This stops triarch on this machine%s%s and deletes its files.\n",
+                       *r->root ? " under " : "", r->root);
+        else if (r->worker)
                 printf("This takes this worker%s%s out of service: it stops the kubelet and deletes its "
                        "key.\n",
                        *r->root ? " under " : "", r->root);
         else
-                printf("This deletes the control plane on this machine%s%s: its keys, its etcd data in %s, "
-                       "and its cluster membership.\n",
-                       *r->root ? " under " : "", r->root, r->etcd_dir);
+                printf("This deletes the control plane on this machine%s%s: its keys%s%s and its cluster "
+                       "membership.\n",
+                       *r->root ? " under " : "", r->root, r->own_data ? ", its etcd data in " : "",
+                       r->own_data ? r->etcd_dir : "");
         if (r->last_master)
                 puts("Only witnesses will remain, so the cluster will have no API server until a master "
                      "joins.");
@@ -50,13 +54,14 @@ static int reset_live(struct reset *r, struct error *e) {
         int k;
 
         /* The node name of a master that was removed may belong to its successor. */
-        if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master &&
+        if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master && !r->keep_kubernetes &&
             !root_has("", TRIARCH_RETIRED_FILE))
                 dns_evacuate_leaver(c->node_name, "[reset]");
         reset_vip_member(r);
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
-        reset_etcd_member(r);
+        if (!r->keep_kubernetes)
+                reset_etcd_member(r);
         reset_node(r);
         if ((k = reset_etcd_off(r, b, e)) < 0)
                 return k;
@@ -69,6 +74,51 @@ static int reset_tree(struct reset *r, struct error *e) {
         int k = reset_etcd_off(r, NULL, e);
 
         return k < 0 ? k : reset_machine(r, NULL, e);
+}
+
+static void print_kept(struct reset *r) {
+        static const char unknown[] = "not known to belong to triarch";
+        char etcd_pki[PATH_MAX];
+
+        reset_dir_print_kept(r, r->etcd_dir, unknown);
+        reset_dir_print_kept(r, KUBE_MANIFESTS_DIR, unknown);
+        if (root_path(etcd_pki, r->cert_dir, "/etcd") == 0)
+                reset_dir_print_kept(r, etcd_pki, unknown);
+        reset_dir_print_kept(r, r->cert_dir, "delete these when you no longer need them");
+        if (r->keep_kubernetes && root_has(r->root, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
+                reset_warn(r, "the control plane on this machine was kept, because triarch neither created "
+                              "nor adopted it. If kubeadm created it, remove it with `kubeadm reset`");
+}
+
+static void print_result(const struct reset *r) {
+        if (!r->removed) {
+                puts("Nothing to reset: no files created by triarch were found.");
+                return;
+        }
+        printf("Deleted %u files. This machine has been reset%s.\n", r->removed,
+               r->warnings ? ", except as noted in the warnings above" : "");
+        if (r->keep_kubernetes)
+                return;
+        clean_line(stdout,
+                   "Not changed: container images, logs, the pods' directories in %s/pods, the CNI "
+                   "configuration in /etc/cni/net.d, and your own kubeconfig.",
+                   reset_kubelet_dir(r->config));
+        puts("kube-proxy's rules (iptables, nftables or IPVS) and the pod network's interfaces and routes "
+             "stay in the kernel. Reboot the machine to remove them.");
+}
+
+static void print_snapshots(const struct reset *r) {
+        if (root_has(r->root, TRIARCH_SNAPSHOT_DIR))
+                clean_line(stdout,
+                           "The cluster's snapshots were kept in %s" TRIARCH_SNAPSHOT_DIR
+                           " because %s. They contain all of the cluster's keys. Delete that directory when "
+                           "you no longer need them.",
+                           r->root,
+                           r->left && !r->last_master ? "other masters may share that storage"
+                                                      : "no other master is known to have any");
+        if (r->config && r->config->snapshot_copies && root_has(r->root, r->config->snapshot_copies))
+                clean_line(stdout, "The copies of the snapshots were kept in %s%s.", r->root,
+                           r->config->snapshot_copies);
 }
 
 static void print_key_advice(const struct reset *r) {
@@ -104,18 +154,9 @@ static int reset_run(const struct common *common, const char *cert_dir, bool for
         phase_sweep(common->root, r.cert_dir);
         if ((k = *common->root ? reset_tree(&r, e) : reset_live(&r, e)) < 0)
                 return k;
-        if (!r.removed)
-                puts("Nothing to reset: no files created by triarch were found.");
-        else
-                printf("Deleted %u files. This machine has been reset%s. Not changed: container images, CNI, "
-                       "the kubelet's state in /var/lib/kubelet, and your own kubeconfig.\n",
-                       r.removed, r.warnings ? ", except as noted in the warnings above" : "");
-        if (root_has(common->root, TRIARCH_SNAPSHOT_DIR))
-                clean_line(stdout,
-                           "The cluster's snapshots were kept in %s" TRIARCH_SNAPSHOT_DIR
-                           " because no other master is known to have any. They contain all of the cluster's "
-                           "keys. Delete that directory when you no longer need them.",
-                           common->root);
+        print_kept(&r);
+        print_result(&r);
+        print_snapshots(&r);
         if (r.removed && *r.node_name && !*common->root)
                 printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
                        "node %s\n",

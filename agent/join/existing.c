@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/unit.h"
+#include "agent/join/reset.h"
 #include "agent/join/run.h"
 #include "pki/kubelet.h"
 #include <glob.h>
@@ -40,6 +41,8 @@ int join_found_save(const struct join *j, struct error *e) {
                 TRIARCH_ENROLL_DROPIN_DIR,
                 PKI_KUBELET_HOME,
                 (PKI_KUBELET_DIR),
+                (PKI_KUBELET_HOME "/device-plugins"),
+                reset_kubelet_dir(c),
                 "/etc/systemd/system/kubelet.service.d",
                 c->cert_dir,
                 c->etcd_data_dir,

@@ -47,6 +47,8 @@ static void load_journal(struct reset *r) {
                 return;
         OPENSSL_cleanse(s.key, sizeof s.key);
         r->worker = s.role == ENROLL_WORKER;
+        r->join_began = s.n_done > 1;
+        r->join_added_member = join_state_has(&s, "etcd-add");
         snprintf(r->node_name, sizeof r->node_name, "%s", s.node_name);
         if (r->config || join_file_get(r->root, JOIN_CONFIG, &text, &size, &why) < 0)
                 return;
@@ -85,16 +87,12 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
         if (root_path(path, root, TRIARCH_CONFIG_FILE) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if (access(path, F_OK) == 0 && config_load(path, &none, &ret->config, &why) < 0)
-                reset_warn(ret, "failed to read %s (%s); resetting the default paths", TRIARCH_CONFIG_FILE,
-                           why.message);
+                reset_warn(ret, "failed to read %s (%s); taking the paths from the manifests",
+                           TRIARCH_CONFIG_FILE, why.message);
         load_journal(ret);
         ret->last_master = leaves_only_witnesses(ret);
-        snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s",
-                 cert_dir                               ? cert_dir
-                 : ret->config && ret->config->cert_dir ? ret->config->cert_dir
-                                                        : KUBE_PKI_DIR);
-        snprintf(ret->etcd_dir, sizeof ret->etcd_dir, "%s",
-                 ret->config && ret->config->etcd_data_dir ? ret->config->etcd_data_dir : KUBE_ETCD_DIR);
+        snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s", cert_dir ? cert_dir : "");
+        reset_find_scope(ret);
         return 0;
 }
 

@@ -4,19 +4,28 @@
 #ifndef AGENT_JOIN_RESET_H
 #define AGENT_JOIN_RESET_H
 
+#include "agent/base/paths.h"
 #include "agent/clients/etcd.h"
 #include "agent/clients/unit.h"
 #include "agent/config/settings.h"
+
+/* Where etcd's manifest is until etcd's data is deleted. It tells a repeated reset where the data is, and
+ * that it belongs to triarch. The kubelet ignores names that begin with a dot. */
+#define RESET_ETCD_MANIFEST (KUBE_MANIFESTS_DIR "/.etcd.yaml.reset")
 
 /* The machine's state. Unknown fields are "" or have their default. */
 struct reset {
         const char *root;      /* "" or DIR; with DIR, only files are reset */
         struct config *config; /* /etc/triarch/config.yaml, or the join journal's copy; may be NULL */
-        char cert_dir[PATH_MAX], etcd_dir[PATH_MAX];
-        bool worker;      /* according to the join journal */
-        bool last_master; /* all other members are witnesses */
-        bool left;        /* no longer a member of the remaining etcd cluster */
-        bool kept_ring;   /* Secrets in an external etcd may need the encryption keys */
+        char cert_dir[PATH_MAX], etcd_dir[PATH_MAX], wal_dir[PATH_MAX], etcd_manifest[PATH_MAX];
+        bool keep_kubernetes; /* another tool set up the static pods, the keys and the kubelet */
+        bool own_etcd;        /* etcd's manifest and certificates belong to triarch */
+        bool own_data;        /* so does the data in etcd_dir and wal_dir */
+
+        bool worker, join_began, join_added_member; /* according to the join journal */
+        bool last_master;                           /* all other members are witnesses */
+        bool left;                                  /* no longer a member of the remaining etcd cluster */
+        bool kept_ring; /* Secrets in an external etcd may need the encryption keys */
         char node_name[254];
         char *found; /* owned; what to keep, in JOIN_FOUND's format, or NULL */
         unsigned removed, warnings;
@@ -24,6 +33,8 @@ struct reset {
 
 /* Loads the state from config.yaml and the join journal. cert_dir is the value of --cert-dir, or NULL. */
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
+/* Fills in the paths and what belongs to triarch, as a part of reset_load(). */
+void reset_find_scope(struct reset *r);
 void reset_done(struct reset *r);
 bool reset_keeps(const struct reset *r, const char *name); /* true if r->found lists it */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -48,16 +59,33 @@ int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
 /* Restores the host's settings and calls reset_files(). This is the last step. */
 int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
-/* Deletes the static pod manifests. etcd's manifest is deleted last, and only if `etcd` is set. */
+/* Deletes the static pod manifests. If `etcd` is set, then moves etcd's to RESET_ETCD_MANIFEST. */
 int reset_manifests(struct reset *r, bool etcd, struct error *e);
 /* Waits at most a minute, and only if the kubelet is running, until the ports of the deleted static pods
  * are closed. If `etcd` is set, also waits until the kubelet has cleaned up the static pods. */
 void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
 /* Counts the directories of static pods, or of all other pods, in the kubelet's pod directory. */
 unsigned reset_count_pods(const char *dir, bool of_static);
+/* Returns the kubelet's --root-dir. `c` may be NULL. */
+const char *reset_kubelet_dir(const struct config *c);
 int reset_etcd_data(struct reset *r, struct error *e);
 /* Deletes etcd's data and all other files that triarch created. */
 int reset_files(struct reset *r, struct error *e);
+
+/* ---- deleting; all paths are without the root, and whatever r->found lists is kept ---- */
+
+/* Removes the file, and the temporary file that an interrupted run may have left (agent/util/file.h). */
+int reset_remove_file(struct reset *r, const char *path, struct error *e);
+/* Deletes the entries that match one of the NULL-terminated fnmatch(3) patterns (NULL: all), except
+ * lost+found and the path `except` (may be NULL). `dir` may be a link or a mount point. Below it, links are
+ * not followed, and mounted file systems are kept with a warning. */
+int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *except,
+                    struct error *e);
+/* Returns true if `dir` exists inside the root. Warns about a link that leads elsewhere. */
+bool reset_can_enter(struct reset *r, const char *dir);
+bool reset_is_link(const struct reset *r, const char *path);
+/* Prints one line about the remaining entries of `dir`, if there are any. */
+void reset_dir_print_kept(const struct reset *r, const char *dir, const char *reason);
 
 /* etcd's settings, from the command line in its static pod manifest. Parsing them is pure. */
 struct reset_etcd {

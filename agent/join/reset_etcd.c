@@ -285,7 +285,9 @@ void reset_etcd_member(struct reset *r) {
                 leave_external(r);
                 return;
         }
-        if (!l || !list || root_path(path, r->root, KUBE_ETCD_MANIFEST) < 0 ||
+        if (!l || !list || r->worker || !*r->etcd_manifest ||
+            !strcmp(r->etcd_manifest, RESET_ETCD_MANIFEST) || (!r->config && !r->own_etcd) ||
+            root_path(path, r->root, r->etcd_manifest) < 0 ||
             file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
                 leave_by_journal(r);
                 return;

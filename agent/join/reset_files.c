@@ -4,21 +4,18 @@
 #include "agent/config/profile.h"
 #include "agent/join/journal.h"
 #include "agent/join/reset.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/render/profile_files.h"
 #include "agent/render/static_pod.h"
 #include "agent/util/file.h"
 #include "pki/authority.h"
 #include "pki/kubelet.h"
 #include "templates/render.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <glob.h>
-#include <sys/stat.h>
 
-/* Removes the file, and the temporary file that an interrupted run may have left (agent/util/file.h). */
-static int remove_file(struct reset *r, const char *path, struct error *e) {
+int reset_remove_file(struct reset *r, const char *path, struct error *e) {
         char real[PATH_MAX], temp[PATH_MAX];
         const char *name = strrchr(path, '/') + 1;
         int k;
@@ -36,51 +33,8 @@ static int remove_file(struct reset *r, const char *path, struct error *e) {
         return 0;
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
-        (void)st;
-        (void)at;
-        if ((type == FTW_DP ? rmdir(path) : unlink(path)) < 0 && errno != ENOENT)
-                return errno;
-        return 0;
-}
-
-/* Returns true if the path must be kept. Snapshots contain every key of the cluster, so they are deleted
- * if the cluster continues without this machine; the other masters have their own. The last master's
- * snapshots are kept, because they may be all that remains of the cluster. */
-static bool stays(const struct reset *r, const char *path) {
-        return reset_keeps(r, path) || ((!r->left || r->last_master) && !strcmp(path, TRIARCH_SNAPSHOT_DIR));
-}
-
-/* Empties the directory, depth first. Links are removed, not followed. FTW_MOUNT would skip everything on
- * an overlay file system, where files and directories have different device numbers. */
 static int empty_dir(struct reset *r, const char *path, struct error *e) {
-        const struct dirent *entry;
-        char real[PATH_MAX];
-        struct stat st;
-        int k = 0;
-        DIR *d;
-
-        if (root_path(real, r->root, path) < 0)
-                return error_errno(e, -ENAMETOOLONG, path, "failed to remove");
-        /* Follow a symbolic link only if the previous contents of the directory are known. */
-        if ((reset_keeps(r, path) ? stat(real, &st) : lstat(real, &st)) < 0 || !S_ISDIR(st.st_mode))
-                return 0;
-        if (!(d = opendir(real)))
-                return error_errno(e, -errno, path, "failed to remove");
-        while (k == 0 && (entry = readdir(d))) {
-                if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..") ||
-                    (k = root_path_below(real, r->root, path, entry->d_name)) < 0 ||
-                    stays(r, real + strlen(r->root)))
-                        continue;
-                k = nftw(real, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-                k = k < 0 ? -errno : -k;
-        }
-        closedir(d);
-        return k < 0 ? error_errno(e, k, path, "failed to remove") : 0;
-}
-
-int reset_etcd_data(struct reset *r, struct error *e) {
-        return r->worker ? 0 : empty_dir(r, r->etcd_dir, e);
+        return reset_dir_clear(r, path, NULL, NULL, e);
 }
 
 static void remove_dir_if_empty(const struct reset *r, const char *path) {
@@ -99,29 +53,73 @@ static int remove_glob(struct reset *r, const char *pattern, struct error *e) {
                 return error_errno(e, -ENAMETOOLONG, pattern, "failed to remove");
         if (glob(real, GLOB_NOSORT, NULL, &g) == 0)
                 for (size_t i = 0; i < g.gl_pathc && k == 0; i++)
-                        k = remove_file(r, g.gl_pathv[i] + strlen(r->root), e);
+                        k = reset_remove_file(r, g.gl_pathv[i] + strlen(r->root), e);
         globfree(&g);
         return k;
 }
 
-static const char *const pods[] = { "kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd" };
+static int move_etcd_manifest(struct reset *r, struct error *e) {
+        char from[PATH_MAX], to[PATH_MAX];
+        int k = hidden_manifest_restore(r->root, "etcd", e);
 
-int reset_manifests(struct reset *r, bool etcd, struct error *e) {
-        char hidden[PATH_MAX];
-        unsigned mode;
-        int k;
-
-        for (size_t i = 0; i < ARRAY_SIZE(pods) - !etcd; i++) {
-                snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, pods[i]);
-                if ((k = remove_file(r, tmpl_path(pods[i], &mode), e)) < 0 ||
-                    (k = remove_file(r, hidden, e)) < 0)
-                        return k;
-        }
-        return 0;
+        if (k < 0 || reset_keeps(r, KUBE_ETCD_MANIFEST))
+                return k;
+        if ((k = root_path(from, r->root, KUBE_ETCD_MANIFEST)) == 0 &&
+            (k = root_path(to, r->root, RESET_ETCD_MANIFEST)) == 0 && rename(from, to) < 0 && errno != ENOENT)
+                k = -errno;
+        return k < 0 ? error_errno(e, k, KUBE_ETCD_MANIFEST, "failed to remove") : 0;
 }
 
-/* Removes triarch's kubelet files. The kubelet's own state is kept, and does not affect the next join. */
+int reset_manifests(struct reset *r, bool etcd, struct error *e) {
+        static const char *const pods[] = { "kube-scheduler", "kube-controller-manager", "kube-apiserver" };
+        char hidden[PATH_MAX];
+        int k;
+
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++) {
+                snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, pods[i]);
+                if ((k = reset_remove_file(r, tmpl_path(pods[i], NULL), e)) < 0 ||
+                    (k = reset_remove_file(r, hidden, e)) < 0)
+                        return k;
+        }
+        return etcd && r->own_etcd ? move_etcd_manifest(r, e) : 0;
+}
+
+const char *reset_kubelet_dir(const struct config *c) {
+        const char *dir = c ? config_argument(&c->kubelet_extra_args, "root-dir") : NULL;
+
+        return dir && *dir == '/' ? dir : PKI_KUBELET_HOME;
+}
+
+/* A kubelet does not start with a checkpoint of another policy, or one that it cannot read. */
+static int remove_checkpoints(struct reset *r, struct error *e) {
+        static const char *const names[] = {
+                "cpu_manager_state",
+                "memory_manager_state",
+                "dra_manager_state",
+                "pod_status_manager_state",
+                "allocated_pods_state",
+                "actuated_pods_state",
+                "graceful_node_shutdown_state",
+                "device-plugins/kubelet_internal_checkpoint",
+        };
+        const char *const dirs[] = { PKI_KUBELET_HOME, reset_kubelet_dir(r->config) };
+        char path[PATH_MAX];
+        int k = 0;
+
+        for (size_t d = 0; d < ARRAY_SIZE(dirs); d++)
+                for (size_t i = 0; i < ARRAY_SIZE(names) && k == 0; i++)
+                        if (root_path_below(path, "", dirs[d], names[i]) == 0 && root_has(r->root, path))
+                                k = reset_remove_file(r, path, e);
+        return k;
+}
+
+/* Keeps the pods' directories, in which volumes may still be mounted. The next kubelet cleans them up. */
 static int remove_kubelet(struct reset *r, struct error *e) {
+        static const char *const credentials[] = {
+                PKI_KUBELET_DIR "/kubelet-server-*.pem", PKI_KUBELET_DIR "/kubelet-client-*.pem",
+                PKI_KUBELET_DIR "/kubelet.crt",          PKI_KUBELET_DIR "/kubelet.key",
+                KUBE_DIR "/bootstrap-kubelet.conf",
+        };
         const char *name;
         int k;
 
@@ -129,13 +127,15 @@ static int remove_kubelet(struct reset *r, struct error *e) {
                 const char *path = tmpl_path(name, NULL);
                 char dir[PATH_MAX];
 
-                if ((k = remove_file(r, path, e)) < 0)
+                if ((k = reset_remove_file(r, path, e)) < 0)
                         return k;
                 snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
                 remove_dir_if_empty(r, dir);
         }
-        k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-server-*.pem", e);
-        return k < 0 ? k : remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e);
+        for (size_t i = 0; i < ARRAY_SIZE(credentials); i++)
+                if ((k = remove_glob(r, credentials[i], e)) < 0)
+                        return k;
+        return remove_checkpoints(r, e);
 }
 
 /* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
@@ -172,15 +172,19 @@ static int remove_ring(struct reset *r, struct error *e) {
         return k;
 }
 
+/* kubeadm's guide for an external etcd puts its files at the paths that triarch uses for a local one. */
+static bool is_of_external_etcd(const struct reset *r, const char *path) {
+        size_t n = strlen(r->cert_dir);
+
+        return !r->own_etcd && !strncmp(path, r->cert_dir, n) && strstr(path + n, "etcd");
+}
+
 static int remove_pki(struct reset *r, struct error *e) {
         char path[PATH_MAX];
         int k;
 
         for (size_t i = 0; pki_path(r->cert_dir, KUBE_DIR, i, path); i++)
-                if ((k = remove_file(r, path, e)) < 0)
-                        return k;
-        for (size_t i = 0; pki_triarch_path(i, path); i++)
-                if ((k = remove_file(r, path, e)) < 0)
+                if (!is_of_external_etcd(r, path) && (k = reset_remove_file(r, path, e)) < 0)
                         return k;
         if ((k = remove_ring(r, e)) < 0)
                 return k;
@@ -199,12 +203,37 @@ static int remove_external(struct reset *r, struct error *e) {
 
         for (size_t i = 0; i < ARRAY_SIZE(files) && k == 0; i++)
                 if (files[i] && *files[i] == '/')
-                        k = remove_file(r, files[i], e);
+                        k = reset_remove_file(r, files[i], e);
         return k;
 }
 
+/* Snapshots contain every key of the cluster, so they are deleted if the cluster continues without this
+ * machine; the other masters have their own. The last master's snapshots may be all that remains of the
+ * cluster, and a link may lead to storage that the masters share. */
 static int empty_state(struct reset *r, struct error *e) {
-        int k = empty_dir(r, TRIARCH_STATE_DIR, e);
+        /* The target of a link may hold the operator's files too. */
+        static const char *const names[] = {
+                "adopt.json",
+                "adopt-vrrp.yaml",
+                "bundles",
+                "certs",
+                "failed-logs",
+                "host",
+                "installed.json",
+                "join",
+                "node",
+                "positions.json",
+                ".positions.lock",
+                "recover",
+                "snapshots",
+                "tokens",
+                "upkeep",
+                ".*.triarch",
+                NULL,
+        };
+        bool keep = !r->left || r->last_master || reset_is_link(r, TRIARCH_SNAPSHOT_DIR);
+        int k = reset_dir_clear(r, TRIARCH_STATE_DIR, reset_is_link(r, TRIARCH_STATE_DIR) ? names : NULL,
+                                keep ? TRIARCH_SNAPSHOT_DIR : NULL, e);
 
         remove_dir_if_empty(r, TRIARCH_SNAPSHOT_DIR);
         return k;
@@ -212,9 +241,12 @@ static int empty_state(struct reset *r, struct error *e) {
 
 /* config.yaml is removed last, because a repeated reset needs it to find everything else. */
 static const char *const own_files[] = {
-        TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE, TRIARCH_MEMBER_ID, TRIARCH_VIP_KEY,
-        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_GONE_FILE,    TRIARCH_MASTER_ID, TRIARCH_RETIRED_FILE,
-        TRIARCH_SERVICES_FILE,    TRIARCH_CONFIG_FILE,
+        TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE,
+        TRIARCH_MEMBER_ID,        TRIARCH_VIP_KEY,
+        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_GONE_FILE,
+        TRIARCH_MASTER_ID,        TRIARCH_RETIRED_FILE,
+        TRIARCH_SERVICES_FILE,    (TRIARCH_CONFIG_FILE ".before-recovery"),
+        TRIARCH_CONFIG_FILE,
 };
 static const char *const own_dirs[] = {
         (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
@@ -222,22 +254,28 @@ static const char *const own_dirs[] = {
 };
 
 int reset_files(struct reset *r, struct error *e) {
+        char path[PATH_MAX];
         int k;
 
         if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
                 return k;
-        if ((k = reset_etcd_data(r, e)) < 0 || (k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 ||
-            (k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0 ||
+        if (!r->keep_kubernetes &&
+            ((k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 || (k = reset_etcd_data(r, e)) < 0))
+                return k;
+        for (size_t i = 0; pki_triarch_path(i, path); i++)
+                if ((k = reset_remove_file(r, path, e)) < 0)
+                        return k;
+        if ((k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0 ||
             (k = empty_dir(r, KUBE_RETIRED_DIR, e)) < 0 || (k = empty_dir(r, TRIARCH_PATCHES_DIR, e)) < 0)
                 return k;
-        if (!r->worker)
+        if (r->own_etcd)
                 remove_dir_if_empty(r, r->etcd_dir);
         for (size_t i = 0; profile_file(i); i++)
-                if ((k = remove_file(r, profile_file(i), e)) < 0)
+                if ((k = reset_remove_file(r, profile_file(i), e)) < 0)
                         return k;
         remove_dir_if_empty(r, PROFILE_DIR);
         for (size_t i = 0; i < ARRAY_SIZE(own_files); i++)
-                if ((k = remove_file(r, own_files[i], e)) < 0)
+                if ((k = reset_remove_file(r, own_files[i], e)) < 0)
                         return k;
         for (size_t i = 0; i < ARRAY_SIZE(own_dirs); i++)
                 remove_dir_if_empty(r, own_dirs[i]);

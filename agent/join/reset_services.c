@@ -1,4 +1,5 @@
 #include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/bundle/install.h"
 #include "agent/clients/unit.h"
@@ -145,8 +146,10 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
         if (etcd && join_first_end(r->root, &why) < 0)
                 reset_warn(r, "failed to remove the temporary pod for etcd's first start: %s", why.message);
         for (unsigned tenths = 0; tenths < PODS_TIMEOUT_S * 10; tenths++) {
-                port = busy_port(r, etcd);
+                port = busy_port(r, etcd && r->own_etcd);
                 pods = etcd ? reset_count_pods(KUBELET_PODS, true) : 0;
+                if (pods && root_has(r->root, KUBE_ETCD_MANIFEST)) /* an external etcd keeps running */
+                        pods--;
                 if (!runs || (!port && !pods))
                         break;
                 if (tenths % 100 == 0)
@@ -162,17 +165,21 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
         int k = b ? agent_off(r, b, e) : 0;
 
-        if (k < 0 || (k = reset_manifests(r, false, e)) < 0 || !b)
+        if (k < 0 || r->keep_kubernetes || (k = reset_manifests(r, false, e)) < 0 || !b)
                 return k;
         reset_wait_for_pods(r, b, false);
         return 0;
 }
 
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
-        int k = reset_manifests(r, true, e);
+        int k = 0;
 
-        if (k < 0 || !b)
+        if (r->keep_kubernetes || (k = reset_manifests(r, true, e)) < 0 || !b)
                 return k;
         reset_wait_for_pods(r, b, true);
+        if (root_has(r->root, KUBE_ETCD_MANIFEST))
+                reset_warn(r, "the external etcd in " KUBE_ETCD_MANIFEST
+                              " needs the kubelet, which is now stopped. Set up a kubelet for it before you "
+                              "reboot");
         return units_off(r, b, false, e);
 }

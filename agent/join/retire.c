@@ -10,6 +10,7 @@
 #include "agent/members/masters.h"
 #include "agent/members/retired.h"
 #include "agent/members/traces.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/runtime/cri_container.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -43,8 +44,9 @@ static int move_manifest(const char *root, const char *pod, struct error *e) {
         int r;
 
         snprintf(name, sizeof name, KUBE_MANIFESTS_DIR "/%s.yaml", pod);
-        if (!root_has(root, name))
-                return 0;
+        /* An interrupted rollout would put a hidden manifest back later. */
+        if ((r = hidden_manifest_restore(root, pod, e)) < 0 || !root_has(root, name))
+                return r;
         if ((r = root_path(path, root, name)) < 0 || (r = file_read(path, MANIFEST_MAX, &text, &size)) < 0 ||
             (r = save_manifest(root, pod, text, size)) < 0 || (r = file_remove(path)) < 0)
                 return error_errno(e, r, name, "failed to move to " KUBE_RETIRED_DIR);

@@ -153,6 +153,7 @@ int join_undo(struct join *j, struct error *e) {
         join_journal_remove(j->root, false);
         if (root_has(j->root, JOIN_DIR))
                 return error_set(e, EXIT_FAILED, "failed to remove " JOIN_DIR ". Check its contents");
-        puts("The join was undone. Container images, logs and the kubelet's own state were kept.");
+        puts("The join was undone. Container images, logs and the pods' directories were kept. If kube-proxy "
+             "ran here, its rules stay until the next reboot.");
         return 0;
 }

@@ -3,13 +3,13 @@
 #include "agent/base/wait.h"
 #include "agent/maintenance/facts.h"
 #include "agent/maintenance/restart.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/render/static_pod.h"
 #include "agent/rollout/credentials.h"
 #include "agent/rollout/leader_lease.h"
 #include "agent/runtime/cri_container.h"
 #include "agent/util/file.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/stat.h>
 
 /* The kubelet polls the runtime once a second, and needs two polls to finish a pod's termination. */
@@ -41,25 +41,8 @@ static struct paths paths_of(enum plan_part p) {
         return x;
 }
 
-/* The journal may be on another file system, and must not record the end of a step before this is on disk. */
-static int rename_synced(const char *from, const char *to) {
-        CLEANUP(closep) int dir = open(KUBE_MANIFESTS_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-        return dir < 0 || rename(from, to) < 0 || fsync(dir) < 0 ? -errno : 0;
-}
-
-/* A manifest that the operator has written in the meantime is kept (rule 9). */
 static int show(enum plan_part p, struct error *e) {
-        struct paths x = paths_of(p);
-        int r = 0;
-
-        if (access(x.hidden, F_OK) < 0)
-                return 0;
-        if (access(x.shown, F_OK) == 0)
-                r = file_remove(x.hidden);
-        else
-                r = rename_synced(x.hidden, x.shown);
-        return r < 0 ? error_errno(e, r, x.shown, "failed to restore") : 0;
+        return hidden_manifest_restore("", plan_part_name(p), e);
 }
 
 static int show_all(struct error *e) {

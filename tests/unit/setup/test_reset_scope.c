@@ -1,0 +1,213 @@
+/* What `triarch reset --root` deletes and what it keeps. */
+#include "agent/base/rootpath.h"
+#include "agent/join/reset.h"
+#include "tests/unit/init_tree.h"
+#include "tests/unit/tree_file.h"
+#include <sched.h>
+#include <sys/mount.h>
+
+#define DB  "/member/snap/db"
+#define WAL "/0000000000000000-0000000000000000.wal"
+#define CLUSTER                                                                                              \
+        "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nencryptionAlgorithm: ECDSA-P256\n"
+#define PATHS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+static void init(struct tree *t, const char *config) {
+        char path[PATH_MAX];
+
+        tree_put(t->dir, "/input.yaml", config);
+        expect_exit(t,
+                    INIT(t, NULL, "--skip-phases=preflight,host,runtime", "--config",
+                         tmp_path(t->dir, "/input.yaml", path)),
+                    0);
+}
+
+static void reset(struct tree *t) {
+        expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), 0);
+}
+
+static void put_all(struct tree *t, const char *const *paths) {
+        for (; *paths; paths++)
+                tree_put(t->dir, *paths, "x");
+}
+
+static void expect_all(const struct tree *t, bool exist, const char *const *paths) {
+        for (; *paths; paths++)
+                if (root_has(t->dir, *paths) != exist)
+                        fail_msg("%s was %s", *paths, exist ? "deleted" : "kept");
+}
+
+static void link_to(struct tree *t, const char *target, const char *link) {
+        char path[PATH_MAX];
+
+        assert_int_equal(file_mkdir_p(dirname(tmp_path(t->dir, link, path)), 0755), 0);
+        assert_int_equal(symlink(target, tmp_path(t->dir, link, path)), 0);
+}
+
+static void move(struct tree *t, const char *from, const char *to) {
+        char a[PATH_MAX], b[PATH_MAX];
+
+        assert_int_equal(rename(tmp_path(t->dir, from, a), tmp_path(t->dir, to, b)), 0);
+}
+
+static void test_external_etcd_is_kept(void **state) {
+        const char *const *files =
+                PATHS("/var/lib/etcd/member/snap/db", "/etc/kubernetes/pki/etcd/ca.key",
+                      "/etc/kubernetes/pki/etcd/server.key", "/etc/kubernetes/pki/apiserver-etcd-client.key");
+        struct tree *t = *state;
+
+        put_all(t, files);
+        for (int variant = 0; variant < 4; variant++) {
+                bool damaged = variant % 2, static_pod = variant >= 2;
+
+                init(t, CLUSTER "etcd: {external: {endpoints: ['http://172.18.0.154:2379']}}\n");
+                if (damaged)
+                        tree_put(t->dir, TRIARCH_CONFIG_FILE, "[");
+                if (static_pod)
+                        tree_put(t->dir, KUBE_ETCD_MANIFEST, "spec: {containers: [{command: [etcd]}]}");
+                reset(t);
+                expect_output(t, "kept /var/lib/etcd/member");
+                reset(t);
+                expect_all(t, true, files);
+                expect_all(t, static_pod, PATHS(KUBE_ETCD_MANIFEST));
+                expect_all(t, false, PATHS(KUBE_CA_CRT, TRIARCH_CONFIG_FILE));
+        }
+}
+
+static void test_data_that_made_init_refuse_is_kept(void **state) {
+        struct tree *t = *state;
+
+        tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
+        reset(t);
+        expect_output(t, "Nothing to reset");
+        expect_output(t, "kept /var/lib/etcd/member");
+        tree_put(t->dir, TRIARCH_CONFIG_FILE, CLUSTER);
+        reset(t);
+        assert_true(root_has(t->dir, KUBE_ETCD_DIR DB));
+}
+
+static void test_control_plane_of_kubeadm_is_kept(void **state) {
+        struct tree *t = *state;
+        struct listing before, after;
+
+        init(t, CLUSTER);
+        tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
+        move(t, TRIARCH_CONFIG_DIR, "/unused");
+        list(t, &before);
+        reset(t);
+        expect_output(t, "kubeadm reset");
+        list(t, &after);
+        expect_kept(&before, &after, NULL, NULL);
+}
+
+static void test_only_own_files_are_deleted_behind_links(void **state) {
+        const char *const *others = PATHS("/disk/lost+found/1", "/disk/backup.db", "/disk/member.bak/snap/db",
+                                          "/state/notes", "/log/notes");
+        const char *const *own = PATHS("/disk" DB, "/disk/member.before-20260101T000000Z/snap/db",
+                                       "/state/tokens/a", "/log" WAL);
+        struct tree *t = *state;
+
+        put_all(t, others);
+        link_to(t, "../../disk", KUBE_ETCD_DIR);
+        link_to(t, "../../state", TRIARCH_STATE_DIR);
+        init(t, CLUSTER);
+        put_all(t, own);
+        link_to(t, "../../log", "/disk/member/wal");
+        reset(t);
+        expect_output(t, "deleted the etcd data in /var/lib/etcd");
+        expect_output(t, "and 1 more in that directory");
+        expect_all(t, true, others);
+        expect_all(t, true, PATHS(KUBE_ETCD_DIR, TRIARCH_STATE_DIR));
+        expect_all(t, false, own);
+}
+
+static void test_link_out_of_the_root_is_not_followed(void **state) {
+        struct tree *t = *state;
+        char root[PATH_MAX];
+        struct reset r = { .root = tmp_path(t->dir, "/root", root), .etcd_dir = "/etcd", .own_data = true };
+
+        tree_put(t->dir, "/root2" DB, "x");
+        link_to(t, "../root2", "/root/etcd");
+        assert_int_equal(reset_etcd_data(&r, NULL), 0);
+        assert_int_equal(r.warnings, 1);
+        assert_true(root_has(t->dir, "/root2" DB));
+}
+
+static void test_mounted_snapshots_are_kept(void **state) {
+        struct tree *t = *state;
+        struct reset r = { .root = t->dir, .cert_dir = KUBE_PKI_DIR, .left = true };
+        char path[PATH_MAX];
+
+        if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+                skip();
+        tree_put(t->dir, TRIARCH_SNAPSHOT_DIR "/shared", "x");
+        tmp_path(t->dir, TRIARCH_SNAPSHOT_DIR, path);
+        assert_int_equal(mount(path, path, NULL, MS_BIND, NULL), 0);
+        assert_int_equal(reset_files(&r, NULL), 0);
+        assert_int_equal(umount(path), 0);
+        assert_int_equal(r.warnings, 1);
+        assert_true(root_has(t->dir, TRIARCH_SNAPSHOT_DIR "/shared"));
+}
+
+static void test_manifests_replace_a_damaged_configuration(void **state) {
+        struct tree *t = *state;
+
+        init(t, CLUSTER "certificatesDir: /srv/pki\netcd: {local: {dataDir: /srv/etcd}}\n");
+        put_all(t, PATHS("/srv/etcd" DB, KUBE_ETCD_DIR DB, TRIARCH_CONFIG_FILE));
+        move(t, KUBE_ETCD_MANIFEST, KUBE_MANIFESTS_DIR "/.etcd.yaml.restarting");
+        reset(t);
+        expect_all(t, false, PATHS("/srv/etcd", "/srv/pki", KUBE_DIR));
+        assert_true(root_has(t->dir, KUBE_ETCD_DIR DB));
+}
+
+static void test_interrupted_reset_finds_patched_directories(void **state) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        tree_put(t->dir, KUBE_ETCD_MANIFEST,
+                 "spec:\n"
+                 "  containers:\n"
+                 "  - command: [etcd, --data-dir=/in/data, --wal-dir=/in/wal]\n"
+                 "    volumeMounts: [{name: disk, mountPath: /in}]\n"
+                 "  volumes: [{name: disk, hostPath: {path: /ssd}}]\n");
+        put_all(t, PATHS("/ssd/data" DB, "/ssd/wal" WAL));
+        assert_int_equal(reset_load(t->dir, NULL, &r, NULL), 0);
+        assert_int_equal(reset_etcd_off(&r, NULL, NULL), 0);
+        reset(t);
+        expect_all(t, false, PATHS("/ssd/data" DB, "/ssd/wal" WAL, KUBE_DIR));
+}
+
+static void test_kubelet_state_is_deleted_but_not_volumes(void **state) {
+        const char *const *own =
+                PATHS("/srv/kubelet/cpu_manager_state", "/var/lib/kubelet/memory_manager_state",
+                      "/var/lib/kubelet/device-plugins/kubelet_internal_checkpoint",
+                      "/var/lib/kubelet/pki/kubelet.key");
+        const char *const *others = PATHS("/srv/kubelet/pods/a/volumes/data", "/var/lib/kubelet/config.json");
+        struct tree *t = *state;
+
+        init(t, CLUSTER "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"
+                        "nodeRegistration: {kubeletExtraArgs: [{name: root-dir, value: /srv/kubelet}]}\n");
+        put_all(t, own);
+        put_all(t, others);
+        reset(t);
+        expect_output(t, "kube-proxy's rules");
+        expect_all(t, false, own);
+        expect_all(t, true, others);
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                TREE_TEST(test_external_etcd_is_kept),
+                TREE_TEST(test_data_that_made_init_refuse_is_kept),
+                TREE_TEST(test_control_plane_of_kubeadm_is_kept),
+                TREE_TEST(test_only_own_files_are_deleted_behind_links),
+                TREE_TEST(test_link_out_of_the_root_is_not_followed),
+                TREE_TEST(test_mounted_snapshots_are_kept),
+                TREE_TEST(test_manifests_replace_a_damaged_configuration),
+                TREE_TEST(test_interrupted_reset_finds_patched_directories),
+                TREE_TEST(test_kubelet_state_is_deleted_but_not_volumes),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

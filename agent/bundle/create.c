@@ -89,6 +89,17 @@ static bool is_documentation(const char *name) {
         return !strcmp(name, "LICENSE") || !strcmp(name, "README.md");
 }
 
+/* Picks runc or runc.ARCH among the files of other architectures, checksums and signatures. */
+static const char *best_match(const glob_t *g) {
+        for (size_t i = 0; i < g->gl_pathc; i++) {
+                const char *dot = strrchr(strrchr(g->gl_pathv[i], '/'), '.');
+
+                if (!dot || !strcmp(dot + 1, oci_arch()))
+                        return g->gl_pathv[i];
+        }
+        return g->gl_pathv[0];
+}
+
 static int add_from_directory(struct assembly *a, const struct program *p, struct error *e) {
         CLEANUP(globfree) glob_t g = { 0 };
         const char *dir = a->recipe->from;
@@ -98,16 +109,22 @@ static int add_from_directory(struct assembly *a, const struct program *p, struc
                 find_files(dir, p->archive, &g);
         if (g.gl_pathc > 1)
                 return error_at(e, dir, 0, 0, "more than one file matches %s. Keep only one", p->archive);
-        if (g.gl_pathc == 1)
-                return bundle_tar_unpack(g.gl_pathv[0], p->component, a->download.store, a->bundle, e);
+        if (g.gl_pathc == 1) {
+                r = digests_verify_file(a->download.digests, g.gl_pathv[0], e);
+                return r < 0 ? r
+                             : bundle_tar_unpack(g.gl_pathv[0], p->component, a->download.store, a->bundle,
+                                                 e);
+        }
         for (size_t i = 0; i < ARRAY_SIZE(p->files) && p->files[i]; i++)
                 find_files(dir, p->files[i], &g);
         if (!g.gl_pathc)
                 return error_at(e, dir, 0, 0,
                                 "the directory has no %s%s%s. See `triarch bundle create --help`",
                                 p->files[0], p->archive ? " or " : "", p->archive ? p->archive : "");
-        if (!p->archive) /* the first match is runc or runc.ARCH, and not its checksum file */
-                return add_file(a, p->component, p->component, g.gl_pathv[0], e);
+        if (!p->archive) {
+                r = digests_verify_file(a->download.digests, best_match(&g), e);
+                return r < 0 ? r : add_file(a, p->component, p->component, best_match(&g), e);
+        }
         for (size_t i = 0; r == 0 && i < g.gl_pathc; i++)
                 if (!is_documentation(strrchr(g.gl_pathv[i], '/') + 1))
                         r = add_file(a, p->component, strrchr(g.gl_pathv[i], '/') + 1, g.gl_pathv[i], e);
@@ -168,23 +185,18 @@ static int add_intermediate_etcd(const struct config *c, struct str_list *images
         return 0;
 }
 
-static bool has_image(const struct bundle *b, const char *name) {
-        for (size_t i = 0; i < json_array_size(b->images); i++)
-                if (!strcmp(json_string_value(json_array_get(b->images, i)), name))
-                        return true;
-        return false;
-}
-
 static int add_given_images(struct assembly *a, const struct str_list *needed, struct error *e) {
         CLEANUP(image_archive_freep) struct image_archive *archive = NULL;
         int r = image_archive_read(a->recipe->images, &archive, e);
 
-        if (r < 0)
+        if (r < 0 || (r = digests_verify_file(a->download.digests, a->recipe->images, e)) < 0)
                 return r;
+        for (size_t i = 0; i < archive->n_blobs; i++)
+                digests_confirm(a->download.digests, archive->blobs[i].digest);
         for (size_t i = 0; i < archive->n_images; i++)
                 json_array_append_new(a->bundle->images, json_string(archive->images[i]->name));
         for (size_t i = 0; i < needed->n; i++)
-                if (!has_image(a->bundle, needed->items[i]))
+                if (!bundle_has_image(a->bundle, needed->items[i]))
                         progress_print("[bundle] warning: %s does not contain %s, so nodes must pull it",
                                        a->recipe->images, needed->items[i]);
         return add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, a->recipe->images, e);
@@ -237,7 +249,7 @@ static int check_version(const struct bundle_recipe *r, const struct config *c, 
         return 0;
 }
 
-static int read_recipe(const struct bundle_recipe *r, struct mirror *mirror, json_t **digests,
+static int read_recipe(const struct bundle_recipe *r, struct mirror *mirror, struct digests *digests,
                        struct error *e) {
         struct stat st;
         int k;
@@ -253,7 +265,7 @@ static int read_recipe(const struct bundle_recipe *r, struct mirror *mirror, jso
 }
 
 int bundle_recipe_check(const struct bundle_recipe *r, struct error *e) {
-        CLEANUP(jread_decref) json_t *digests = NULL;
+        CLEANUP(digests_done) struct digests digests = { 0 };
         struct mirror mirror;
 
         return read_recipe(r, &mirror, &digests, e);
@@ -261,7 +273,7 @@ int bundle_recipe_check(const struct bundle_recipe *r, struct error *e) {
 
 int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const struct store *into,
                     struct bundle *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *digests = NULL;
+        CLEANUP(digests_done) struct digests digests = { 0 };
         CLEANUP(web_freep) struct web *web = NULL;
         struct mirror mirror;
         struct assembly a;
@@ -273,14 +285,16 @@ int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const
         if ((k = read_recipe(r, &mirror, &digests, e)) < 0 || (k = check_version(r, c, e)) < 0 ||
             (k = web_new(&web, e)) < 0 || (k = store_create(into, e)) < 0)
                 return k;
-        a = (struct assembly){ r, { web, &mirror, digests, into }, ret };
+        a = (struct assembly){ r, { web, &mirror, &digests, into }, ret };
         for (const struct program *p = programs; k == 0 && p < programs + ARRAY_SIZE(programs); p++)
                 k = r->from ? add_from_directory(&a, p, e) : add_downloaded(&a, p, e);
-        if (k < 0 || (k = check_programs(&a, e)) < 0 || (k = add_images(&a, c, e)) < 0 ||
-            (k = bundle_render(ret, e)) < 0 || (k = store_commit(into, ret, e)) < 0) {
+        if (k < 0 || (k = check_programs(&a, e)) < 0 || (k = digests_verify_bundle(&digests, ret, e)) < 0 ||
+            (k = add_images(&a, c, e)) < 0 || (k = bundle_render(ret, e)) < 0 ||
+            (k = store_commit(into, ret, e)) < 0) {
                 rmdir(into->dir); /* if nothing was downloaded */
                 return k;
         }
+        digests_warn_unused(&digests, ret);
         store_prune(into, NULL);
         return 0;
 }

@@ -48,7 +48,7 @@ static int no_digest(const char *name, int r, bool image, struct error *e) {
 
 static int ask_origin(const struct download *d, const char *place, const char *name, char ret[OCI_DIGEST],
                       struct error *e) {
-        CLEANUP(jread_decref) json_t *digests = NULL;
+        CLEANUP(digests_done) struct digests digests = { 0 };
         CLEANUP(freep) char *text = NULL;
         char url[MIRROR_URL];
         int r;
@@ -56,8 +56,7 @@ static int ask_origin(const struct download *d, const char *place, const char *n
         snprintf(url, sizeof url, "https://%s.sha256", place);
         if ((r = web_get(d->web, url, &text, e)) < 0)
                 return *d->mirror->url && r != -ENOENT ? no_digest(name, r, false, e) : r;
-        if (digests_parse(text, url, &digests, e) < 0 ||
-            !(digests_find(digests, "", ret) || digests_find(digests, name, ret)))
+        if (digests_parse(text, url, &digests, e) < 0 || !digests_find(&digests, name, ret))
                 return error_file(e, -EBADMSG, url, "the server did not send a SHA-256 digest for %s", name);
         return 0;
 }
@@ -77,7 +76,8 @@ int download_program(const struct download *d, const char *component, const char
                 if (!known && (r = ask_origin(d, place, name, ret_digest, e)) < 0)
                         return r;
         }
-        if ((r = web_download(d->web, &f, d->store, e)) < 0)
+        if ((r = web_download(d->web, &f, d->store, e)) < 0 ||
+            (r = digests_verify(d->digests, name, ret_digest, e)) < 0)
                 return r;
         progress_print("[bundle] downloaded %s v%s, verified with the digest from %s", component, version,
                        source);
@@ -127,7 +127,7 @@ static int find_image(void *userdata, const char *image, struct oci_blob *ret, s
         snprintf(ret->media_type, sizeof ret->media_type, "%s", type);
         memcpy(ret->digest, part.digest, sizeof ret->digest);
         ret->size = part.size;
-        return 0;
+        return digests_verify(d->digests, image, part.digest, e);
 }
 
 static int read_blob(void *userdata, const char *image, const struct oci_blob *blob, image_sink_fn sink,

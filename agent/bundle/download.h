@@ -3,6 +3,7 @@
 #ifndef AGENT_BUNDLE_DOWNLOAD_H
 #define AGENT_BUNDLE_DOWNLOAD_H
 
+#include "agent/bundle/digests.h"
 #include "agent/bundle/mirror.h"
 #include "agent/bundle/web.h"
 #include "agent/config/settings.h"
@@ -10,7 +11,7 @@
 struct download { /* all borrowed */
         struct web *web;
         const struct mirror *mirror;
-        const json_t *digests; /* the operator's, or NULL */
+        struct digests *digests; /* the operator's; may be empty */
         const struct store *store;
 };
 

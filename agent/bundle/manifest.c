@@ -33,6 +33,13 @@ const struct bundle_file *bundle_find(const struct bundle *b, const char *compon
         return NULL;
 }
 
+bool bundle_has_image(const struct bundle *b, const char *name) {
+        for (size_t i = 0; i < json_array_size(b->images); i++)
+                if (!strcmp(json_string_value(json_array_get(b->images, i)), name))
+                        return true;
+        return false;
+}
+
 uint64_t bundle_size(const struct bundle *b) {
         uint64_t size = 0;
 

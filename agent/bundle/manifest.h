@@ -53,6 +53,7 @@ int bundle_check_arch(const struct bundle *b, const char *what, struct error *e)
 
 /* Finds a file. A NULL name matches the component's first file. Returns NULL if there is none. */
 const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name);
+bool bundle_has_image(const struct bundle *b, const char *name);
 uint64_t bundle_size(const struct bundle *b);
 
 #endif

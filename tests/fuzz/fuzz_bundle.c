@@ -1,6 +1,5 @@
 /* A bundle's manifest, a file of digests, a request to the bundle service and a mirror's address: no name
  * that is accepted can leave its directory. */
-#include "agent/base/jread.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/mirror.h"
 #include "agent/bundle/wire.h"
@@ -14,7 +13,7 @@ static void check_name(const char *name) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(freep) char *text = strndup(size ? (const char *)data : "", size);
-        CLEANUP(jread_decref) json_t *digests = NULL;
+        CLEANUP(digests_done) struct digests digests = { 0 };
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char url[MIRROR_URL], digest[OCI_DIGEST];
         struct wire_request q;
@@ -32,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         }
         if (wire_request_parse((const char *)data, size, &q) == 0)
                 check_name(q.file);
-        if (digests_parse(text, "x", &digests, &e) == 0 && digests_find(digests, "kubelet", digest) &&
+        if (digests_parse(text, "x", &digests, &e) == 0 && digests_find(&digests, "kubelet", digest) &&
             !oci_digest_valid(digest))
                 abort();
         if (mirror_parse(text, &m, &e) == 0 &&

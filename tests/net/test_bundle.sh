@@ -161,6 +161,17 @@ cp www/dl.k8s.io/*/*/*/*/*/kube{let,ctl} www/github.com/*/*/*/*/*/* own/
 run bundle create own.tar --from own --images images.tar
 check "--from takes the release files, and the kubelet's version" cmp origin.tar own.tar
 check "without any request" [ ! -s requests ]
+run bundle create listed.tar --from own --images images.tar --digests all-digests
+check "an index's digest cannot be verified in an archive" exited 0 'all-digests:[0-9]+: the digest of registry.k8s.io/pause.* multi-platform'
+check "but those of the programs are" [ -z "$(grep warning <<<"$out" | grep -v multi-platform)" ]
+for name in kubelet "runc.$arch" bridge own/containerd-*.tar.gz images.tar; do
+        printf '%064d  %s\n' 0 "$name" >wrong
+        run bundle create other.tar --from own --images images.tar --digests wrong
+        check "--digests applies to the operator's $name" exited 1 "wrong:1:1: ${name#own/} does not match this digest"
+done
+printf '%064d  kubelte\n' 0 >wrong
+create '' misspelled.tar --from own --digests wrong
+check "a line that matches nothing is named" exited 0 'wrong:1: the digest of kubelte was not verified'
 run bundle create other.tar --from own --images images.tar --kubernetes-version v1.35.1
 check "a kubelet of another version is refused" exited 3 "the kubelet is $version, but"
 echo '<html>' >own/kubectl

@@ -321,7 +321,7 @@ static void test_request_names(void **state) {
 }
 
 static void test_digests(void **state) {
-        CLEANUP(jread_decref) json_t *d = NULL;
+        CLEANUP(digests_done) struct digests d = { 0 };
         char digest[OCI_DIGEST];
         struct error e;
 
@@ -329,10 +329,11 @@ static void test_digests(void **state) {
         assert_int_equal(digests_parse("# comment\r\n\r\n" HEX " *out/kubelet\r\nSHA256:" HEX "\tbusybox:1\n",
                                        "f", &d, &e),
                          0);
-        assert_true(digests_find(d, "kubelet", digest) &&
-                    digests_find(d, "docker.io/library/busybox:1", digest));
+        assert_true(digests_find(&d, "kubelet", digest) &&
+                    digests_find(&d, "docker.io/library/busybox:1", digest));
         assert_string_equal(digest, "sha256:" HEX);
-        assert_false(digests_find(d, "kubectl", digest));
+        assert_false(digests_find(&d, "kubectl", digest));
+        digests_done(&d);
         assert_int_equal(digests_parse(HEX " a\nkubelet " HEX "\n", "f", &d, &e), -EINVAL);
         assert_int_equal(e.line, 2);
         /* These releases are downloaded without asking the original host for a digest. */
@@ -341,6 +342,35 @@ static void test_digests(void **state) {
                     digests_known(BUNDLE_CNI, BUNDLE_CNI_VERSION, digest) &&
                     digests_known(BUNDLE_KUBELET, &CONFIG_DEFAULT_VERSION[1], digest) &&
                     digests_known(BUNDLE_KUBECTL, &CONFIG_DEFAULT_VERSION[1], digest));
+}
+
+static void test_digest_line_forms(void **state) {
+        static const char *const forms[][2] = {
+                { HEX "  My Downloads/kubelet", "kubelet" },
+                { HEX " *C:\\Program Files (x86)\\kubelet", "kubelet" },
+                { "\\" HEX "  dl\\\\kubelet", "kubelet" },
+                { HEX "  https://m.example:8443/amd64/kubelet?raw", "kubelet" },
+                { HEX "  kubelet # for linux/amd64", "kubelet" },
+                { "SHA256 (bin/kubelet) = " HEX, "kubelet" },
+                { "SHA2-256(kubelet)= " HEX, "kubelet" },
+                { HEX "  my images.tar ", "my images.tar" },
+                { "r.example:5000/pause:3@sha256:" HEX, "r.example:5000/pause:3" },
+                { HEX, "kubectl" },
+                { HEX "  -", "kubectl" },
+        };
+        struct error e;
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+                CLEANUP(digests_done) struct digests d = { 0 };
+
+                assert_int_equal(digests_parse(forms[i][0], "dl/kubectl.sha256", &d, &e), 0);
+                assert_int_equal(digests_verify(&d, "runc", "sha256:other", &e), 0);
+                assert_int_equal(digests_verify(&d, forms[i][1], "sha256:other", &e), -EBADMSG);
+                assert_false(d.lines[0].verified);
+                assert_int_equal(digests_verify(&d, forms[i][1], "sha256:" HEX, &e), 0);
+                assert_true(d.lines[0].verified);
+        }
 }
 
 static void test_mirror_addresses(void **state) {
@@ -372,6 +402,7 @@ int main(void) {
                 tmp_test(test_only_nodes_are_served),
                 cmocka_unit_test(test_request_names),
                 cmocka_unit_test(test_digests),
+                cmocka_unit_test(test_digest_line_forms),
                 cmocka_unit_test(test_mirror_addresses),
         };
 

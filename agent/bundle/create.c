@@ -1,8 +1,8 @@
 #include "agent/bundle/create.h"
-#include "agent/base/jread.h"
 #include "agent/base/program.h"
 #include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
+#include "agent/bundle/claims.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/download.h"
 #include "agent/bundle/tar.h"
@@ -224,10 +224,11 @@ const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE])
         char path[PATH_MAX], said[256], version[TMPL_VERSION_SIZE];
         const char *const argv[] = { path, "--version", NULL };
 
-        if (root_path(path, dir, "/kubelet") < 0 ||
-            program_output(argv, VERSION_TIMEOUT_MS, said, sizeof said) < 0 ||
-            sscanf(said, " Kubernetes %63s", version) != 1)
+        if (root_path(path, dir, "/kubelet") < 0)
                 return NULL;
+        if (program_output(argv, VERSION_TIMEOUT_MS, said, sizeof said) < 0 ||
+            sscanf(said, " Kubernetes %63s", version) != 1)
+                return claims_program_version(path, out); /* it is not executable, or on a noexec mount */
         return tmpl_version_upstream(version, out);
 }
 
@@ -240,7 +241,13 @@ static int check_version(const struct bundle_recipe *r, const struct config *c, 
                                  "cannot download the vendor's release %s. Give its programs with `triarch "
                                  "bundle create --from DIR`",
                                  c->kubernetes_version);
-        if (r->from && bundle_kubelet_version(r->from, found) && strcmp(found, wanted) != 0)
+        if (!r->from || !root_has(r->from, "/kubelet"))
+                return 0;
+        if (!bundle_kubelet_version(r->from, found))
+                progress_print(
+                        "[bundle] warning: failed to find the version of %s/kubelet. Make sure that it is %s",
+                        r->from, wanted);
+        else if (strcmp(found, wanted) != 0)
                 return error_at(
                         e, r->from, 0, 0,
                         "the kubelet is %s, but the bundle is for Kubernetes %s. Replace the kubelet, or "
@@ -289,8 +296,8 @@ int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const
         for (const struct program *p = programs; k == 0 && p < programs + ARRAY_SIZE(programs); p++)
                 k = r->from ? add_from_directory(&a, p, e) : add_downloaded(&a, p, e);
         if (k < 0 || (k = check_programs(&a, e)) < 0 || (k = digests_verify_bundle(&digests, ret, e)) < 0 ||
-            (k = add_images(&a, c, e)) < 0 || (k = bundle_render(ret, e)) < 0 ||
-            (k = store_commit(into, ret, e)) < 0) {
+            (k = add_images(&a, c, e)) < 0 || (k = claims_check_store(ret, into, e)) < 0 ||
+            (k = bundle_render(ret, e)) < 0 || (k = store_commit(into, ret, e)) < 0) {
                 rmdir(into->dir); /* if nothing was downloaded */
                 return k;
         }

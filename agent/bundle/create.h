@@ -14,8 +14,8 @@ struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if 
 
 /* Validates the options without downloading or writing anything. */
 int bundle_recipe_check(const struct bundle_recipe *r, struct error *e);
-/* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it does not
- * run. */
+/* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it is unknown.
+ */
 const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);
 
 /* Adds a bundle with the Kubernetes version and the images of `c` to the store. After a failure, the store

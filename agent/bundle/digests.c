@@ -198,6 +198,9 @@ int digests_verify_bundle(struct digests *d, const struct bundle *b, struct erro
 }
 
 static const char *why_unused(const struct digest_line *line, const struct bundle *b) {
+        if (!b)
+                return "the bundle has no such file. Release archives and images are verified only while a "
+                       "bundle is created";
         if (bundle_has_image(b, line->name))
                 return "the image in the archive has another digest. Either the image differs, or the line "
                        "has the digest of a multi-platform index, which only a download can verify";

@@ -42,7 +42,7 @@ int digests_verify(struct digests *d, const char *name, const char *actual, stru
 int digests_verify_file(struct digests *d, const char *path, struct error *e);
 /* Verifies the programs that the manifest lists. */
 int digests_verify_bundle(struct digests *d, const struct bundle *b, struct error *e);
-/* Prints a warning for each line that was not verified. */
+/* Prints a warning for each line that was not verified. `b` is NULL unless its images were compared. */
 void digests_warn_unused(const struct digests *d, const struct bundle *b);
 
 #endif

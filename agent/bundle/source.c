@@ -1,7 +1,11 @@
 #include "agent/bundle/source.h"
+#include "agent/base/clean.h"
 #include "agent/base/progress.h"
+#include "agent/bundle/claims.h"
+#include "agent/bundle/digests.h"
 #include "agent/bundle/install.h"
 #include "agent/bundle/tar.h"
+#include "agent/runtime/containerd_config.h"
 #include "agent/runtime/images.h"
 #include <errno.h>
 
@@ -29,6 +33,29 @@ int bundle_source_check(const struct bundle_source *s, const char *version, stru
                         s->bundle.version, version, version);
 }
 
+void bundle_source_warn(const struct bundle_source *s, const struct config *c) {
+        if (bundle_source_given(s) && !runtime_is_containerd(c))
+                clean_line(stderr, "triarch: warning: the bundle's images are not used, because triarch can "
+                                   "load them only into containerd. Nodes must pull them");
+        else if (s->file)
+                claims_warn_images(&s->bundle, c);
+}
+
+/* Applies --digests to a bundle that an earlier run has stored. Its release archives and image indexes no
+ * longer exist. */
+static int verify_stored(const char *file, const struct bundle *b, struct error *e) {
+        CLEANUP(digests_done) struct digests d = { 0 };
+        int r;
+
+        progress_print("[bundle] Kubernetes %s is already in " BUNDLE_STORE ", so nothing is downloaded",
+                       b->version);
+        if (!file)
+                return 0;
+        if ((r = digests_load(file, &d, e)) == 0 && (r = digests_verify_bundle(&d, b, e)) == 0)
+                digests_warn_unused(&d, NULL);
+        return r;
+}
+
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
                         struct bundle *ret, struct error *e) {
         struct store store;
@@ -40,8 +67,8 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
                 return r;
         if (s->download) {
                 if (store_load(&store, c->kubernetes_version, ret, e) == 0 &&
-                    !store_missing_bytes(&store, ret))
-                        return 0; /* an earlier run has completed the download */
+                    !store_missing_bytes(&store, ret) && claims_has_images(ret, c))
+                        return verify_stored(s->recipe.digests, ret, e);
                 bundle_done(ret);
                 return bundle_assemble(&s->recipe, c, &store, ret, e);
         }
@@ -82,6 +109,7 @@ int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e) {
                                       : 0;
         if (ctx->upgraded && s->file && strcmp(s->bundle.version, ctx->config->kubernetes_version) != 0)
                 return 0; /* a repeated init must not roll back an upgrade */
+        bundle_source_warn(s, ctx->config);
         if (s->file && (r = bundle_install_check(ctx, &s->bundle, e)) < 0)
                 return r;
         if (phase_is_dry(ctx) && s->file)

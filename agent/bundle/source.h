@@ -23,6 +23,8 @@ static inline bool bundle_source_given(const struct bundle_source *s) {
 int bundle_source_open(struct bundle_source *s, struct error *e);
 /* Fails if the file is for another Kubernetes version. */
 int bundle_source_check(const struct bundle_source *s, const char *version, struct error *e);
+/* Warns if the bundle will not supply all images of `c`. */
+void bundle_source_warn(const struct bundle_source *s, const struct config *c);
 /* Adds the bundle to the machine's store, and loads its manifest from there. A download gets the version and
  * images of `c`. *ret needs bundle_done() in every case. */
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,

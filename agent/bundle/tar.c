@@ -1,5 +1,6 @@
 #include "agent/bundle/tar.h"
-#include "agent/base/archive_lib.h"
+#include "agent/bundle/claims.h"
+#include "agent/runtime/packing.h"
 #include "agent/util/file.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -41,32 +42,42 @@ static int tar_open(struct tar *t, const char *file, struct error *e) {
         t->file = file;
         if (access(file, R_OK) < 0 || stat(file, &st) < 0)
                 return error_at(e, file, 0, 0, "%s", strerror(errno)), -EINVAL;
+        if (S_ISDIR(st.st_mode) && (r = packing_explain(file, e)) < 0) {
+                e->status = EXIT_INPUT;
+                return r;
+        }
         if (!S_ISREG(st.st_mode))
                 return error_at(e, file, 0, 0, "expected a regular file"), -EINVAL;
         if ((r = archive_lib_load(&t->lib, e)) < 0)
                 return r;
         if (!(t->in = t->lib.archive_read_new()))
                 return error_memory(e);
-        t->lib.archive_read_support_format_tar(t->in);
-        t->lib.archive_read_support_filter_gzip(t->in);
-        t->lib.archive_read_support_filter_zstd(t->in);
-        return t->lib.archive_read_open_filename(t->in, file, STORE_BLOCK) == ARCHIVE_OK ? 0
-                                                                                         : unreadable(t, e);
+        packing_support(&t->lib, t->in);
+        if (t->lib.archive_read_open_filename(t->in, file, STORE_BLOCK) == ARCHIVE_OK)
+                return 0;
+        return (r = packing_explain(file, e)) < 0 ? r : unreadable(t, e);
 }
 
-/* Advances to the next member that is not a directory. Returns 1, or 0 at the end. */
+/* Advances to the next member that is not a directory or metadata. Returns 1, or 0 at the end. */
 static int tar_next(struct tar *t, struct error *e) {
-        int r;
+        do {
+                int r = t->lib.archive_read_next_header(t->in, &t->entry);
 
-        do
-                r = t->lib.archive_read_next_header(t->in, &t->entry);
-        while (r == ARCHIVE_OK && t->lib.archive_entry_filetype(t->entry) == AE_IFDIR);
-        if (r != ARCHIVE_OK)
-                return r == ARCHIVE_EOF ? 0 : unreadable(t, e);
-        if (!(t->name = t->lib.archive_entry_pathname(t->entry)))
-                t->name = "";
+                if (r != ARCHIVE_OK && r != ARCHIVE_WARN) /* a name that is not ASCII causes a warning */
+                        return r == ARCHIVE_EOF ? 0 : unreadable(t, e);
+                if (!(t->name = t->lib.archive_entry_pathname(t->entry)))
+                        t->name = "";
+        } while (t->lib.archive_entry_filetype(t->entry) == AE_IFDIR || packing_is_metadata(t->name));
         t->name += strncmp(t->name, "./", 2) ? 0 : 2;
         return 1;
+}
+
+/* Tests whether the current member is `name`, at the top or in a directory below it. */
+static bool is_named(const struct tar *t, const char *name) {
+        size_t all = strlen(t->name), n = strlen(name);
+
+        return all >= n && !strcmp(t->name + all - n, name) && (all == n || t->name[all - n - 1] == '/') &&
+               *t->name != '/' && !strstr(t->name, "../");
 }
 
 static bool is_regular(const struct tar *t) {
@@ -74,18 +85,55 @@ static bool is_regular(const struct tar *t) {
                !t->lib.archive_entry_hardlink(t->entry);
 }
 
-/* Streams the current member to the part, or only to the hash if the part is NULL. */
-static int tar_stream(struct tar *t, struct store_part *part, struct oci_hash *hash, struct error *e) {
+/* The current member's content. Each block that is read also goes to the part, or else to the hash. */
+struct member_stream {
+        struct tar *tar;
+        struct store_part *part;
+        struct oci_hash *hash;
+        int r; /* the first failure, with *e */
+        struct error *e;
         char block[STORE_BLOCK];
-        ssize_t n;
+};
+
+static ssize_t stream_next(void *userdata, const void **ret_block) {
+        struct member_stream *s = userdata;
+        ssize_t n = s->r < 0 ? 0 : s->tar->lib.archive_read_data(s->tar->in, s->block, sizeof s->block);
+
+        *ret_block = s->block;
+        if (n < 0)
+                s->r = unreadable(s->tar, s->e);
+        else if (n > 0 && s->part)
+                s->r = store_part_write(s->part, s->block, (size_t)n, s->e);
+        else if (n > 0)
+                oci_hash_feed(s->hash, s->block, (size_t)n);
+        return s->r < 0 ? s->r : n;
+}
+
+static int stream_rest(struct member_stream *s) {
+        const void *unused;
+
+        while (stream_next(s, &unused) > 0)
+                ;
+        return s->r;
+}
+
+/* Advances to the manifest. */
+static int find_manifest(struct tar *t, struct error *e) {
+        char inner[128] = "";
         int r;
 
-        while ((n = t->lib.archive_read_data(t->in, block, sizeof block)) > 0)
-                if (!part)
-                        oci_hash_feed(hash, block, (size_t)n);
-                else if ((r = store_part_write(part, block, (size_t)n, e)) < 0)
-                        return r;
-        return n < 0 ? unreadable(t, e) : 0;
+        while ((r = tar_next(t, e)) > 0 && !is_named(t, BUNDLE_MANIFEST))
+                if (strstr(t->name, ".tar") && !is_named(t, "layer.tar") && !is_named(t, BUNDLE_IMAGES_TAR))
+                        snprintf(inner, sizeof inner, "%s", t->name);
+        if (r != 0)
+                return r;
+        if (*inner)
+                return error_file(
+                        e, -EBADMSG, t->file,
+                        "the file is not a bundle, but an archive that contains %s. Unpack it first", inner);
+        return error_file(e, -EBADMSG, t->file,
+                          "the file is not a bundle: it has no " BUNDLE_MANIFEST
+                          ". Create a bundle with `triarch bundle create`");
 }
 
 int bundle_tar_manifest(const char *file, struct bundle *ret, struct error *e) {
@@ -97,15 +145,7 @@ int bundle_tar_manifest(const char *file, struct bundle *ret, struct error *e) {
         *ret = (struct bundle){ 0 };
         if (!text)
                 return error_memory(e);
-        if ((r = tar_open(&t, file, e)) < 0)
-                return r;
-        while ((r = tar_next(&t, e)) > 0 && strcmp(t.name, BUNDLE_MANIFEST) != 0)
-                ;
-        if (r == 0)
-                return error_file(e, -EBADMSG, file,
-                                  "the file is not a bundle: it has no " BUNDLE_MANIFEST
-                                  ". Create a bundle with `triarch bundle create`");
-        if (r < 0)
+        if ((r = tar_open(&t, file, e)) < 0 || (r = find_manifest(&t, e)) < 0)
                 return r;
         n = t.lib.archive_read_data(t.in, text, BUNDLE_MAX_MANIFEST + 1);
         return n < 0 ? unreadable(&t, e) : bundle_parse(text, (size_t)n, file, ret, e);
@@ -116,28 +156,39 @@ static const char *member_name(const struct bundle_file *f, char out[MEMBER_SIZE
         return out;
 }
 
-/* Returns -EILSEQ, without *e, if the content differs. */
-static int verify_member(struct tar *t, const struct bundle_file *f, struct error *e) {
-        CLEANUP(oci_hash_freep) struct oci_hash *hash = NULL;
+/* Reads the rest of the member. Returns -EILSEQ, without *e, if the content differs. */
+static int stream_end(struct member_stream *s, const struct bundle_file *f) {
         char found[OCI_DIGEST];
-        int r = oci_hash_new(&hash) < 0 ? error_memory(e) : tar_stream(t, NULL, hash, e);
+        int r = stream_rest(s);
 
         if (r < 0)
                 return r;
-        oci_hash_end(hash, found);
+        if (s->part)
+                return (r = store_part_end(s->part, s->e)) == -EBADMSG ? -EILSEQ : r;
+        oci_hash_end(s->hash, found);
         return strcmp(found, f->digest) ? -EILSEQ : 0;
 }
 
 /* An existing file is written again, so that importing a bundle repairs the store. */
-static int import_member(struct tar *t, const struct bundle_file *f, const struct store *into,
-                         struct error *e) {
+static int verify_member(struct tar *t, const struct bundle *b, const struct bundle_file *f,
+                         const struct store *into, struct error *e) {
         CLEANUP(store_part_done) struct store_part part = STORE_PART;
-        int r;
+        CLEANUP(oci_hash_freep) struct oci_hash *hash = NULL;
+        struct member_stream s = { .tar = t, .part = into ? &part : NULL, .e = e };
+        struct block_source content = { stream_next, &s };
+        struct error why;
+        int r, claim;
 
-        if ((r = store_part_begin(&part, into, f->digest, e)) < 0 || (r = store_part_restart(&part, e)) < 0 ||
-            (r = tar_stream(t, &part, NULL, e)) < 0)
+        if (oci_hash_new(&hash) < 0)
+                return error_memory(e);
+        s.hash = hash;
+        if (into &&
+            ((r = store_part_begin(&part, into, f->digest, e)) < 0 || (r = store_part_restart(&part, e)) < 0))
                 return r;
-        return (r = store_part_end(&part, e)) == -EBADMSG ? -EILSEQ : r;
+        claim = claims_check_file(b, f, &content, &why);
+        if ((r = stream_end(&s, f)) < 0) /* damage explains a false claim */
+                return r;
+        return claim < 0 ? error_file(e, claim, t->file, "%s", why.message) : 0;
 }
 
 static int read_member(struct tar *t, const struct bundle *b, const struct store *into, bool *seen,
@@ -146,13 +197,13 @@ static int read_member(struct tar *t, const struct bundle *b, const struct store
         size_t i = 0;
         int r = -EILSEQ;
 
-        while (i < b->n_files && strcmp(t->name, member_name(&b->files[i], name)) != 0)
+        while (i < b->n_files && !is_named(t, member_name(&b->files[i], name)))
                 i++;
         if (i == b->n_files || seen[i] || !is_regular(t))
                 return damaged(t, "the bundle was altered, and has an unexpected member", t->name, e);
         seen[i] = true;
         if ((uint64_t)t->lib.archive_entry_size(t->entry) == b->files[i].size)
-                r = into ? import_member(t, &b->files[i], into, e) : verify_member(t, &b->files[i], e);
+                r = verify_member(t, b, &b->files[i], into, e);
         return r == -EILSEQ ? damaged(t,
                                       "a member does not match its digest, so the bundle is corrupt or was "
                                       "altered",
@@ -167,7 +218,7 @@ static int read_members(const char *file, const struct bundle *b, const struct s
         int r = tar_open(&t, file, e);
 
         while (r >= 0 && (r = tar_next(&t, e)) > 0)
-                if (strcmp(t.name, BUNDLE_MANIFEST) != 0)
+                if (!is_named(&t, BUNDLE_MANIFEST))
                         r = read_member(&t, b, into, seen, e);
         for (size_t i = 0; r >= 0 && i < b->n_files; i++)
                 if (!seen[i])
@@ -216,13 +267,14 @@ int bundle_tar_unpack(const char *file, const char *component, const struct stor
 
         while (r >= 0 && (r = tar_next(&t, e)) > 0) {
                 CLEANUP(store_part_done) struct store_part part = STORE_PART;
+                struct member_stream s = { .tar = &t, .part = &part, .e = e };
                 const char *slash = strrchr(t.name, '/'), *name = slash ? slash + 1 : t.name;
 
                 if (!is_regular(&t) || !(t.lib.archive_entry_perm(t.entry) & S_IXUSR) ||
                     !strcmp(name, "containerd-stress")) /* a test tool */
                         continue;
-                if ((r = store_part_begin(&part, into, NULL, e)) == 0 &&
-                    (r = tar_stream(&t, &part, NULL, e)) == 0 && (r = store_part_end(&part, e)) == 0)
+                if ((r = store_part_begin(&part, into, NULL, e)) == 0 && (r = stream_rest(&s)) == 0 &&
+                    (r = store_part_end(&part, e)) == 0)
                         r = bundle_add(b, component, name, &part, e);
         }
         return r;

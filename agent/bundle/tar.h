@@ -1,5 +1,6 @@
 /* Bundle files, and the tar archives in which upstream projects release their programs. A bundle file has
- * the manifest and the files that it lists (manifest.h), and may be compressed with gzip or zstd. The name
+ * the manifest and the files that it lists (manifest.h), and may be compressed, or repacked with a
+ * directory around its files. The name
  * of a member is only compared with the manifest and never used as a path, so no member can be written
  * outside the store. Everything is streamed.
  *
@@ -11,8 +12,8 @@
 
 /* Reads only the manifest. *ret needs bundle_done() in every case. */
 int bundle_tar_manifest(const char *file, struct bundle *ret, struct error *e);
-/* Verifies every member against the manifest `b`. If `into` is not NULL, also adds the bundle to that store;
- * after a failure the store has no part of it. */
+/* Verifies every member against the manifest `b`, including its claims (claims.h). If `into` is not NULL,
+ * also adds the bundle to that store; after a failure the store has no part of it. */
 int bundle_tar_read(const char *file, const struct bundle *b, const struct store *into, struct error *e);
 /* Writes a bundle from the store to a new file. The same contents give the same bytes. */
 int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from, struct error *e);

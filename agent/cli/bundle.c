@@ -1,6 +1,8 @@
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
+#include "agent/bundle/claims.h"
 #include "agent/bundle/create.h"
+#include "agent/bundle/digests.h"
 #include "agent/bundle/serve.h"
 #include "agent/bundle/tar.h"
 #include "agent/cli/command.h"
@@ -16,13 +18,19 @@ struct input {
         const char *config_file;
 };
 
+static void warn_ignored(const char *value, const char *option, const char *reason) {
+        if (value)
+                clean_line(stderr, "triarch: warning: %s is ignored, because %s", option, reason);
+}
+
 static int create(struct input *in, const char *file, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char version[TMPL_VERSION_SIZE], size[24];
         int r;
 
-        in->flags.cluster = in->flags.any_address = true; /* a bundle does not depend on the VIP */
+        if (in->recipe.from && in->recipe.images)
+                warn_ignored(in->recipe.mirror, "--mirror", "nothing is downloaded with --from and --images");
         if (in->recipe.from && !in->flags.kubernetes_version)
                 in->flags.kubelet_version = bundle_kubelet_version(in->recipe.from, version);
         if ((r = config_load(in->config_file, &in->flags, &c, e)) < 0 ||
@@ -51,6 +59,34 @@ static void print_contents(const char *file, const struct bundle *b) {
                 puts(json_string_value(json_array_get(b->images, i)));
 }
 
+static int check_digests(const char *list, const char *file, const struct bundle *b, struct error *e) {
+        CLEANUP(digests_done) struct digests d = { 0 };
+        int r;
+
+        if ((r = digests_load(list, &d, e)) == 0 && (r = digests_verify_file(&d, file, e)) == 0 &&
+            (r = digests_verify_bundle(&d, b, e)) == 0)
+                digests_warn_unused(&d, NULL);
+        return r;
+}
+
+/* Prints as warnings what `init` with the same options would say about the bundle. */
+static void compare_with_config(const struct input *in, const struct bundle *b) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct config_flags flags = in->flags;
+        struct error why;
+
+        flags.kubelet_version = b->version;
+        if (config_load(in->config_file, &flags, &c, &why) < 0)
+                clean_line(stderr,
+                           "triarch: warning: the images were not compared with the configuration: %s%s%s",
+                           why.file, *why.file ? ": " : "", why.message);
+        else if (strcmp(c->kubernetes_version, b->version) != 0)
+                clean_line(stderr, "triarch: warning: the bundle is for Kubernetes %s, but %s is required",
+                           b->version, c->kubernetes_version);
+        else
+                claims_warn_images(b, c);
+}
+
 /* A bundle for another architecture is only a warning here, because it may be on its way to other machines.
  */
 static int check(const struct input *in, const char *file, struct error *e) {
@@ -59,8 +95,13 @@ static int check(const struct input *in, const char *file, struct error *e) {
         json_t *o;
         int r;
 
-        if ((r = bundle_tar_manifest(file, &b, e)) < 0 || (r = bundle_tar_read(file, &b, NULL, e)) < 0)
+        warn_ignored(in->recipe.mirror, "--mirror", "it applies only to `bundle create`");
+        warn_ignored(in->recipe.from, "--from", "it applies only to `bundle create`");
+        warn_ignored(in->recipe.images, "--images", "it applies only to `bundle create`");
+        if ((r = bundle_tar_manifest(file, &b, e)) < 0 || (r = bundle_tar_read(file, &b, NULL, e)) < 0 ||
+            (in->recipe.digests && (r = check_digests(in->recipe.digests, file, &b, e)) < 0))
                 return r;
+        compare_with_config(in, &b);
         if (bundle_check_arch(&b, file, &other) < 0)
                 clean_line(stderr, "triarch: warning: %s", other.message);
         if (!in->common.json) {
@@ -94,7 +135,7 @@ static int run(struct input *in, struct error *e) {
 }
 
 int cmd_bundle(int argc, char **argv) {
-        struct input in = { 0 };
+        struct input in = { .flags = { .cluster = true, .any_address = true } }; /* a bundle needs no VIP */
         const struct binding table[] = {
                 { "config", &in.config_file },
                 { "kubernetes-version", &in.flags.kubernetes_version },

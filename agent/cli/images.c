@@ -143,6 +143,24 @@ static int take_names(const struct images *in, int i, const struct config *c, bo
         return 0;
 }
 
+static void warn_ignored(const struct images *in, const char *verb, bool named) {
+        if (in->auth_file && strcmp(verb, "pull") != 0)
+                clean_line(
+                        stderr,
+                        "triarch: warning: --auth-file is ignored, because only `pull` contacts a registry");
+        else if (in->auth_file && access(in->auth_file, F_OK) < 0 && errno == ENOENT)
+                clean_line(stderr, "triarch: warning: --auth-file is ignored, because %s does not exist",
+                           in->auth_file);
+        if (!strcmp(verb, "load")) {
+                if (in->flags.image_repository)
+                        clean_line(
+                                stderr,
+                                "triarch: warning: --image-repository does not rename the archive's images");
+        } else if (named && (in->flags.image_repository || in->flags.kubernetes_version))
+                clean_line(stderr, "triarch: warning: %s is ignored, because the images are given by name",
+                           in->flags.image_repository ? "--image-repository" : "--kubernetes-version");
+}
+
 static int act(const struct images *in, const struct config *c, const char *verb, int first,
                struct error *e) {
         CLEANUP(images_list_done) struct str_list images = { 0 };
@@ -150,6 +168,7 @@ static int act(const struct images *in, const struct config *c, const char *verb
 
         if (r < 0)
                 return error_print(e);
+        warn_ignored(in, verb, first < in->common.n_args);
         if (!strcmp(verb, "list"))
                 return list(&images, in->common.json);
         if (!strcmp(verb, "pull"))

@@ -229,9 +229,19 @@ static bool is_placeless(const struct init *in, const struct phase *p, const cha
                      (p->run == phase_install && !root_has(in->common.root, TRIARCH_CONFIG_FILE)));
 }
 
+static bool installs(const struct config *c, const struct phase *only) {
+        for (size_t i = 0; !only && i < c->skip_phases.n; i++)
+                if (!strcmp(c->skip_phases.items[i], "install"))
+                        return false;
+        return !only || only->run == phase_install;
+}
+
 static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *sub, struct error *e) {
         int r;
 
+        if (ctx->bundle && !installs(ctx->config, p))
+                warn(NULL, "nothing is installed from --bundle or --download, because the phase install does "
+                           "not run");
         r = p ? p->run(ctx, sub, e) : phase_run_all(ctx, e);
         if (r == 0 && ctx->config->dry_run)
                 return phase_finish_dry(ctx, "init", e);

@@ -48,8 +48,7 @@
 #define DOWNLOAD_OPTIONS                                                                                     \
         VALUE("mirror", "URL",                                                                               \
               "download from this mirror, or with the value cn from public mirrors in China"),               \
-                VALUE("digests", "FILE",                                                                     \
-                      "SHA-256 digests of the files and images to download, in sha256sum's format")
+                VALUE("digests", "FILE", "SHA-256 digests of the files and images, in sha256sum's format")
 #define BUNDLE_OPTIONS(action)                                                                               \
         VALUE("bundle", "FILE", action " from this bundle"),                                                 \
                 FLAG("download", action " from a bundle that is downloaded first"), DOWNLOAD_OPTIONS

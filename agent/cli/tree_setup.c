@@ -204,9 +204,16 @@ const struct command tree_setup[] = {
           .usage = "FILE [OPTIONS]",
           .description = "Verifies every file in a bundle against its digest, and prints the contents and "
                          "the bundle's ID. To detect a bundle that was replaced in transit, compare the ID "
-                         "with the one that `bundle create` printed.",
+                         "with the one that `bundle create` printed.\n"
+                         "It also checks the version and architecture of the contents, and warns about each "
+                         "image that the cluster needs and the bundle lacks.",
           .examples = "# Verify a bundle after you have copied it\ntriarch bundle check bundle.tar",
-          .options = OPTIONS(OUTPUT),
+          .options = OPTIONS(
+                  KUBERNETES_VERSION, IMAGE_REPOSITORY,
+                  VALUE("config", "FILE", "configuration file that determines the version and the images"),
+                  VALUE("digests", "FILE",
+                        "SHA-256 digests of the bundle or its programs, in sha256sum's format"),
+                  OUTPUT),
           .args = ARGS_FILE },
         { .path = "bundle serve",
           .internal = true,

@@ -37,6 +37,7 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
         if ((r = generation_config(goal, own, &c, e)) < 0 ||
             (r = bundle_source_check(s, c->kubernetes_version, e)) < 0)
                 return r;
+        bundle_source_warn(s, c);
         if (!bundle_source_given(s) && !load_complete(c->kubernetes_version, &b))
                 return 0;
         if (share && ((bundle_source_given(s) && (r = bundle_source_store(s, "", c, &b, e)) < 0) ||

@@ -1,11 +1,26 @@
 #include "agent/runtime/image_archive.h"
-#include "agent/base/archive_lib.h"
+#include "agent/base/clean.h"
+#include "agent/base/jread.h"
+#include "agent/runtime/packing.h"
 #include <errno.h>
 #include <stdarg.h>
 
 enum { MAX_BLOBS = 4096, BLOCK = 1 << 16, MAX_DOCUMENTS = 64 << 20 };
 
 #define BLOBS "blobs/sha256/"
+
+/* Archives that are mistaken for an OCI image layout, and the member that identifies each. */
+static const struct other_format {
+        const char *member, *message;
+} other_formats[] = {
+        { "manifest.json", "the archive has the format of `docker save` before Docker 25, and triarch reads "
+                           "only the OCI image layout. Convert it with `ctr -n k8s.io images import` and "
+                           "then `triarch config images save`, or save the images with Docker 25 or later" },
+        { "bundle.json",
+          "the file is a bundle, not an image archive. Its images are in the member images/images.tar" },
+        { ".dockerenv",
+          "the file is a container's file system from `docker export`. Use `docker save` instead" },
+};
 
 struct archive_stream {
         struct archive_lib lib;
@@ -20,6 +35,7 @@ struct scan {
         char *index;      /* index.json */
         size_t documents; /* total bytes of the documents kept in memory */
         size_t capacity;
+        const struct other_format *other;
 };
 
 void image_archive_free(struct image_archive *a) {
@@ -66,9 +82,7 @@ static int stream_new(struct archive_stream *ret, struct error *e) {
                 return r;
         if (!(ret->a = ret->lib.archive_read_new()))
                 return error_memory(e);
-        ret->lib.archive_read_support_format_tar(ret->a);
-        ret->lib.archive_read_support_filter_gzip(ret->a);
-        ret->lib.archive_read_support_filter_zstd(ret->a);
+        packing_support(&ret->lib, ret->a);
         return 0;
 }
 
@@ -78,13 +92,16 @@ static const char *why(const struct archive_stream *s) {
         return text ? text : "no reason given";
 }
 
-/* Returns the path of a regular file without the leading "./" that tar writes, or "" for any other entry. */
+/* Returns the path of a regular file without the directory in which the layout was packed, or "" for any
+ * other entry. */
 static const char *path_of(const struct archive_lib *l, struct archive_entry *entry) {
-        const char *path = l->archive_entry_pathname(entry);
+        const char *path = l->archive_entry_pathname(entry), *at;
 
         if (!path || l->archive_entry_filetype(entry) != AE_IFREG || l->archive_entry_hardlink(entry))
                 return "";
-        return strncmp(path, "./", 2) ? path : path + 2;
+        if ((at = strstr(path, BLOBS)))
+                return at;
+        return (at = strrchr(path, '/')) ? at + 1 : path;
 }
 
 /* Tests whether `path` is the path of a blob, and if so stores its digest. */
@@ -187,13 +204,33 @@ static int scan_entries(struct scan *s, struct error *e) {
                         r = take_blob(s, digest, e);
                 else if (!strcmp(path, "index.json"))
                         r = take_index(s, e);
+                for (size_t i = 0; i < ARRAY_SIZE(other_formats); i++)
+                        if (!strcmp(path, other_formats[i].member))
+                                s->other = &other_formats[i];
         }
         if (r < 0)
                 return r;
         if (found != ARCHIVE_EOF)
                 return bad(s->to, e, "the file is not a tar archive, or it is truncated or corrupt (%s)",
                            why(s->from));
-        return 0;
+        return !s->index && s->other ? error_file(e, -EBADMSG, s->to->file, "%s", s->other->message) : 0;
+}
+
+static int other_arch(const struct image_archive *a, const char *arch, struct error *e) {
+        return error_file(e, -ENOEXEC, a->file,
+                          "the images are for the %s architecture, but this machine is %s. Pull and save "
+                          "them for the platform linux/%s",
+                          arch, oci_arch(), oci_arch());
+}
+
+/* Reports an index without this machine's manifest. `docker save` and `ctr images export` write the whole
+ * index, but only the manifests of the platform that was pulled. */
+static int no_platform(const struct image_archive *a, const struct oci_index *index, const char *name,
+                       struct error *e) {
+        for (size_t i = 0; i < index->n; i++)
+                if (!strcmp(index->v[i].os, "linux") && image_archive_blob(a, index->v[i].blob.digest))
+                        return other_arch(a, index->v[i].arch, e);
+        return bad(a, e, "%s has no image for this node's architecture", name);
 }
 
 /* Finds the manifest for an index entry: the entry itself, or this machine's manifest in a nested index. */
@@ -206,9 +243,7 @@ static int find_manifest(const struct image_archive *a, const struct oci_entry *
         *ret = entry->blob;
         if (oci_is_manifest(entry->blob.media_type)) {
                 if (*entry->arch && strcmp(entry->arch, oci_arch()) != 0)
-                        return bad(a, e,
-                                   "the images are for the %s architecture, which does not match this node",
-                                   entry->arch);
+                        return other_arch(a, entry->arch, e);
                 return 0;
         }
         if (!oci_is_index(entry->blob.media_type))
@@ -220,8 +255,8 @@ static int find_manifest(const struct image_archive *a, const struct oci_entry *
                 return error_memory(e);
         if (oci_index_parse(blob->document, blob->size, blob->digest, index, e) < 0)
                 return bad(a, e, "%s", e->message);
-        if (!(ours = oci_index_pick(index)))
-                return bad(a, e, "%s has no image for this node's architecture", entry->name);
+        if (!(ours = oci_index_pick(index)) || !image_archive_blob(a, ours->blob.digest))
+                return no_platform(a, index, entry->name, e);
         *ret = ours->blob;
         return 0;
 }
@@ -254,6 +289,33 @@ static int check_image(const struct image_archive *a, struct archive_image *imag
         return r;
 }
 
+static void read_arch(const struct image_archive *a, struct archive_image *image) {
+        const struct archive_blob *blob = image_archive_blob(a, image->manifest.config.digest);
+        CLEANUP(jread_decref) json_t *o = blob->document ? jread_parse(blob->document, blob->size) : NULL;
+
+        snprintf(image->arch, sizeof image->arch, "%s", json_text(o, "architecture"));
+}
+
+static bool is_for_other_arch(const struct archive_image *image) {
+        return *image->arch && strcmp(image->arch, oci_arch()) != 0;
+}
+
+int image_archive_check_arch(const struct image_archive *a, struct error *e) {
+        size_t others = 0;
+
+        for (size_t i = 0; i < a->n_images; i++)
+                others += is_for_other_arch(a->images[i]);
+        if (others == a->n_images)
+                return other_arch(a, a->images[0]->arch, e);
+        for (size_t i = 0; i < a->n_images; i++)
+                if (is_for_other_arch(a->images[i]))
+                        clean_line(stderr,
+                                   "triarch: warning: the image %s is for the %s architecture, but this "
+                                   "machine is %s",
+                                   a->images[i]->name, a->images[i]->arch, oci_arch());
+        return 0;
+}
+
 static int add_image(struct image_archive *a, const struct oci_entry *entry, struct error *e) {
         struct archive_image *image;
         int r;
@@ -266,9 +328,10 @@ static int add_image(struct image_archive *a, const struct oci_entry *entry, str
         a->images[a->n_images++] = image;
         if (!oci_name_full(entry->name, image->name))
                 return bad(a, e, "\"%s\" is not a valid image name", entry->name);
-        if ((r = find_manifest(a, entry, &image->blob, e)) < 0)
+        if ((r = find_manifest(a, entry, &image->blob, e)) < 0 || (r = check_image(a, image, e)) < 0)
                 return r;
-        return check_image(a, image, e);
+        read_arch(a, image);
+        return 0;
 }
 
 static int resolve(struct image_archive *a, const char *text, struct error *e) {
@@ -323,6 +386,8 @@ static int open_file(const char *file, struct archive_stream *ret, struct error 
         }
         if (ret->lib.archive_read_open_filename(ret->a, file, BLOCK) == ARCHIVE_OK)
                 return 0;
+        if ((r = packing_explain(file, e)) < 0)
+                return r;
         error_at(e, file, 0, 0, "the file is not an archive, or it is truncated (%s)", why(ret));
         e->status = EXIT_FAILED;
         return -EBADMSG;
@@ -346,6 +411,26 @@ int image_archive_parse(const void *data, size_t size, const char *name, struct 
                 error_at(e, name, 0, 0, "the file is not an archive, or it is truncated (%s)", why(&from));
                 return -EBADMSG;
         }
+        return scan_all(&from, name, ret, e);
+}
+
+static la_ssize_t next_block(struct archive *a, void *userdata, const void **ret_block) {
+        const struct block_source *source = userdata;
+
+        (void)a;
+        return source->next(source->userdata, ret_block);
+}
+
+int image_archive_scan(struct block_source *source, const char *name, struct image_archive **ret,
+                       struct error *e) {
+        CLEANUP(stream_done) struct archive_stream from = { 0 };
+        int r = stream_new(&from, e);
+
+        if (r < 0)
+                return r;
+        if (from.lib.archive_read_open(from.a, source, NULL, next_block, NULL) != ARCHIVE_OK)
+                return error_file(e, -EBADMSG, name, "the file is not an archive, or it is truncated (%s)",
+                                  why(&from));
         return scan_all(&from, name, ret, e);
 }
 

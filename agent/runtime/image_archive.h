@@ -1,7 +1,7 @@
 /* Image archives: a tar file with the OCI image layout (image-spec 1.1), plus the manifest.json that
  * `docker load` needs. Both `ctr images import` and `docker load` can read it. triarch also reads archives
- * from `ctr images export` and from `docker save` of Docker 25 or later, optionally compressed with gzip
- * or zstd.
+ * from `ctr images export` and from `docker save` of Docker 25 or later, optionally compressed
+ * (packing.h).
  *
  * An archive is read twice. The first pass verifies every digest, so that a truncated or corrupt archive
  * is rejected before any of it is used. */
@@ -21,7 +21,8 @@ struct archive_image {
         char name[OCI_NAME];  /* full name */
         struct oci_blob blob; /* the manifest for this machine */
         struct oci_manifest manifest;
-        bool wanted; /* set by the caller */
+        char arch[32]; /* from its configuration; "" if not specified */
+        bool wanted;   /* set by the caller */
 };
 struct image_archive {
         char file[PATH_MAX];
@@ -32,11 +33,22 @@ struct image_archive {
 };
 
 /* Reads and verifies `file`. Returns 0, -EBADMSG with *e if it is truncated, corrupt or not an image
- * archive, or another negative errno. */
+ * archive, -ENOEXEC if its index is for another architecture, or another negative errno. */
 int image_archive_read(const char *file, struct image_archive **ret, struct error *e);
 /* Does the same for data in memory. `name` is used as the file name in messages. */
 int image_archive_parse(const void *data, size_t size, const char *name, struct image_archive **ret,
                         struct error *e);
+/* Does the same for a stream. `next` returns the size of the next block, 0 at the end, or a negative errno.
+ */
+struct block_source {
+        ssize_t (*next)(void *userdata, const void **ret_block);
+        void *userdata;
+};
+int image_archive_scan(struct block_source *source, const char *name, struct image_archive **ret,
+                       struct error *e);
+/* Returns -ENOEXEC with *e if all images are for another architecture. If only some are, prints a warning for
+ * each. */
+int image_archive_check_arch(const struct image_archive *a, struct error *e);
 void image_archive_free(struct image_archive *a);
 DEFINE_CLEANUP(struct image_archive *, image_archive_free)
 struct archive_blob *image_archive_blob(const struct image_archive *a, const char *digest);

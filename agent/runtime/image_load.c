@@ -244,6 +244,8 @@ int images_load(const struct config *c, const struct str_list *images, const cha
         fflush(stdout);
         if ((r = image_archive_read(file, &a, e)) < 0 || (r = select_images(a, images, e)) < 0)
                 return r;
+        if (image_archive_check_arch(a, e) < 0) /* an emulator may run them */
+                clean_line(stderr, "triarch: warning: %s: %s", file, e->message);
         l = (struct load){ .c = containerd, .a = a };
         r = import_images(&l, c, e);
         containerd_lease_end(containerd);

@@ -1,10 +1,36 @@
 /* A bundle's manifest, a file of digests, a request to the bundle service and a mirror's address: no name
  * that is accepted can leave its directory. */
+#include "agent/bundle/claims.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/mirror.h"
 #include "agent/bundle/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+struct input {
+        const uint8_t *data;
+        size_t left;
+};
+
+static ssize_t next_block(void *userdata, const void **ret_block) {
+        struct input *in = userdata;
+        size_t n = in->left < 50 ? in->left : 50;
+
+        *ret_block = in->data;
+        in->data += n;
+        in->left -= n;
+        return (ssize_t)n;
+}
+
+static void check_as_kubelet(struct input in) {
+        static const struct bundle b = { .version = "v1.36.2",
+                                         .arch = "amd64",
+                                         .files = { { .component = BUNDLE_KUBELET } } };
+        struct block_source content = { next_block, &in };
+        struct error e;
+
+        (void)claims_check_file(&b, b.files, &content, &e);
+}
 
 static void check_name(const char *name) {
         if (!*name || *name == '.' || strchr(name, '/'))
@@ -22,6 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
         if (!text)
                 abort();
+        check_as_kubelet((struct input){ size ? data : (const uint8_t *)"", size });
         if (bundle_parse((const char *)data, size, "x", &b, &e) == 0) {
                 check_name(b.version);
                 for (size_t i = 0; i < b.n_files; i++) {

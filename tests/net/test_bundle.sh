@@ -154,6 +154,11 @@ mkdir downloaded
 run init phase install --root downloaded --download --mirror $mirror --digests digests --kubernetes-version $version
 check "init --download installs the kubelet" cmp downloaded/usr/local/bin/kubelet www/dl.k8s.io/*/*/*/*/*/kubelet
 check "and keeps the same bundle" [ -e "downloaded/var/lib/triarch/bundles/${id#sha256:}" ]
+printf '%064d  kubelet\n' 0 >wrong
+run init phase install --root downloaded --download --digests wrong --kubernetes-version $version
+check "--digests also applies to an earlier download" exited 1 'kubelet does not match this digest'
+run bundle check origin.tar --digests wrong
+check "and to check" exited 1 'kubelet does not match this digest'
 
 # --- the operator's own files
 tar -xOf origin.tar images/images.tar >images.tar
@@ -174,6 +179,19 @@ create '' misspelled.tar --from own --digests wrong
 check "a line that matches nothing is named" exited 0 'wrong:1: the digest of kubelte was not verified'
 run bundle create other.tar --from own --images images.tar --kubernetes-version v1.35.1
 check "a kubelet of another version is refused" exited 3 "the kubelet is $version, but"
+chmod -x own/kubelet
+run bundle create plain.tar --from own --images images.tar --mirror cn
+check "a kubelet that is not executable gives its version too" cmp origin.tar plain.tar
+check "a mirror without downloads is named" exited 0 '--mirror is ignored'
+run config images list --auth-file nowhere
+check "and so are credentials without a pull" exited 0 '--auth-file is ignored'
+"$here/../lab/images.py" docker.tar 1.36 registry.k8s.io/kube-proxy:$version
+run bundle create other.tar --from own --images docker.tar
+check "Docker's old format is named" exited 1 'docker save. before Docker 25'
+mkdir s390x && printf '#!/bin/sh\necho s390x\n' >s390x/dpkg && chmod +x s390x/dpkg
+PATH=$dir/s390x:$PATH "$here/../lab/images.py" --oci s390x.tar 1.36 registry.k8s.io/kube-proxy:$version
+run bundle create other.tar --from own --images s390x.tar
+check "images of another architecture are refused" exited 1 'the images are for the s390x architecture'
 echo '<html>' >own/kubectl
 run bundle create other.tar --from own --images images.tar
 check "a file that is not a program is refused" exited 3 'kubectl is not a program'
@@ -185,6 +203,26 @@ repack() { # FILE COMMAND [TAR OPTION...]: COMMAND changes the unpacked bundle
 repack again.tar.gz true -z
 run bundle check again.tar.gz -o json
 check "a repacked and compressed bundle is accepted" exited 0 "\"id\": \"$id\""
+repack mac.tar 'touch .DS_Store runc/._runc' --transform 's,^\.,离线包,' --format=pax
+python3 -c 'import lzma, sys; sys.stdout.buffer.write(lzma.compress(sys.stdin.buffer.read(), preset=0))' <mac.tar >mac.tar.xz
+run bundle check mac.tar.xz
+check "also in a directory, with macOS metadata and xz" exited 0 "^ID: $id"
+python3 -m zipfile -c bundle.zip origin.tar
+init_refuses "a zip archive" bundle.zip 'is a zip archive. Unpack'
+tar -cf nested.tar origin.tar
+init_refuses "an archive around a bundle" nested.tar 'contains origin.tar. Unpack'
+repack older.tar "sed -i '/kubernetesVersion/s/$version/v1.35.1/' bundle.json"
+init_refuses "a kubelet that is newer than the bundle claims" older.tar "its kubelet is $version"
+repack patch.tar "sed -i '/kubernetesVersion/s/$version/v1.36.1/' bundle.json"
+run bundle check patch.tar
+check "another patch release is a warning" exited 0 "warning: .*its kubelet is $version"
+repack renamed.tar 'sed -i s,/pause:,/other:, bundle.json'
+init_refuses "a list of other images than the archive has" renamed.tar 'lists the image registry.k8s.io/other'
+for command in 'bundle check' 'init phase install --root downloaded --bundle'; do
+        # shellcheck disable=SC2086 # several words
+        run $command origin.tar --image-repository r.example/k8s
+        check "${command%% -*} names the bundle's repository" exited 0 'warning: .*imageRepository.* to registry.k8s.io$'
+done
 head -c 500000 origin.tar >short.tar
 run bundle check short.tar
 check "check finds a truncated bundle" exited 1 'truncated'

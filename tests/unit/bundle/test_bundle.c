@@ -2,6 +2,7 @@
  * between nodes over loopback. tests/net/test_bundle.sh tests downloads and damaged bundle files. */
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
+#include "agent/bundle/claims.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/fetch.h"
 #include "agent/bundle/install.h"
@@ -373,6 +374,25 @@ static void test_digest_line_forms(void **state) {
         }
 }
 
+static void test_version_of_a_go_program(void **state) {
+        static const char strings[] = "semconv/v1.20.0\0v1.34.11+acme.1\0v1.2.3.go";
+        char path[PATH_MAX], version[TMPL_VERSION_SIZE];
+
+        tmp_path(*state, "kubelet", path);
+        for (long at = 4060; at < 4090; at++) { /* across the end of the search window */
+                FILE *f = fopen(path, "w");
+
+                assert_non_null(f);
+                assert_int_equal(fseek(f, at, SEEK_SET), 0);
+                assert_int_equal(fwrite(strings, sizeof strings, 1, f), 1);
+                assert_int_equal(fclose(f), 0);
+                assert_non_null(claims_program_version(path, version));
+                assert_string_equal(version, "v1.34.11");
+        }
+        put("", path, "Kubernetes v1.33.1 or Kubernetes v1.34.1\n");
+        assert_null(claims_program_version(path, version));
+}
+
 static void test_mirror_addresses(void **state) {
         static const char *const refused[] = { "", "china", "ftp://m.example", "https://",
                                                "https://u:p@m.example" };
@@ -399,6 +419,7 @@ int main(void) {
                 tmp_test(test_the_files_of_packages_stay),
                 tmp_test(test_switch_and_back),
                 tmp_test(test_transfer),
+                tmp_test(test_version_of_a_go_program),
                 tmp_test(test_only_nodes_are_served),
                 cmocka_unit_test(test_request_names),
                 cmocka_unit_test(test_digests),

@@ -214,7 +214,7 @@ static int add_images(struct assembly *a, const struct config *c, struct error *
         for (size_t i = 0; i < images.n; i++)
                 json_array_append_new(a->bundle->images, json_string(images.items[i]));
         unlink(store_path(a->download.store, BUNDLE_IMAGES_TAR, path));
-        if ((r = download_images(&a->download, &images, path, e)) == 0)
+        if ((r = download_images(&a->download, c, &images, path, e)) == 0)
                 r = add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, path, e);
         unlink(path);
         return r;
@@ -278,8 +278,8 @@ int bundle_recipe_check(const struct bundle_recipe *r, struct error *e) {
         return read_recipe(r, &mirror, &digests, e);
 }
 
-int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const struct store *into,
-                    struct bundle *ret, struct error *e) {
+int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
+                    const struct store *into, struct bundle *ret, struct error *e) {
         CLEANUP(digests_done) struct digests digests = { 0 };
         CLEANUP(web_freep) struct web *web = NULL;
         struct mirror mirror;
@@ -290,7 +290,7 @@ int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const
         snprintf(ret->version, sizeof ret->version, "%s", c->kubernetes_version);
         snprintf(ret->arch, sizeof ret->arch, "%s", oci_arch());
         if ((k = read_recipe(r, &mirror, &digests, e)) < 0 || (k = check_version(r, c, e)) < 0 ||
-            (k = web_new(&web, e)) < 0 || (k = store_create(into, e)) < 0)
+            (k = web_new(&c->registries, root, &web, e)) < 0 || (k = store_create(into, e)) < 0)
                 return k;
         a = (struct assembly){ r, { web, &mirror, &digests, into }, ret };
         for (const struct program *p = programs; k == 0 && p < programs + ARRAY_SIZE(programs); p++)
@@ -346,7 +346,7 @@ int bundle_create(const struct bundle_recipe *r, const struct config *c, const c
                 return error_set(e, EXIT_INPUT, "the path of the bundle is too long");
         if ((k = check_workspace(&s, e)) < 0)
                 return k;
-        if ((k = bundle_assemble(r, c, &s, ret, e)) == 0)
+        if ((k = bundle_assemble(r, "", c, &s, ret, e)) == 0)
                 k = bundle_tar_write(file, ret, &s, e);
         if (k == 0 || (r->from && r->images && k != -EBUSY))
                 store_prune(&s, nothing);

@@ -19,9 +19,10 @@ int bundle_recipe_check(const struct bundle_recipe *r, struct error *e);
 const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);
 
 /* Adds a bundle with the Kubernetes version and the images of `c` to the store. After a failure, the store
- * keeps the downloads for the next attempt. *ret needs bundle_done() in every case. */
-int bundle_assemble(const struct bundle_recipe *r, const struct config *c, const struct store *into,
-                    struct bundle *ret, struct error *e);
+ * keeps the downloads for the next attempt. `root` is "" or the --root directory. *ret needs bundle_done() in
+ * every case. */
+int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
+                    const struct store *into, struct bundle *ret, struct error *e);
 /* Writes a bundle to a new file, with the directory FILE.partial as a temporary store. */
 int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
                   struct error *e);

@@ -34,16 +34,22 @@ static const char *place_of(const char *component, const char *kubernetes, char 
 }
 
 /* Explains why a mirror alone is not enough. *e has the failure of the original host. */
-static int no_digest(const char *name, int r, bool image, struct error *e) {
+static int no_digest(const struct download *d, const char *name, int r, struct error *e) {
         const struct error cause = *e;
+        const char *remedy = strstr(cause.message, ". ");
+        bool keep_remedy = !remedy || !strstr(remedy, "--mirror");
 
         return error_file(
                 e, r, NULL,
                 "failed to get the digest of %s from its original host, and a mirror is not trusted "
-                "for digests (%.200s: %.*s). Set https_proxy, or give the digest with --digests FILE%s",
-                name, cause.file,
-                (int)(strstr(cause.message, ". ") ? strstr(cause.message, ". ") - cause.message : 300),
-                cause.message, image ? ", or choose a registry that you trust with --image-repository" : "");
+                "for digests (%.200s: %.*s). Set https_proxy, or %s --digests %s%s",
+                name, cause.file, keep_remedy ? 400 : (int)(remedy - cause.message), cause.message,
+                d->digests->file ? "add the missing line for this name to" : "give the digest with",
+                d->digests->file ? d->digests->file : "FILE",
+                strstr(name, "/flannel")
+                        ? ", or choose a registry that you trust with flannel.imageRepository"
+                : strchr(name, '/') ? ", or choose a registry that you trust with --image-repository"
+                                    : "");
 }
 
 static int ask_origin(const struct download *d, const char *place, const char *name, char ret[OCI_DIGEST],
@@ -55,7 +61,7 @@ static int ask_origin(const struct download *d, const char *place, const char *n
 
         snprintf(url, sizeof url, "https://%s.sha256", place);
         if ((r = web_get(d->web, url, &text, e)) < 0)
-                return *d->mirror->url && r != -ENOENT ? no_digest(name, r, false, e) : r;
+                return *d->mirror->url && r != -ENOENT ? no_digest(d, name, r, e) : r;
         if (digests_parse(text, url, &digests, e) < 0 || !digests_find(&digests, name, ret))
                 return error_file(e, -EBADMSG, url, "the server did not send a SHA-256 digest for %s", name);
         return 0;
@@ -84,40 +90,96 @@ int download_program(const struct download *d, const char *component, const char
         return 0;
 }
 
-/* Gets the top document of an image: by digest if that is known, else by tag from the original registry. */
-static int get_document(const struct download *d, const char *image, char **ret, struct error *e) {
+struct image_download {
+        const struct download *d;
+        const struct config *config;
+        const struct str_list *images;
+        const char **sources; /* for each image, the URL of registryMirrors that has it, or NULL */
+};
+
+static const char **source_of(const struct image_download *x, const char *image) {
+        size_t i = 0;
+
+        while (strcmp(x->images->items[i], image) != 0)
+                i++;
+        return &x->sources[i];
+}
+
+static const char *repository_of(const struct mirror *m, const char *source, const char *image,
+                                 char out[MIRROR_URL]) {
+        return source ? mirror_configured(source, image, out) : mirror_repository(m, image, out);
+}
+
+/* Gets the top document of an image: by digest if that is known, else by tag from `source` or the original
+ * registry. */
+static int get_document(const struct download *d, const char *source, const char *image, char **ret,
+                        struct error *e) {
         char digest[OCI_DIGEST], origin[MIRROR_URL], mirror[MIRROR_URL], url[MIRROR_URL + OCI_NAME + 16];
         const char *at = strchr(image, '@');
         int r;
 
-        mirror_repository(NULL, image, origin);
-        mirror_repository(d->mirror, image, mirror);
+        repository_of(NULL, source, image, origin);
+        repository_of(d->mirror, source, image, mirror);
         if (at)
                 snprintf(digest, sizeof digest, "%s", at + 1);
         else if (!digests_find(d->digests, image, digest)) {
                 snprintf(url, sizeof url, "%s/manifests/%s", origin, strrchr(image, ':') + 1);
                 r = web_get(d->web, url, ret, e);
-                return r < 0 && r != -ENOENT && strcmp(origin, mirror) != 0 ? no_digest(image, r, true, e)
-                                                                            : r;
+                return r < 0 && r != -ENOENT && strcmp(origin, mirror) != 0 ? no_digest(d, image, r, e) : r;
         }
         snprintf(url, sizeof url, "%s/manifests/%s", mirror, digest);
-        if ((r = web_get(d->web, url, ret, e)) < 0)
+        if ((r = web_get(d->web, url, ret, e)) == -ENOENT && !at)
+                return error_file(
+                        e, r, url,
+                        "the server has no %s with this digest (HTTP status 404). Check its line in %s",
+                        image, d->digests->file);
+        if (r < 0 || oci_digest_matches(digest, *ret, strlen(*ret)))
                 return r;
-        if (!oci_digest_matches(digest, *ret, strlen(*ret)))
-                return error_file(e, -EBADMSG, url,
-                                  "the manifest does not match its digest. Use another mirror");
-        return 0;
+        free(TAKE_PTR(*ret));
+        return error_file(e, -EBADMSG, url, "the manifest does not match its digest. Use another mirror");
+}
+
+/* Returns the mirror that an earlier image of the same registry needed, or NULL. */
+static const char *earlier_source(const struct image_download *x, const char *image) {
+        for (size_t i = 0; i < x->images->n; i++)
+                if (x->sources[i] && !strncmp(x->images->items[i], image, strcspn(image, "/") + 1))
+                        return x->sources[i];
+        return NULL;
+}
+
+/* The registryMirrors come last, because they are often reachable only from the nodes. */
+static int locate_image(const struct image_download *x, const char *image, char **ret, struct error *e) {
+        const struct str_list *mirrors = images_mirrors(x->config, image);
+        const char **source = source_of(x, image);
+        int r;
+
+        if ((*source = earlier_source(x, image)) && get_document(x->d, *source, image, ret, e) == 0)
+                return 0;
+        *source = NULL;
+        r = get_document(x->d, NULL, image, ret, e);
+        for (size_t i = 0; r < 0 && mirrors && i < mirrors->n; i++) {
+                *source = mirrors->items[i];
+                progress_print("[bundle] warning: %s%s%s", e->file, *e->file ? ": " : "", e->message);
+                progress_print("[bundle] trying %s from registryMirrors", *source);
+                r = get_document(x->d, *source, image, ret, e);
+        }
+        if ((r == -ENOENT || r == -EACCES) && strstr(image, "/flannel") &&
+            !strncmp(image, x->config->image_repository, strlen(x->config->image_repository)))
+                progress_print("[bundle] flannel's images come from imageRepository by default. Copy them "
+                               "there, or set flannel.imageRepository");
+        return r;
 }
 
 static int find_image(void *userdata, const char *image, struct oci_blob *ret, struct error *e) {
         CLEANUP(store_part_done) struct store_part part = STORE_PART;
-        const struct download *d = userdata;
+        const struct image_download *x = userdata;
+        const struct download *d = x->d;
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
         const char *type;
         int r;
 
-        if ((r = get_document(d, image, &text, e)) < 0 ||
+        if ((r = locate_image(x, image, &text, e)) < 0 ||
             (r = store_part_begin(&part, d->store, NULL, e)) < 0 ||
             (r = store_part_write(&part, text, strlen(text), e)) < 0 || (r = store_part_end(&part, e)) < 0)
                 return r;
@@ -135,12 +197,14 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
         bool document = oci_is_manifest(blob->media_type) || oci_is_index(blob->media_type);
         char repository[MIRROR_URL], url[MIRROR_URL + 128], path[PATH_MAX], block[STORE_BLOCK];
         const struct web_file f = { url, blob->digest, image, blob->size };
-        const struct download *d = userdata;
+        const struct image_download *x = userdata;
+        const struct download *d = x->d;
         CLEANUP(closep) int fd = -1;
         ssize_t n;
         int r;
 
-        snprintf(url, sizeof url, "%s/%s/%s", mirror_repository(d->mirror, image, repository),
+        snprintf(url, sizeof url, "%s/%s/%s",
+                 repository_of(d->mirror, *source_of(x, image), image, repository),
                  document ? "manifests" : "blobs", blob->digest);
         if ((r = web_download(d->web, &f, d->store, e)) < 0)
                 return r;
@@ -151,10 +215,11 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
         return r;
 }
 
-int download_images(const struct download *d, const struct str_list *images, const char *file,
-                    struct error *e) {
-        struct download copy = *d;
-        const struct image_source registries = { find_image, read_blob, &copy };
+int download_images(const struct download *d, const struct config *c, const struct str_list *images,
+                    const char *file, struct error *e) {
+        CLEANUP(freep) const char **sources = calloc(images->n, sizeof *sources);
+        struct image_download x = { d, c, images, sources };
+        const struct image_source registries = { find_image, read_blob, &x };
 
-        return images_write(&registries, images, file, NULL, e);
+        return sources ? images_write(&registries, images, file, NULL, e) : error_memory(e);
 }

@@ -65,3 +65,15 @@ const char *mirror_repository(const struct mirror *m, const char *image, char ou
         snprintf(out, MIRROR_URL, "https://%s/v2%.*s", host, n_path, path);
         return out;
 }
+
+const char *mirror_configured(const char *url, const char *image, char out[MIRROR_URL]) {
+        const char *prefix = strchrnul(strstr(url, "://") + 3, '/'), *path = strchr(image, '/');
+        bool has_api = !strncmp(prefix, "/v2/", 4) || !strcmp(prefix, "/v2");
+        size_t n = strlen(prefix);
+
+        while (n && prefix[n - 1] == '/')
+                n--;
+        snprintf(out, MIRROR_URL, "%.*s%s%.*s%.*s", (int)(prefix - url), url, has_api ? "" : "/v2", (int)n,
+                 prefix, (int)strcspn(path, ":@"), path);
+        return out;
+}

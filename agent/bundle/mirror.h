@@ -17,5 +17,7 @@ int mirror_parse(const char *text, struct mirror *ret, struct error *e);
 const char *mirror_file(const struct mirror *m, const char *place, char out[MIRROR_URL]);
 /* Formats "https://HOST/v2/REPOSITORY" for a full image name. `m` may be NULL. Returns out. */
 const char *mirror_repository(const struct mirror *m, const char *image, char out[MIRROR_URL]);
+/* Does the same for a URL of registryMirrors, whose path comes before the repository. */
+const char *mirror_configured(const char *url, const char *image, char out[MIRROR_URL]);
 
 #endif

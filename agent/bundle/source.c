@@ -70,7 +70,7 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
                     !store_missing_bytes(&store, ret) && claims_has_images(ret, c))
                         return verify_stored(s->recipe.digests, ret, e);
                 bundle_done(ret);
-                return bundle_assemble(&s->recipe, c, &store, ret, e);
+                return bundle_assemble(&s->recipe, root, c, &store, ret, e);
         }
         progress_print("[bundle] verifying %s (Kubernetes %s, %s)", s->file, s->bundle.version,
                        images_size(bundle_size(&s->bundle), size));

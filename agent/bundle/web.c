@@ -1,8 +1,11 @@
 #include "agent/bundle/web.h"
 #include "agent/base/jread.h"
 #include "agent/base/progress.h"
-#include "agent/clients/curl.h"
+#include "agent/bundle/challenge.h"
+#include "agent/bundle/web_failure.h"
+#include "agent/bundle/web_hosts.h"
 #include "agent/runtime/images.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 #define ACCEPT           "Accept: " OCI_INDEX ", " DOCKER_INDEX ", " OCI_MANIFEST ", " DOCKER_SCHEMA ", */*"
@@ -10,12 +13,19 @@
 
 /* A caching mirror sends nothing until it has fetched the file itself, so a stall may take minutes. */
 enum { TRIES = 4, CONNECT_S = 20, STALL_S = 300, MAX_REDIRECTS = 10, RETRY_PAUSE_MS = 250 };
+enum { TRIES_AFTER_TIMEOUT = 2, MAX_RETRY_AFTER_S = 60, GRANTS = 4, MAX_TOKEN = 1 << 16 };
+
+/* An authorization for a repository or a single URL; see challenge_extent(). */
+struct grant {
+        char *extent;
+        char *header; /* secret: "Authorization: ..." */
+};
 
 struct web {
         CURL *easy;
-        char challenge[1024]; /* the last WWW-Authenticate header */
-        char *token;          /* "Authorization: ...", for URLs that begin with token_for */
-        char token_for[1536];
+        struct web_hosts hosts;
+        struct challenge challenge;  /* of the last response */
+        struct grant grants[GRANTS]; /* the newest first */
         char why[CURL_ERROR_SIZE];
 };
 
@@ -23,6 +33,10 @@ struct web {
 struct transfer {
         struct web *web;
         const char *url, *label;
+        char *redirect;       /* owned; the URL that replaces `url` in this attempt, or NULL */
+        const char *ca_file;  /* for hosts that have none of their own, or "" */
+        const char *username; /* for messages */
+        bool https_only;
         struct store_part *part;
         char *text;
         uint64_t size, max, offset;
@@ -34,13 +48,27 @@ struct transfer {
 };
 
 static void transfer_done(struct transfer *t) {
-        free(t->text);
+        secret_free(t->text);
+        free(t->redirect);
 }
 
-int web_new(struct web **ret, struct error *e) {
+static const char *current_url(const struct transfer *t) {
+        return t->redirect ? t->redirect : t->url;
+}
+
+static bool is_https(const char *url) {
+        return !strncasecmp(url, "https:", strlen("https:"));
+}
+
+static void grant_done(struct grant *g) {
+        free(g->extent);
+        secret_free(g->header);
+}
+
+int web_new(const struct registries *registries, const char *root, struct web **ret, struct error *e) {
         CLEANUP(web_freep) struct web *h = calloc(1, sizeof *h);
 
-        if (!h || !(h->easy = curl_easy_init()))
+        if (!h || !(h->easy = curl_easy_init()) || web_hosts_init(&h->hosts, registries, root) < 0)
                 return error_memory(e);
         *ret = TAKE_PTR(h);
         return 0;
@@ -50,16 +78,20 @@ void web_free(struct web *h) {
         if (!h)
                 return;
         curl_easy_cleanup(h->easy);
-        free(h->token);
+        web_hosts_done(&h->hosts);
+        for (size_t i = 0; i < GRANTS; i++)
+                grant_done(&h->grants[i]);
         free(h);
 }
 
 static size_t on_header(char *line, size_t one, size_t n, void *userdata) {
         static const char name[] = "WWW-Authenticate:";
         struct web *h = userdata;
+        char text[4 * CHALLENGE_VALUE];
 
-        if (n > sizeof name && !strncasecmp(line, name, sizeof name - 1))
-                snprintf(h->challenge, sizeof h->challenge, "%.*s", (int)n, line);
+        snprintf(text, sizeof text, "%.*s", (int)n, line);
+        if (!strncasecmp(text, name, sizeof name - 1))
+                challenge_parse(text + sizeof name - 1, &h->challenge);
         return one * n;
 }
 
@@ -116,30 +148,20 @@ static int on_progress(void *userdata, curl_off_t total, curl_off_t now, curl_of
         return 0;
 }
 
-/* A statically linked libcurl knows only the path of the distribution that built it. */
-static void set_trust(CURL *easy) {
-        const char *const files[] = { getenv("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt",
-                                      "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem" };
-
-        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
-                if (files[i] && access(files[i], R_OK) == 0) {
-                        curl_set(easy, CURLOPT_CAINFO, files[i]);
-                        return;
-                }
-}
-
-static void set_options(struct transfer *t, struct curl_slist *headers, const char *range) {
+static void set_options(struct transfer *t, struct curl_slist *headers, const char *range,
+                        const char *ca_file) {
         CURL *easy = t->web->easy;
 
         curl_easy_reset(easy);
-        curl_defaults(easy, t->url, t->part || strncmp(t->url, "https:", 6) != 0 ? "http,https" : "https");
+        curl_defaults(easy, current_url(t), t->https_only ? "https" : "http,https");
         curl_set(easy, CURLOPT_PROXY, NULL);
-        set_trust(easy);
+        if (ca_file)
+                curl_set(easy, CURLOPT_CAINFO, ca_file);
+        if (t->web->hosts.ca_file)
+                curl_set(easy, CURLOPT_PROXY_CAINFO, t->web->hosts.ca_file);
         curl_set(easy, CURLOPT_USERAGENT, "triarch");
-        curl_set(easy, CURLOPT_HTTPHEADER, headers); /* libcurl drops the token on a redirect */
+        curl_set(easy, CURLOPT_HTTPHEADER, headers);
         curl_set(easy, CURLOPT_RANGE, t->offset ? range : NULL);
-        curl_set(easy, CURLOPT_FOLLOWLOCATION, 1L);
-        curl_set(easy, CURLOPT_MAXREDIRS, (long)MAX_REDIRECTS);
         curl_set(easy, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
         curl_set(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_set(easy, CURLOPT_LOW_SPEED_TIME, (long)STALL_S);
@@ -153,83 +175,165 @@ static void set_options(struct transfer *t, struct curl_slist *headers, const ch
         curl_set(easy, CURLOPT_NOPROGRESS, 0L);
 }
 
-/* Returns -EAGAIN if another attempt may succeed. */
 static int outcome(const struct transfer *t, CURLcode code) {
-        bool transient = code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR ||
-                         code == CURLE_GOT_NOTHING || code == CURLE_HTTP2_STREAM ||
-                         (code == CURLE_OPERATION_TIMEDOUT && t->status);
+        char shown[1024];
+        struct web_failure f = { .url = shown, .code = code, .status = t->status, .username = t->username };
 
         if (t->r < 0)
                 return t->r;
-        if (code != CURLE_OK)
-                return error_file(
-                        t->e, transient ? -EAGAIN : -EHOSTUNREACH, t->url,
-                        "the download failed: %s. Check the network and https_proxy, or use --mirror",
-                        *t->web->why ? t->web->why : curl_easy_strerror(code));
-        if (t->status / 100 == 2 || (t->status == 416 && t->offset)) /* 416: nothing is left to send */
-                return 0;
-        return error_file(t->e, t->status >= 500 || t->status == 429 ? -EAGAIN : -ENOENT, t->url,
-                          "the server answered with HTTP status %ld%s", t->status,
-                          t->status == 404 ? ". Check the version; a mirror may also lack a recent release"
-                                           : "");
+        if (code == CURLE_OK && (t->status / 100 == 2 || (t->status == 416 && t->offset)))
+                return 0; /* 416: nothing is left to send */
+        /* The query of a redirect may have a signature. */
+        snprintf(shown, sizeof shown, "%.*s", (int)strcspn(current_url(t), "?"), current_url(t));
+        f.detail = *t->web->why ? t->web->why : curl_easy_strerror(code);
+        curl_easy_getinfo(t->web->easy, CURLINFO_HTTP_CONNECTCODE, &f.proxy_status);
+        curl_easy_getinfo(t->web->easy, CURLINFO_SSL_VERIFYRESULT, &f.verify_result);
+        return web_failure_explain(&f, t->e);
 }
 
-static int request(struct transfer *t) {
+static struct grant *find_grant(struct web *h, const char *url) {
+        size_t n = challenge_extent(url);
+
+        for (struct grant *g = h->grants; g < h->grants + GRANTS && g->extent; g++)
+                if (strlen(g->extent) == n && !strncmp(g->extent, url, n))
+                        return g;
+        return NULL;
+}
+
+static int add_grant(struct web *h, const char *url, const char *scheme, const char *secret,
+                     struct error *e) {
+        CLEANUP(freep) char *extent = strndup(url, challenge_extent(url));
+        char *header;
+
+        if (!extent || asprintf(&header, "Authorization: %s %s", scheme, secret) < 0)
+                return error_memory(e);
+        grant_done(&h->grants[GRANTS - 1]);
+        memmove(h->grants + 1, h->grants, (GRANTS - 1) * sizeof *h->grants);
+        h->grants[0] = (struct grant){ TAKE_PTR(extent), header };
+        return 0;
+}
+
+static int send_request(struct transfer *t, const char *ca_file) {
         struct web *h = t->web;
-        struct curl_slist *headers = curl_slist_append(NULL, ACCEPT);
-        char range[24];
+        const struct grant *g = find_grant(h, current_url(t));
+        char accept[] = ACCEPT, range[24];
+        struct curl_slist authorization = { g ? g->header : NULL, NULL },
+                          headers = { accept, g ? &authorization : NULL };
         CURLcode code;
 
-        if (!headers)
-                return error_memory(t->e);
-        if (h->token && !strncmp(t->url, h->token_for, strlen(h->token_for)))
-                curl_slist_append(headers, h->token);
         t->size = t->offset = t->part ? t->part->size : 0;
         t->progress.phase = "bundle";
-        *h->challenge = *h->why = '\0';
+        h->challenge = (struct challenge){ 0 };
+        *h->why = '\0';
         snprintf(range, sizeof range, "%llu-", (unsigned long long)t->offset);
-        set_options(t, headers, range);
+        set_options(t, &headers, range, ca_file);
         code = curl_easy_perform(h->easy);
         curl_easy_getinfo(h->easy, CURLINFO_RESPONSE_CODE, &t->status);
-        curl_slist_free_all(headers);
         progress_clear();
         return outcome(t, code);
 }
 
-/* Copies the value of NAME="VALUE" from a challenge, or "". */
-static const char *parameter(const char *challenge, const char *name, char out[512]) {
-        const char *at = strcasestr(challenge, name);
+/* As in containerd, a registry's CA is trusted in addition to the default ones, and also for the hosts to
+ * which the registry refers. */
+static int request(struct transfer *t) {
+        const struct web_host *host = web_hosts_find(&t->web->hosts, current_url(t));
+        struct error first;
+        int r;
 
-        at = at ? at + strlen(name) : "";
-        snprintf(out, 512, "%.*s", (int)strcspn(at, "\""), at);
-        return out;
+        if (*host->ca_file)
+                t->ca_file = host->ca_file;
+        if (!*t->ca_file)
+                return send_request(t, t->web->hosts.ca_file);
+        if ((r = send_request(t, t->ca_file)) != -EKEYREJECTED)
+                return r;
+        first = *t->e;
+        if ((r = send_request(t, t->web->hosts.ca_file)) == -EKEYREJECTED)
+                *t->e = first;
+        return r;
 }
 
-/* Gets an anonymous token for the repository of t->url, as the OCI distribution protocol's clients do. */
-static bool authorize(const struct transfer *t) {
-        struct web *h = t->web;
-        char realm[512], service[512], scope[512], url[1600];
-        struct error unused;
-        CLEANUP(transfer_done)
-        struct transfer ask = {
-                .web = h, .url = url, .label = t->label, .max = 1 << 16, .e = &unused, .since = t->since
-        };
-        CLEANUP(jread_decref) json_t *o = NULL;
-        const char *token, *end = strstr(t->url, "/manifests/");
+/* Runs `step` for the URL and for each redirect. libcurl does not follow them itself, because each host has
+ * its own authorization. */
+static int follow(struct transfer *t, int (*step)(struct transfer *t)) {
+        free(TAKE_PTR(t->redirect));
+        for (unsigned i = 0; i <= MAX_REDIRECTS; i++) {
+                char *next = NULL;
+                int r = step(t);
 
-        if (!*parameter(h->challenge, "realm=\"", realm) || !strcasestr(h->challenge, "Bearer") ||
-            !(end = end ? end : strstr(t->url, "/blobs/")))
-                return false;
-        snprintf(url, sizeof url, "%s?service=%s&scope=%s", realm,
-                 parameter(h->challenge, "service=\"", service), parameter(h->challenge, "scope=\"", scope));
-        free(TAKE_PTR(h->token));
-        if (request(&ask) < 0 || !ask.text || !(o = jread_parse(ask.text, ask.size)))
-                return false;
+                if (t->status / 100 == 3)
+                        curl_easy_getinfo(t->web->easy, CURLINFO_REDIRECT_URL, &next);
+                if (!next)
+                        return r;
+                free(t->redirect);
+                if (!(t->redirect = strdup(next)))
+                        return error_memory(t->e);
+        }
+        return error_file(t->e, -ELOOP, t->url,
+                          "the server redirects in a loop. Check whether a proxy requires a login, or use "
+                          "another mirror");
+}
+
+/* Gets a token for the repository, with the credentials in `basic`, or anonymously if that is NULL. */
+static int get_token(const struct transfer *t, const char *basic) {
+        CLEANUP(freep) char *url = challenge_token_url(&t->web->challenge, current_url(t));
+        CLEANUP(transfer_done)
+        struct transfer ask = { .web = t->web,
+                                .url = url,
+                                .label = t->label,
+                                .ca_file = t->ca_file,
+                                .username = t->username,
+                                .https_only = basic && is_https(current_url(t)),
+                                .max = MAX_TOKEN,
+                                .e = t->e,
+                                .since = t->since };
+        CLEANUP(jread_decref) json_t *o = NULL;
+        const char *token;
+        int r;
+
+        if (!url)
+                return error_memory(t->e);
+        if (basic && (r = add_grant(t->web, url, "Basic", basic, t->e)) < 0)
+                return r;
+        r = follow(&ask, request);
+        if (basic) /* another registry that names this token server must not get the user's token */
+                *t->web->grants[0].extent = '\0';
+        if (r < 0)
+                return r;
+        o = ask.text ? jread_parse(ask.text, ask.size) : NULL;
         token = *json_text(o, "token") ? json_text(o, "token") : json_text(o, "access_token");
-        snprintf(h->token_for, sizeof h->token_for, "%.*s/", (int)(end - t->url), t->url);
-        if (!*token || strpbrk(token, "\r\n") || asprintf(&h->token, "Authorization: Bearer %s", token) < 0)
-                h->token = NULL;
-        return h->token;
+        if (!*token || strpbrk(token, "\r\n"))
+                return error_file(t->e, -EPROTO, url, "the registry's token server sent no valid token");
+        return add_grant(t->web, current_url(t), "Bearer", token, t->e);
+}
+
+/* Sends a request, and answers the server's challenge. A redirect from HTTPS to HTTP gets no credentials. */
+static int request_authorized(struct transfer *t) {
+        const struct web_host *host = web_hosts_find(&t->web->hosts, current_url(t));
+        const char *basic = is_https(current_url(t)) || !is_https(t->url) ? host->basic : NULL;
+        const struct challenge *c = &t->web->challenge;
+        int r;
+
+        t->username = basic && find_grant(t->web, current_url(t)) ? host->username : NULL;
+        r = request(t);
+        if (t->status != 401)
+                return r;
+        t->username = basic ? host->username : NULL;
+        if (c->bearer && *c->realm)
+                r = get_token(t, basic);
+        else if (c->basic && basic)
+                r = add_grant(t->web, current_url(t), "Basic", basic, t->e);
+        return r < 0 ? r : request(t);
+}
+
+static void pause_before_retry(const struct web *h, unsigned try) {
+        curl_off_t seconds = 0;
+
+        curl_easy_getinfo(h->easy, CURLINFO_RETRY_AFTER, &seconds);
+        if (seconds > 0 && seconds <= MAX_RETRY_AFTER_S) {
+                progress_print("[bundle] waiting %u s, as the server asks", (unsigned)seconds);
+                wait_pause((unsigned)seconds * 1000);
+        } else
+                wait_pause(try * try * RETRY_PAUSE_MS);
 }
 
 /* Attempts that make progress are not counted. */
@@ -238,23 +342,28 @@ static int perform(struct transfer *t) {
 
         t->since = wait_begin(0, 0);
         for (unsigned try = 1;; try++) {
-                int r = request(t);
+                int r;
 
-                if (t->status == 401 && authorize(t))
-                        r = request(t);
+                t->ca_file = "";
+                r = follow(t, request_authorized);
                 if (t->part && t->part->size > most) {
                         most = t->part->size;
                         try = 1;
                 }
-                if (r != -EAGAIN || try == TRIES)
+                if (try >= (r == -EAGAIN ? TRIES : r == -ETIMEDOUT ? TRIES_AFTER_TIMEOUT : 1))
                         return r;
-                wait_pause(try * try * RETRY_PAUSE_MS);
+                pause_before_retry(t->web, try);
         }
 }
 
 int web_get(struct web *h, const char *url, char **ret, struct error *e) {
         CLEANUP(transfer_done)
-        struct transfer t = { .web = h, .url = url, .label = url, .max = OCI_MAX_DOCUMENT, .e = e };
+        struct transfer t = { .web = h,
+                              .url = url,
+                              .label = url,
+                              .https_only = is_https(url),
+                              .max = OCI_MAX_DOCUMENT,
+                              .e = e };
         int r = perform(&t);
 
         if (r < 0)
@@ -265,6 +374,7 @@ int web_get(struct web *h, const char *url, char **ret, struct error *e) {
 
 int web_download(struct web *h, const struct web_file *f, const struct store *into, struct error *e) {
         CLEANUP(store_part_done) struct store_part part = STORE_PART;
+        CLEANUP(transfer_done)
         struct transfer t = { .web = h, .url = f->url, .label = f->label, .part = &part, .e = e };
         char size[24];
         int r;

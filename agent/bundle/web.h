@@ -1,14 +1,16 @@
 /* Downloads over HTTP. Unlike the requests within a cluster, they use the proxies of the environment
- * (https_proxy, http_proxy, no_proxy), and trust the CAs in SSL_CERT_FILE if it is set. A registry's request
- * for an anonymous token is answered. Interrupted transfers are retried. Calls block, and return 0, or a
- * negative errno with *e. */
+ * (https_proxy, http_proxy, no_proxy). A host's credentials (web_hosts.h) go only to that host or to the
+ * token server that it names, and only after it has asked for them. Failed connections and interrupted
+ * transfers are retried. Calls block, and return 0, or a negative errno with *e (web_failure.h). */
 #ifndef AGENT_BUNDLE_WEB_H
 #define AGENT_BUNDLE_WEB_H
 
 #include "agent/bundle/store.h"
+#include "agent/config/settings.h"
 
 struct web;
-int web_new(struct web **ret, struct error *e);
+/* Borrows `registries`, and `root`, which is "" or the --root directory. */
+int web_new(const struct registries *registries, const char *root, struct web **ret, struct error *e);
 void web_free(struct web *h);
 DEFINE_CLEANUP(struct web *, web_free)
 

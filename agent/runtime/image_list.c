@@ -51,14 +51,20 @@ static const struct str_list *mirrors_of(const struct config *c, const char *hos
         return NULL;
 }
 
-void images_places(const struct config *c, const char *image, char ret[IMAGES_PLACES]) {
+const struct str_list *images_mirrors(const struct config *c, const char *image) {
         const struct str_list *mirrors;
+        char host[256];
+
+        oci_name_host(image, host);
+        return (mirrors = mirrors_of(c, host)) ? mirrors : mirrors_of(c, "*");
+}
+
+void images_places(const struct config *c, const char *image, char ret[IMAGES_PLACES]) {
+        const struct str_list *mirrors = images_mirrors(c, image);
         char host[256];
         size_t n = 0;
 
         oci_name_host(image, host);
-        if (!(mirrors = mirrors_of(c, host)))
-                mirrors = mirrors_of(c, "*");
         *ret = '\0';
         for (size_t i = 0; mirrors && i < mirrors->n && n < IMAGES_PLACES; i++)
                 n += (size_t)snprintf(ret + n, IMAGES_PLACES - n, "%s%s", i ? ", " : "", mirrors->items[i]);

@@ -13,6 +13,8 @@
 int images_list(const struct config *c, struct str_list *ret, struct error *e);
 void images_list_done(struct str_list *l);
 
+/* Returns the registryMirrors that apply to an image, or NULL. */
+const struct str_list *images_mirrors(const struct config *c, const char *image);
 /* Formats the registries from which an image is pulled: "https://m1:5000, https://m2 (registryMirrors),
  * then registry.k8s.io". */
 enum { IMAGES_PLACES = 384 };

@@ -1,5 +1,6 @@
-/* A bundle's manifest, a file of digests, a request to the bundle service and a mirror's address: no name
- * that is accepted can leave its directory. */
+/* A bundle's manifest, a kubelet, a registry's challenge, a file of digests, a request to the bundle service
+ * and a mirror's address: no name that is accepted can leave its directory. */
+#include "agent/bundle/challenge.h"
 #include "agent/bundle/claims.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/mirror.h"
@@ -43,12 +44,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char url[MIRROR_URL], digest[OCI_DIGEST];
         struct wire_request q;
+        struct challenge c = { 0 };
         struct mirror m;
         struct error e;
 
         if (!text)
                 abort();
         check_as_kubelet((struct input){ size ? data : (const uint8_t *)"", size });
+        challenge_parse(text, &c);
+        free(challenge_token_url(&c, text));
         if (bundle_parse((const char *)data, size, "x", &b, &e) == 0) {
                 check_name(b.version);
                 for (size_t i = 0; i < b.n_files; i++) {

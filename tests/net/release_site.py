@@ -5,8 +5,9 @@ usage: release_site.py DIR PORT
 
 DIR/www/HOST/PATH are the files, and DIR/registry is a directory of registry.py. A plain request is one to a mirror, with HOST as the
 first part of its path. A CONNECT is not forwarded: the server answers as that host, with DIR/site.crt. Each request is appended to
-DIR/requests as "HOST PATH RANGE". The word in DIR/fault makes the mirrors misbehave.
+DIR/requests as "HOST PATH RANGE". The word in DIR/fault makes the mirrors misbehave, or registry.k8s.io restrict access.
 """
+import base64
 import http.server
 import re
 import ssl
@@ -18,6 +19,7 @@ TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 TLS.load_cert_chain(TOP / "site.crt", TOP / "site.key")
 ORIGINS = {"dl.k8s.io", "github.com", "registry.k8s.io", "ghcr.io"}
 CN = {"k8s.m.daocloud.io": "registry.k8s.io", "ghcr.m.daocloud.io": "ghcr.io"}
+LOGIN = "Basic " + base64.b64encode(b"robot:example").decode()
 
 
 def content(host, path):
@@ -48,15 +50,41 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer(403)
         self.send_response(200)
         self.end_headers()
+        if (TOP / "fault").read_text().strip() == "handshake":
+            (TOP / "fault").write_text("")
+            self.close_connection = True
+            return
         self.request = TLS.wrap_socket(self.connection, server_side=True)
         self.setup()
         self.close_connection = False
+
+    def restriction(self, host):
+        """Returns the status and headers with which a restricted registry.k8s.io, or the target of its redirects, refuses a request."""
+        mode, given = (TOP / "fault").read_text().strip(), self.headers.get("Authorization")
+        if host != "registry.k8s.io":
+            if given == LOGIN:
+                return 400, {}
+            if mode != "redirect" or host != "k8s.m.daocloud.io":
+                return None
+        elif mode == "forbidden":
+            return 403, {}
+        elif mode in ("basic", "redirect") and given != LOGIN:
+            return 401, {"WWW_Authenticate": 'Basic realm="site"'}
+        elif mode == "redirect":
+            return 307, {"Location": "https://k8s.m.daocloud.io" + self.path}
+        elif mode != "token":
+            return None
+        if self.path.startswith("/token?scope=repository:"):
+            return (401, {}) if mode == "token" and given != LOGIN else None
+        return None if given == "Bearer anonymous" else (401, {"WWW_Authenticate": f'Bearer realm="https://{host}/token"'})
 
     def do_GET(self):
         host, wanted = self.headers["Host"], self.headers.get("Range", "")
         fault = "" if host in ORIGINS else (TOP / "fault").read_text().strip()
         with open(TOP / "requests", "a") as log:
             print(host, self.path, wanted, file=log)
+        if refusal := self.restriction(host):
+            return self.answer(refusal[0], **refusal[1])
         if self.path.startswith("/token"):
             return self.answer(200, b'{"token": "anonymous"}')
         if host == "ghcr.io" and self.headers.get("Authorization") != "Bearer anonymous":

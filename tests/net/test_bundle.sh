@@ -150,6 +150,40 @@ check "the built-in digest refuses another containerd" exited 1 'containerd-stat
 create '' missing.tar --mirror $mirror --kubernetes-version v1.36.2
 check "a release that the mirror lacks is named" exited 1 'v1.36.2.*HTTP status 404'
 
+create handshake retried.tar
+check "a failed TLS handshake is retried" cmp origin.tar retried.tar
+SSL_CERT_FILE=nowhere create '' bad.tar --mirror cn
+check "an unknown CA has its own remedy" exited 1 'set SSL_CERT_FILE'
+check "and a CA file that does not exist is named" exited 1 'SSL_CERT_FILE is ignored'
+create '' bad.tar --mirror https://other.example
+check "a certificate for another name too" exited 1 'is for another host name'
+create forbidden bad.tar --mirror cn
+check "a registry that forbids access is like an unreachable one" exited 1 'not trusted.*status 403.*--digests'
+create basic bad.tar
+check "a registry that requires a login says so" exited 1 'status 401.*passwordFile'
+cat >registries.yaml <<END
+apiVersion: triarch.dev/v1alpha1
+kind: AgentConfiguration
+registries:
+  registry.k8s.io: {caFile: $dir/site.crt, username: robot, passwordFile: $dir/password}
+  ghcr.io: {caFile: $dir/site.crt}
+  dl.k8s.io: {caFile: $dir/site.crt}
+  github.com: {caFile: $dir/site.crt}
+END
+printf 'example\r\n' >password
+for mode in basic token redirect; do
+        SSL_CERT_FILE='' create $mode $mode.tar --config registries.yaml
+        check "the CAs and credentials of registries are used: $mode" cmp origin.tar $mode.tar
+done
+echo wrong >password
+create token bad.tar --config registries.yaml
+check "a wrong password is named" exited 1 'status 401 to the user robot'
+echo "registryMirrors: {registry.k8s.io: ['$mirror/empty', '$mirror/registry.k8s.io/']}" >>registries.yaml
+create forbidden fallback.tar --config registries.yaml
+check "registryMirrors replace a registry that fails" cmp origin.tar fallback.tar
+check "which is asked only once" [ "$(grep -c ^registry.k8s.io requests)" = 1 ]
+
+echo >fault
 mkdir downloaded
 run init phase install --root downloaded --download --mirror $mirror --digests digests --kubernetes-version $version
 check "init --download installs the kubelet" cmp downloaded/usr/local/bin/kubelet www/dl.k8s.io/*/*/*/*/*/kubelet

@@ -2,6 +2,7 @@
  * between nodes over loopback. tests/net/test_bundle.sh tests downloads and damaged bundle files. */
 #include "agent/base/jread.h"
 #include "agent/base/rootpath.h"
+#include "agent/bundle/challenge.h"
 #include "agent/bundle/claims.h"
 #include "agent/bundle/digests.h"
 #include "agent/bundle/fetch.h"
@@ -9,6 +10,7 @@
 #include "agent/bundle/mirror.h"
 #include "agent/bundle/serve.h"
 #include "agent/bundle/tar.h"
+#include "agent/bundle/web_failure.h"
 #include "agent/bundle/wire.h"
 #include "agent/util/file.h"
 #include "pki/kubelet.h"
@@ -393,6 +395,52 @@ static void test_version_of_a_go_program(void **state) {
         assert_null(claims_program_version(path, version));
 }
 
+static void test_token_urls(void **state) {
+        static const char *const cases[][2] = {
+                { " Bearer realm=\"https://t/\"\r\n", "https://t/?scope=repository:a/b:pull" },
+                { "bearer Realm=https://t/?x=1, service = \"Docker registry\",scope=\"a b,c\"",
+                  "https://t/?x=1&service=Docker%20registry&scope=a&scope=b%2Cc" },
+                { "Bearer scope=s,realm=\"https://t/\", Basic realm=\"other\"", "https://t/?scope=s" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(freep) char *url = NULL;
+                struct challenge c = { 0 };
+
+                challenge_parse(cases[i][0], &c);
+                url = challenge_token_url(&c, "https://r.example/v2/a/b/manifests/1");
+                assert_string_equal(url, cases[i][1]);
+        }
+}
+
+static void test_download_remedies(void **state) {
+        static const struct {
+                struct web_failure failure;
+                int r;
+                const char *remedy;
+        } cases[] = {
+                { { .code = CURLE_COULDNT_CONNECT, .detail = "" }, -EAGAIN, "network" },
+                { { .code = CURLE_SSL_CONNECT_ERROR, .detail = "wrong version number" }, -EPROTO, "http://" },
+                { { .code = CURLE_PEER_FAILED_VERIFICATION,
+                    .detail = "",
+                    .verify_result = X509_V_ERR_CERT_NOT_YET_VALID },
+                  -EKEYREJECTED,
+                  "clock" },
+                { { .code = CURLE_RECV_ERROR, .proxy_status = 407 }, -EACCES, "password" },
+                { { .status = 403 }, -EACCES, "--image-repository" },
+                { { .status = 403, .username = "robot" }, -EACCES, "permission" },
+                { { .status = 429 }, -EAGAIN, "rate limit" },
+        };
+        struct error e;
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                assert_int_equal(web_failure_explain(&cases[i].failure, &e), cases[i].r);
+                assert_non_null(strstr(e.message, cases[i].remedy));
+        }
+}
+
 static void test_mirror_addresses(void **state) {
         static const char *const refused[] = { "", "china", "ftp://m.example", "https://",
                                                "https://u:p@m.example" };
@@ -422,6 +470,8 @@ int main(void) {
                 tmp_test(test_version_of_a_go_program),
                 tmp_test(test_only_nodes_are_served),
                 cmocka_unit_test(test_request_names),
+                cmocka_unit_test(test_token_urls),
+                cmocka_unit_test(test_download_remedies),
                 cmocka_unit_test(test_digests),
                 cmocka_unit_test(test_digest_line_forms),
                 cmocka_unit_test(test_mirror_addresses),

@@ -145,6 +145,7 @@ static const char defaults[] =
         "flannel:\n"
         "  # vxlan, host-gw (all nodes on one layer 2 network) or wireguard (encrypted).\n"
         "  backend: vxlan\n"
+        "  # This default follows imageRepository. To use ghcr.io anyway, write ghcr.io:443/flannel-io.\n"
         "  imageRepository: ghcr.io/flannel-io\n"
         "\n"
         "# If true, the pod and service networks may overlap each other or the LAN. `triarch adopt` sets\n"

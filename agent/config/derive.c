@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/config/effective.h"
 #include "agent/config/fields.h"
+#include "agent/config/flannel.h"
 #include "vrrp/protocol/seal.h"
 #include <ctype.h>
 #include <errno.h>
@@ -272,7 +273,7 @@ int config_derive(struct config_reader *r) {
         int k;
 
         if ((k = derive_name(r)) == 0 && (k = derive_vips(r)) == 0 && (k = derive_state_dir(r->c)) == 0 &&
-            r->c->cluster)
+            r->c->cluster && (k = config_derive_flannel(r)) == 0)
                 k = derive_cluster(r);
         if (k == 0 && (k = derive_check(r->c)) == 0)
                 k = config_derive_local(r->c);

@@ -1,5 +1,6 @@
 #include "agent/render/values.h"
 #include "agent/base/rootpath.h"
+#include "agent/config/flannel.h"
 #include "agent/config/key_state.h"
 #include "agent/config/patches.h"
 #include "agent/config/profile.h"
@@ -147,16 +148,6 @@ static void find_host_name(const struct phase_ctx *ctx, struct phase_values *v) 
                 if (*s >= 'A' && *s <= 'Z')
                         *s = (char)(*s - 'A' + 'a');
         v->v.host_name = v->host_name;
-}
-
-/* Returns the repository of flannel's images: by default the upstream one, or the mirror that serves all
- * other images. */
-static const char *flannel_repository(const struct config *c) {
-        static const char upstream[] = "ghcr.io/flannel-io";
-        const char *given = c->flannel_image_repository ? c->flannel_image_repository : upstream;
-        bool mirrored = strcmp(c->image_repository, "registry.k8s.io") != 0;
-
-        return mirrored && !strcmp(given, upstream) ? c->image_repository : given;
 }
 
 static int copy_gates(const struct feature_gates *from, struct phase_values *v) {
@@ -317,7 +308,8 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 /* NULL means /etc/resolv.conf. If the file is missing, the kubelet starts no pod, and only
                  * its journal shows why. */
                 .resolv_conf = root_has(ctx->root, resolv) ? resolv : NULL,
-                .flannel_image_repository = addon_unwanted(c, "flannel") ? NULL : flannel_repository(c),
+                .flannel_image_repository =
+                        addon_unwanted(c, "flannel") ? NULL : config_flannel_repository(c),
                 .dns_image_repository = c->dns_image_repository,
                 .dns_image_tag = c->dns_image_tag,
                 .dns_disabled = c->dns_disabled,

@@ -23,7 +23,7 @@
 #define NEW "v1.36.2"
 #define HEX "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static char output[1 << 16];
+static char output[1 << 17];
 #define TRIARCH(...) program_run((const char *const[]){ "triarch", __VA_ARGS__, NULL }, output, sizeof output)
 #define NODE                                                                                                 \
         "--vip", "192.0.2.10/24", "--apiserver-advertise-address", "192.0.2.11", "--interface", "eth0",      \

@@ -102,12 +102,14 @@ class Manual(unittest.TestCase):
             (page, number, " ".join(words), command_problem(words)) for page in pages() for number, words in command_lines(page)])
 
     def test_translations_have_the_same_commands(self):
-        """A Chinese page adds --mirror cn to each download. A page of the manual may end before the English one."""
+        """A Chinese page adds a mirror and an image repository. A page of the manual may end before the English one."""
         translations = [page for page in pages() if page.name.endswith(".zh-CN.md")]
         self.assertGreaterEqual(len(translations), 2)
         for page in translations:
             chinese, english = typed(page), typed(page.with_name(page.name.replace(".zh-CN", "")))
             wanted = [re.sub(r"(--download|bundle create)", r"\1 --mirror cn", line) for line in english]
+            wanted = [re.sub(r"(--mirror cn|init --bundle \S+)", r"\1 --image-repository registry.aliyuncs.com/google_containers", line)
+                      for line in wanted]
             self.assertGreaterEqual(len(chinese), 5, page)
             self.assertEqual(chinese, wanted if page.parent == TOP else wanted[:len(chinese)], page)
 

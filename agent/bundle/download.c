@@ -136,7 +136,8 @@ static int get_document(const struct download *d, const char *source, const char
         if (r < 0 || oci_digest_matches(digest, *ret, strlen(*ret)))
                 return r;
         free(TAKE_PTR(*ret));
-        return error_file(e, -EBADMSG, url, "the manifest does not match its digest. Use another mirror");
+        error_file(e, -EBADMSG, url, "the manifest does not match its digest. Use another mirror");
+        return -EBADMSG;
 }
 
 /* Returns the mirror that an earlier image of the same registry needed, or NULL. */

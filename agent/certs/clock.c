@@ -42,7 +42,7 @@ int clock_may_sign(const char *root, const struct config *c, double *ret_back_s,
         if (n > 0)
                 return 0;
         clock_read(c->health.clock.port, CLOCK_TIMEOUT_MS, clock_limit_s, &s);
-        if (s.verdict != CLOCK_OFFSET)
+        if (!clock_is_wrong(&s))
                 return 0;
         *ret_back_s = s.correction < 0 ? s.correction : 0;
         return error_set(e, EXIT_FAILED,

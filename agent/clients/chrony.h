@@ -1,4 +1,4 @@
-/* Client for chronyd's command protocol, version 6: the TRACKING request and reply (chrony's candm.h,
+/* Client for chronyd's command protocol, version 6: TRACKING and SOURCE_DATA (chrony's candm.h,
  * checked against chronyd 4.3), and the evaluation of the clock. The codec and the evaluation are pure. */
 #ifndef AGENT_CLIENTS_CHRONY_H
 #define AGENT_CLIENTS_CHRONY_H
@@ -9,6 +9,7 @@
 #include <time.h>
 
 enum { CHRONY_REQUEST_SIZE = 104, CHRONY_REPLY_MAX = 512 };
+#define CHRONY_REF_LOCAL 0x7f7f0101U /* the reference ID of the "local" directive */
 
 struct chrony_tracking {
         uint32_t ref_id;
@@ -24,13 +25,26 @@ void chrony_request_tracking(uint8_t out[CHRONY_REQUEST_SIZE], uint32_t sequence
  * keep reading), or -EPROTO if chronyd rejected the request with *ret_status. */
 int chrony_parse_tracking(const uint8_t *data, size_t size, uint32_t sequence, struct chrony_tracking *ret,
                           uint16_t *ret_status);
+/* Parses a SOURCE_DATA reply. If chronyd has selected this source, replaces the local reference in *t with it
+ * and returns 1. Otherwise returns as chrony_parse_tracking() does. `now` is the system time. */
+int chrony_parse_source(const uint8_t *data, size_t size, uint32_t sequence, time_t now,
+                        struct chrony_tracking *t);
+
+/* One query. With the "local" directive, chronyd reports the local reference whenever its error bound exceeds
+ * one second, as it does for a minute or more after its first start. It still follows its server then, so the
+ * query continues with the list of sources. */
+struct chrony_exchange {
+        uint32_t sequence;
+        uint32_t sources; /* SOURCE_DATA requests sent */
+        struct chrony_tracking tracking;
+};
 /* Perform the exchange in non-blocking steps, for the daemon: open a socket connected to 127.0.0.1:port
- * (owned by the caller), send one request, and receive one reply. chrony_receive() drops replies to other
- * requests. It returns -EAGAIN if there is no reply yet, -ECONNREFUSED if chronyd is not running, or
- * -EPROTO if chronyd rejected the request. */
+ * (owned by the caller), send the request, and receive until x->tracking is complete. chrony_receive() drops
+ * replies to other requests. It returns -EAGAIN if a reply is outstanding, -ECONNREFUSED if chronyd is not
+ * running, or -EPROTO if chronyd rejected the request. */
 int chrony_open(uint16_t port);
-int chrony_send(int fd, uint16_t attempt, uint32_t *ret_sequence);
-int chrony_receive(int fd, uint32_t sequence, struct chrony_tracking *ret);
+int chrony_send(int fd, struct chrony_exchange *x);
+int chrony_receive(int fd, struct chrony_exchange *x);
 /* Performs one blocking exchange with 127.0.0.1:port, for commands. Returns -ETIMEDOUT or -ECONNREFUSED if
  * chronyd is unreachable. */
 int chrony_query(uint16_t port, unsigned timeout_ms, struct chrony_tracking *ret);
@@ -43,7 +57,14 @@ struct clock_state {
         double error_bound; /* seconds: |correction| + dispersion + delay / 2 */
         double age;         /* seconds since the last update */
         char reason[160];   /* human-readable: offset, limit, source */
+        bool from_chronyd;
+        bool unverified; /* CLOCK_OFFSET only because the source has been silent for too long */
 };
+/* Returns true if the measured offset exceeds the limit. */
+bool clock_is_wrong(const struct clock_state *s);
+/* Returns true if the clock is not good yet but may be within seconds: chronyd has no sample, or it has
+ * reduced the offset since `before`. With `before` NULL, that is assumed. */
+bool clock_is_settling(const struct clock_state *before, const struct clock_state *s);
 void clock_judge(const struct chrony_tracking *t, struct timespec now, double max_offset,
                  struct clock_state *ret);
 /* Evaluate the kernel's clock state, as a fallback when chronyd is unreachable. clock_judge_kernel() is

@@ -7,8 +7,8 @@
 #include <math.h>
 #include <sys/timex.h>
 
-#define REF_LOCAL          0x7f7f0101U /* chronyd's "local" mode: no external source */
-#define SILENT_MIN_S       512.0       /* eight polls of 64 s */
+#define SLEW_MIN_S         0.001 /* a smaller change of the offset is noise */
+#define SILENT_MIN_S       512.0 /* eight polls of 64 s */
 #define FUTURE_SLACK_S     10.0
 #define KERNEL_MAXERROR_US 16000000 /* NTP_PHASE_LIMIT: nothing disciplines the clock */
 enum { LEAP_UNSYNCHRONISED = 3 };
@@ -45,30 +45,44 @@ static double seconds(struct timespec t) {
 }
 
 static bool judge_unsynchronised(const struct chrony_tracking *t, struct clock_state *s) {
-        if (t->leap != LEAP_UNSYNCHRONISED && t->ref_id != 0 && t->ref_id != REF_LOCAL)
+        if (t->leap != LEAP_UNSYNCHRONISED && (t->ref_id != 0 || *t->source) && t->ref_id != CHRONY_REF_LOCAL)
                 return false;
         s->verdict = CLOCK_UNSYNCHRONISED;
         snprintf(s->reason, sizeof s->reason, "%s",
-                 t->ref_id == REF_LOCAL
+                 t->ref_id == CHRONY_REF_LOCAL
                          ? "chronyd has no time source and uses only the local clock (local mode)"
                          : "chronyd is not synchronized to any time source");
         return true;
 }
 
+static bool is_silent(const struct chrony_tracking *t, const struct clock_state *s) {
+        return s->age > SILENT_MIN_S && s->age > 3 * t->update_interval;
+}
+
 static bool judge_offset(const struct chrony_tracking *t, double limit, struct clock_state *s) {
         char a[32], b[32], source[64];
 
-        if (fabs(t->correction) > limit)
-                snprintf(s->reason, sizeof s->reason, "clock is %s %s %s, limit %s",
-                         format_seconds(fabs(t->correction), a), t->correction > 0 ? "behind" : "ahead of",
-                         source_name(t, source), format_seconds(limit, b));
-        else if (s->error_bound > limit)
-                snprintf(s->reason, sizeof s->reason,
-                         "clock may be off by %s (offset + root distance to %s), limit %s",
-                         format_seconds(s->error_bound, a), source_name(t, source), format_seconds(limit, b));
-        else
+        if (fabs(t->correction) <= limit)
                 return false;
+        snprintf(s->reason, sizeof s->reason, "clock is %s %s %s, limit %s",
+                 format_seconds(fabs(t->correction), a), t->correction > 0 ? "behind" : "ahead of",
+                 source_name(t, source), format_seconds(limit, b));
         s->verdict = CLOCK_OFFSET;
+        return true;
+}
+
+/* Applies the limit to the dispersion once there is no recent measurement. Before that, a large error bound
+ * says nothing about this clock: a new chronyd adds a second to it every second until it knows the clock's
+ * frequency, a distant server adds half of its round trip, and Windows servers announce ten seconds. */
+static bool judge_silent(const struct chrony_tracking *t, double limit, struct clock_state *s) {
+        char a[32], source[64];
+
+        if (!is_silent(t, s) || fabs(t->correction) + t->root_dispersion <= limit)
+                return false;
+        snprintf(s->reason, sizeof s->reason, "clock may be off by %s (no update from %s for %.0f min)",
+                 format_seconds(s->error_bound, a), source_name(t, source), s->age / 60);
+        s->verdict = CLOCK_OFFSET;
+        s->unverified = true;
         return true;
 }
 
@@ -88,7 +102,6 @@ static bool judge_ahead(const struct chrony_tracking *t, struct clock_state *s) 
 }
 
 static void judge_good(const struct chrony_tracking *t, struct clock_state *s) {
-        double silent = 3 * t->update_interval > SILENT_MIN_S ? 3 * t->update_interval : SILENT_MIN_S;
         char a[32], b[32], source[64];
         int n;
 
@@ -96,22 +109,34 @@ static void judge_good(const struct chrony_tracking *t, struct clock_state *s) {
         n = snprintf(s->reason, sizeof s->reason, "clock is %s %s %s, error at most %s",
                      format_seconds(fabs(t->correction), a), t->correction > 0 ? "behind" : "ahead of",
                      source_name(t, source), format_seconds(s->error_bound, b));
-        if (s->age > silent && n > 0 && (size_t)n < sizeof s->reason)
+        if (is_silent(t, s) && n > 0 && (size_t)n < sizeof s->reason)
                 snprintf(s->reason + n, sizeof s->reason - (size_t)n, "; last update %.0f min ago",
                          s->age / 60);
 }
 
-/* Checks the error bound as well as the correction, because the correction is also small when chronyd has
- * no data. */
 void clock_judge(const struct chrony_tracking *t, struct timespec now, double max_offset,
                  struct clock_state *ret) {
-        struct clock_state s = { .correction = t->correction };
+        struct clock_state s = { .correction = t->correction, .from_chronyd = true };
 
         s.error_bound = fabs(t->correction) + t->root_dispersion + t->root_delay / 2;
         s.age = seconds(now) - seconds(t->ref_time);
-        if (!judge_unsynchronised(t, &s) && !judge_offset(t, max_offset, &s) && !judge_ahead(t, &s))
+        if (!judge_unsynchronised(t, &s) && !judge_offset(t, max_offset, &s) &&
+            !judge_silent(t, max_offset, &s) && !judge_ahead(t, &s))
                 judge_good(t, &s);
         *ret = s;
+}
+
+bool clock_is_wrong(const struct clock_state *s) {
+        return s->verdict == CLOCK_OFFSET && !s->unverified;
+}
+
+bool clock_is_settling(const struct clock_state *before, const struct clock_state *s) {
+        if (!s->from_chronyd)
+                return false;
+        if (!clock_is_wrong(s))
+                return s->verdict == CLOCK_UNSYNCHRONISED;
+        return !before || !clock_is_wrong(before) ||
+               fabs(before->correction) - fabs(s->correction) > SLEW_MIN_S;
 }
 
 /* Uses only maxerror to detect whether a time daemon disciplines the clock, because STA_UNSYNC stays set

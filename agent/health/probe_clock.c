@@ -11,7 +11,7 @@ struct clock_probe {
         uint32_t interval_us;
         double max_offset_s;
         int fd;
-        uint32_t sequence;
+        struct chrony_exchange exchange;
         uint64_t started_us;
         sd_event_source *timer, *late, *io;
         struct clock_state state;
@@ -54,9 +54,8 @@ static void ask_kernel(struct clock_probe *p) {
 
 static int on_reply(sd_event_source *s, int fd, uint32_t events, void *userdata) {
         struct clock_probe *p = userdata;
-        struct chrony_tracking t;
         struct timespec now;
-        int r = chrony_receive(fd, p->sequence, &t);
+        int r = chrony_receive(fd, &p->exchange);
 
         (void)s;
         (void)events;
@@ -67,7 +66,7 @@ static int on_reply(sd_event_source *s, int fd, uint32_t events, void *userdata)
                 return 0;
         }
         clock_gettime(CLOCK_REALTIME, &now); /* compared with the wall clock time of the last update */
-        clock_judge(&t, now, p->max_offset_s, &p->state);
+        clock_judge(&p->exchange.tracking, now, p->max_offset_s, &p->state);
         report(p);
         return 0;
 }
@@ -82,7 +81,7 @@ static int on_timeout(sd_event_source *s, uint64_t usec, void *userdata) {
 /* A reply to the previous request has a different sequence number and is ignored. */
 void clock_probe_now(struct clock_probe *p) {
         p->started_us = now_us();
-        if (chrony_send(p->fd, 0, &p->sequence) < 0) {
+        if (chrony_send(p->fd, &p->exchange) < 0) {
                 ask_kernel(p); /* ECONNREFUSED from the last request: chronyd is not listening */
                 return;
         }

@@ -130,7 +130,7 @@ int phase_clock_gate(const struct phase_ctx *ctx, struct error *e) {
         char both[160];
 
         clock_read(c->health.clock.port, 1000, c->time_max_offset_s, &s);
-        if (s.verdict != CLOCK_OFFSET || phase_ignored(c, "TimeSync"))
+        if (!clock_is_wrong(&s) || phase_ignored(c, "TimeSync"))
                 return 0;
         clock_gettime(CLOCK_REALTIME, &now);
         clock_both_times(&s, now, both, sizeof both);

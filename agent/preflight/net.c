@@ -1,6 +1,5 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/ports.h"
-#include "agent/clients/chrony.h"
 #include "agent/host/parts.h"
 #include "agent/preflight/checks.h"
 #include "vrrp/link/neighbour.h"
@@ -99,28 +98,6 @@ void preflight_sealed_port(struct preflight *p, const struct preflight_check *c)
 
         if (r < 0)
                 report_port(p, c, "UDP port", v->port, "the authenticated VIP transport", r);
-}
-
-void preflight_time(struct preflight *p, const struct preflight_check *c) {
-        const struct config *config = p->ctx->config;
-        struct clock_state s;
-        struct timespec now;
-        char both[160];
-
-        clock_read(config->health.clock.port, 1000, config->time_max_offset_s, &s);
-        if (s.verdict == CLOCK_GOOD)
-                return;
-        /* The phase host will configure chrony's servers and wait for synchronization. */
-        if (s.verdict != CLOCK_OFFSET && config->time_servers.n > 0 && host_will_do(p->ctx, "time"))
-                return;
-        clock_gettime(CLOCK_REALTIME, &now);
-        clock_both_times(&s, now, both, sizeof both);
-        if (s.verdict == CLOCK_OFFSET)
-                preflight_add(p, c->level, c->name, "the clock is wrong (%s): %s", s.reason, both);
-        else
-                preflight_add(p, c->level, c->name,
-                              "cannot verify the clock (%s). Start chronyd and wait until it is synchronized",
-                              s.reason);
 }
 
 static struct vrrp_ip host_address(const struct ifaddrs *i) {

@@ -8,12 +8,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         struct timespec now = { .tv_sec = 1795408722 };
-        struct chrony_tracking t;
+        struct chrony_tracking t = { 0 };
         struct clock_state s;
         char times[128];
         uint16_t status;
 
-        if (chrony_parse_tracking(data, size, 0x01020304, &t, &status) < 0)
+        if (chrony_parse_tracking(data, size, 0x01020304, &t, &status) < 0 &&
+            chrony_parse_source(data, size, 0x01020304, now.tv_sec, &t) <= 0)
                 return 0;
         if (t.leap > 3 || !isfinite(t.correction) || strlen(t.source) >= sizeof t.source)
                 abort();

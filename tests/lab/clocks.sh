@@ -1,9 +1,7 @@
 # The machines' clocks, sourced by cluster.sh: all follow the lab's time server, which tells each what a test wants.
 
-# After its first answer chronyd still reckons with an error that preflight refuses (100 ms).
 clock_follows() {
-        on "$1" chronyc -c tracking |
-                awk -F, '{ exit !($1 != "00000000" && $14 == "Normal" && $11 / 2 + $12 < 0.05) }'
+        on "$1" chronyc -c tracking | awk -F, '{ follows = $1 != "00000000" && $14 == "Normal" } END { exit !follows }'
 }
 
 # chronyd's correction in ms, without its sign.
@@ -16,13 +14,13 @@ clock_beyond() {
         [ "$(correction_ms "$1")" -gt "$2" ]
 }
 
-# Right and sure of it: the root dispersion is small, too.
+# After a jump of the server's time, the correction overshoots until the root dispersion is small again.
 clock_right() {
         clock_follows "$1" && [ "$(correction_ms "$1")" -lt 10 ] &&
                 on "$1" chronyc -c tracking | awk -F, '{ exit !($12 < 0.01) }'
 }
 
-# wait_clocks [MACHINE...]
+# wait_clocks [MACHINE...]: waits until clocks that a test has disturbed are right again.
 wait_clocks() {
         local name
 

@@ -268,7 +268,6 @@ machines_fresh() {
         on_client ip address del "$vip/32" dev eth0 2>/dev/null || true # of test_preflight
         [ $# -gt 0 ] || set -- "${machines[@]}"
         machine_boot "$@"
-        wait_clocks "$@"
 }
 
 # host1 as installed, or as reset left it, and running.

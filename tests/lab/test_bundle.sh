@@ -85,7 +85,6 @@ replace_first_master() {
         cluster_ca=$lab_state/ca.crt
         machine_wipe host1
         machine_boot host1
-        wait_clocks host1
         expect "the new host1 is bare" is_bare host1
         poll 60 on host3 triarch master remove host1 --dry-run || fail "host1 cannot be removed"
         must host3 master replace host1 --old-machine-destroyed

@@ -69,7 +69,6 @@ run host1 config apply -f /root/F "${quickly[@]}"
 expect "it halts" eval '[ $status = 1 ] && declared "c[\"stage\"] == \"halted\" and c[\"refuted\"][\"node\"] == \"host2\""'
 expect "host2 is as it was, host3 never began" eval '[ "$(files_of host2 host3)" = "$(tail -n "$(files_of host2 host3 | wc -l)" <<<"$files")" ]'
 machine_boot host4
-wait_clocks host4
 # shellcheck disable=SC2046 # words
 timed on host4 timeout 8 stdbuf -oL triarch join $(join_words host1 --worker) "${join_options[@]}"
 expect "nobody joins meanwhile" said 'no machine can join until the rollout has finished'

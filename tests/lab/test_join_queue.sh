@@ -35,7 +35,6 @@ say "  ok: two at the same moment: voters $(voters)"
 
 leave host3
 machine_boot host4
-wait_clocks host4
 together host3 host1 host4 host2
 expect "let in by different masters, both vote" test "$(voters)" = "host1 host2 host3 host4"
 expect "and share the address" wait_until 60 all_list host1 host2 host3 host4

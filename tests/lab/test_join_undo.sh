@@ -46,7 +46,7 @@ nothing_left host2 "and goes on later"
 new_line
 for word in $(steps | sed '$d'); do
         killed_at "half:$word" host2
-        case $word in etcd-started | etcd-promote) machine_kill host2 && machine_boot host2 && wait_clocks host2 ;; esac
+        case $word in etcd-started | etcd-promote) machine_kill host2 && machine_boot host2 ;; esac
 done
 ends 0 'is now a master' host2 triarch join
 cluster_settle 120 host1 host2

@@ -76,7 +76,6 @@ expect "status shows the Secret under the new key" exited 0 '^Encryption of Secr
 expect_proxy_rotation "$survivor"
 
 machine_boot "$first"
-wait_clocks "$first"
 cluster_join "$first" "$survivor"
 cluster_settle 120 "$first" "$survivor"
 expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"

@@ -13,7 +13,6 @@ offer() { # MASTER WORD...: `master replace` there; sets words, the join command
 successor_joins() { # MACHINE
         machine_wipe "$1"
         machine_boot "$1"
-        wait_clocks "$1"
         shown=3 run "$1" "${words[@]:1}"
         [ "$status" = 0 ] || { cat "$log"; die "join on $1 exited with $status"; }
 }

@@ -76,7 +76,6 @@ expect "the key is another" [ "$(key_ids host1)" != "$before" ]
 # Its name is free for another machine.
 machine_wipe host3
 machine_boot host3
-wait_clocks host3
 cluster_join host3
 say "  join of another host3: $seconds s"
 cluster_settle

@@ -43,7 +43,6 @@ request() { # MACHINE
 another() { # MACHINE: as installed
         machine_wipe "$1"
         machine_boot "$1"
-        wait_clocks "$1"
 }
 
 give_address() { # MACHINE

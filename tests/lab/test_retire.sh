@@ -51,7 +51,6 @@ expect "join is refused" says_so join $words "${join_options[@]}"
 
 timed on host1 triarch reset --force
 expect "reset has nothing to warn of" [ "$status $(grep -c warning "$log" || true)" = "0 0" ]
-wait_clocks host1
 # shellcheck disable=SC2086 # words
 timed on host1 triarch join $words "${join_options[@]}"
 [ "$status" = 0 ] || fail "join after reset: $(cat "$log")"
@@ -73,7 +72,6 @@ expect "reset sends nobody to delete a Node of its name" [ "$status $(grep -c 'd
 # As if host3 had not heard of its removal, and the master that is left had its name.
 on host3 sh -ec 'systemctl stop triarch-reconcile; rm /etc/triarch/retired.json /etc/triarch/members.json
         sed "s/--name=host3/--name=host2/" /etc/kubernetes/retired/etcd.yaml >/etc/kubernetes/manifests/etcd.yaml'
-wait_clocks host1
 cluster_join host1 host2
 timed on host3 triarch reset --force
 expect "reset leaves a successor of its name alone: $(grep 'a different machine' "$log")" [ "$status $(voters host1)" = "0 host1 host2" ]

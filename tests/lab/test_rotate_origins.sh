@@ -124,7 +124,6 @@ part_witness() {
 
         small_cluster
         machine_boot host2 host3
-        wait_clocks host2 host3
         cluster_join host2
         read -ra words <<<"$(join_words)"
         run host3 join --witness "${words[@]}"

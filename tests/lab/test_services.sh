@@ -260,7 +260,6 @@ check "the Services keep their addresses" wait_until 60 lists "$survivor" "^$clu
         "^$local_ip +default/front" '^172.18.0.242 +default/waiting'
 check "and answer" wait_until 60 answers $cluster_ip '^web-'
 machine_boot "$first"
-wait_clocks "$first"
 install_nftables "$first"
 cluster_join "$first" "$survivor"
 expose after-recovery

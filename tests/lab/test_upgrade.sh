@@ -65,7 +65,6 @@ timed on host1 triarch certs renew apiserver # life_renewal renews all, which st
 expect "what the release has signed can be renewed" [ "$status $(grep -c ^renewed "$log")" = "0 1" ]
 cluster_settle
 machine_boot host4
-wait_clocks host4
 # shellcheck disable=SC2086 # words
 timed on host4 triarch join $words "${join_options[@]}"
 expect "a token of the release lets a machine in" [ "$status" = 0 ]

@@ -140,7 +140,6 @@ cluster_settle
 expect "who joins through the witness has an API server" livez "${machine_address[host2]}"
 machine_wipe host3
 machine_boot host3
-wait_clocks host3
 says 0 'triarch join .*--witness' host1 master replace host3 --old-machine-destroyed
 read -ra words <<<"$(grep -o 'triarch join .*--token.*' "$log") ${join_options[*]}"
 says 0 'is now a witness' host3 "${words[@]:1}"
@@ -150,7 +149,6 @@ machine_wipe host1
 machine_wipe host2
 says 0 'a witness, so there is no API' host3 recover --lost host1,host2
 machine_boot host4
-wait_clocks host4
 read -ra words <<<"$(join_words host3) ${join_options[*]}"
 says 0 'is now a master' host4 join "${words[@]}"
 cluster_settle 120 host3 host4

@@ -52,7 +52,6 @@ join_worker() {
 cluster_ensure
 machine_wipe "$worker"
 machine_boot "$worker"
-wait_clocks "$worker"
 disk_list "$worker" >"$lab_out/worker.before"
 
 words=$(join_words)

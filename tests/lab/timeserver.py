@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The lab's time server: NTP over UDP 123, each client with a time of its own.
 
-usage: timeserver.py ADDRESS FILE
+usage: timeserver.py ADDRESS FILE [ROUND_TRIP_S]
 
 FILE has one line per bent client, read again when it changes:
 
@@ -51,17 +51,20 @@ def received_at(ancillary):
     return time.time()
 
 
-def reply(request, received, offset):
+def reply(request, received, offset, one_way):
+    if one_way:
+        time.sleep(2 * one_way)
     version = request[0] >> 3 & 7
     header = struct.pack("!BBbb", version << 3 | 4, 2, struct.unpack("b", request[2:3])[0], -20)
     root = struct.pack("!II4s", 0, 16, b"\x7f\x7f\x01\x00")  # delay 0, dispersion 0.2 ms
     stamps = struct.pack("!Q", ntp_time(received + offset - 1)) + request[40:48]
     return header + root + stamps + struct.pack(
-        "!QQ", ntp_time(received + offset), ntp_time(time.time() + offset))
+        "!QQ", ntp_time(received + offset + one_way), ntp_time(time.time() + offset - one_way))
 
 
 def main():
     address, path = sys.argv[1:3]
+    one_way = float(sys.argv[3]) / 2 if len(sys.argv) > 3 else 0
     sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     sock.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
     sock.bind((address, 123))
@@ -75,7 +78,7 @@ def main():
         except (ValueError, IndexError) as error:  # half-written: the writer is about to finish
             print(f"{path}: {error}", file=sys.stderr, flush=True)
             continue
-        sock.sendto(reply(request, received_at(ancillary), offset), peer)
+        sock.sendto(reply(request, received_at(ancillary), offset, one_way), peer)
 
 
 main()

@@ -6,7 +6,6 @@ second=host5
 second_boot() {
         machine_wipe "$second"
         machine_boot "$second"
-        wait_clocks "$second"
 }
 
 # The application gets a disruption budget that keeps one of its pods. A DaemonSet adopts the clients' pod, so that a drain leaves it.

@@ -46,7 +46,6 @@ nodes_ready() { # NODE...: these, and no others
 worker_boot() {
         machine_wipe "$worker"
         machine_boot "$worker"
-        wait_clocks "$worker"
 }
 
 # The last five requests of each client have succeeded.

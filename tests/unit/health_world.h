@@ -46,6 +46,7 @@ struct master {
         uint64_t latency_us, answered_us; /* answered_us: what was asked before is moot */
         /* its chronyd */
         double correction_s, drift, distance_s; /* correction grows by drift (s/s) from drift_us on */
+        time_t silent_s;                        /* since the last update from the time source */
         uint64_t drift_us;
         bool lost;            /* no time source */
         int64_t system_ns;    /* its system clock is ahead by */
@@ -228,7 +229,7 @@ static inline struct clock_state world_clock(const struct master *m) {
         if (m->world->now_us > m->drift_us)
                 t.correction += m->drift * (double)(m->world->now_us - m->drift_us) / 1e6;
         t.root_dispersion = m->distance_s;
-        clock_judge(&t, (struct timespec){ 0 }, 0.1, &s);
+        clock_judge(&t, (struct timespec){ .tv_sec = m->silent_s }, 0.1, &s);
         return s;
 }
 

@@ -198,8 +198,10 @@ static void test_verdicts(void **state) {
         judge("tracking-offset", 1, 0.25, 0.3, &s);
         assert_int_equal(s.verdict, CLOCK_GOOD);
         judge("tracking-offset", 1, 0.09999, 0.1, &s);
-        expect(&s, CLOCK_OFFSET,
-               "clock may be off by 100.020 ms (offset + root distance to 127.0.0.1), limit 100.000 ms");
+        assert_int_equal(s.verdict, CLOCK_GOOD);
+        judge("tracking-offset", 600, 0.09999, 0.1, &s);
+        expect(&s, CLOCK_OFFSET, "clock may be off by 100.020 ms (no update from 127.0.0.1 for 10 min)");
+        assert_false(clock_is_wrong(&s));
         judge("tracking-offset", 511, 0, 0.1, &s);
         expect(&s, CLOCK_GOOD, "clock is 0.000 ms ahead of 127.0.0.1, error at most 0.030 ms");
         judge("tracking-offset", 7200, 0, 0.1, &s); /* its source is silent, its error is what it says */
@@ -213,6 +215,23 @@ static void test_verdicts(void **state) {
         judge("tracking-local", 0, 0, 0.1, &s);
         expect(&s, CLOCK_UNSYNCHRONISED,
                "chronyd has no time source and uses only the local clock (local mode)");
+}
+
+static void test_waiting_helps_only_while_chronyd_makes_progress(void **state) {
+        struct clock_state none, far, nearer, good, kernel;
+
+        (void)state;
+        judge("tracking-unsynchronised", 0, 0, 0.1, &none);
+        judge("tracking-offset", 1, -0.5, 0.1, &far);
+        judge("tracking-offset", 1, -0.48, 0.1, &nearer);
+        judge("tracking-offset", 1, -0.09, 0.1, &good);
+        clock_judge_kernel(&(struct timex){ .maxerror = 16000000 }, 0.1, &kernel);
+        assert_true(clock_is_settling(&none, &none));
+        assert_true(clock_is_settling(&none, &far));
+        assert_true(clock_is_settling(&far, &nearer));
+        assert_false(clock_is_settling(&far, &far));
+        assert_false(clock_is_settling(&nearer, &good));
+        assert_false(clock_is_settling(NULL, &kernel));
 }
 
 static void test_reference_clock_has_a_name(void **state) {
@@ -269,6 +288,7 @@ int main(void) {
                 cmocka_unit_test(test_status_is_passed_on),
                 cmocka_unit_test(test_wide_and_narrow_seconds),
                 cmocka_unit_test(test_verdicts),
+                cmocka_unit_test(test_waiting_helps_only_while_chronyd_makes_progress),
                 cmocka_unit_test(test_reference_clock_has_a_name),
                 cmocka_unit_test(test_kernel_fallback),
                 cmocka_unit_test(test_both_times),

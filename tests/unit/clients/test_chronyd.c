@@ -1,6 +1,8 @@
 /* The codec and the verdict against a real chronyd (always -x: it never sets the clock), compared with
  * what chronyc says of the same daemon. Runs in a network namespace of its own. */
 #include "agent/clients/chrony.h"
+#include "agent/init/phase.h"
+#include "agent/preflight/checks.h"
 #include "agent/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
@@ -224,6 +226,74 @@ static void test_silent_source(void **state) {
         end(client);
 }
 
+/* Starts a server that is 300 ms away, and a chronyd without a drift file. Returns before its first sample.
+ * maxupdateskew keeps the frequency unknown, as the jitter of a real network does. */
+static void start_new_chronyd(const char *more) {
+        const char *argv[] = {
+                "/usr/bin/python3", "tests/lab/timeserver.py", "127.0.0.1", "/dev/null", "0.3", NULL
+        };
+        struct clock_state s;
+        char config[256];
+
+        assert_int_equal(posix_spawn(&running[0], argv[0], NULL, NULL, (char *const *)argv, environ), 0);
+        snprintf(config, sizeof config,
+                 "port 0\ncmdport 11324\nmaxupdateskew 0.0001\nserver 127.0.0.1 iburst %s", more);
+        start("client", config);
+        wait_for(CLIENT_CMD, CLOCK_UNSYNCHRONISED, 0, &s);
+}
+
+/* Runs init's two checks of the clock. `finding` is how preflight's error begins, or NULL if both must pass.
+ */
+static void expect_init(const char *finding) {
+        const struct config config = { .health.clock.port = CLIENT_CMD, .time_max_offset_s = 0.1 };
+        const struct phase_ctx ctx = { .config = &config, .root = "" };
+        struct preflight p = { .ctx = &ctx };
+        struct error e;
+
+        preflight_time(&p, &(struct preflight_check){ .name = "TimeSync", .level = PREFLIGHT_ERROR });
+        if (finding)
+                assert_memory_equal(p.v[0].text, finding, strlen(finding));
+        else
+                assert_string_equal(p.v[0].text, "");
+        assert_int_equal(phase_clock_gate(&ctx, &e) < 0, finding != NULL);
+}
+
+static void test_init_accepts_a_new_chronyd_with_a_distant_server(void **state) {
+        struct clock_state s;
+
+        (void)state;
+        start_new_chronyd("");
+        expect_init(NULL);
+        clock_read(CLIENT_CMD, PATIENCE_MS, 0.1, &s);
+        assert_true(s.error_bound > 0.15);
+}
+
+static void test_init_refuses_a_wrong_clock_with_a_new_chronyd(void **state) {
+        (void)state;
+        start_new_chronyd("minpoll 0 offset 3");
+        expect_init("the clock is wrong");
+}
+
+/* timeSync.servers adds the "local" directive. */
+static void test_local_reference_does_not_hide_the_server(void **state) {
+        struct clock_state s;
+        char line[256] = "";
+
+        (void)state;
+        start_new_chronyd("minpoll 2\nlocal stratum 10 orphan");
+        expect_init(NULL);
+        for (int i = 0; i < 300 && !strstr(line, "7F7F0101,"); i++) {
+                CLEANUP(fclosep) FILE *f = chronyc_tracking(CLIENT_CMD);
+
+                assert_non_null(fgets(line, sizeof line, f));
+                pause_ms(100);
+        }
+        assert_non_null(strstr(line, "7F7F0101,"));
+        clock_read(CLIENT_CMD, PATIENCE_MS, 0.1, &s);
+        assert_int_equal(s.verdict, CLOCK_GOOD);
+        assert_non_null(strstr(s.reason, "127.0.0.1"));
+}
+
 static void test_nobody_there(void **state) {
         struct chrony_tracking t;
         struct clock_state s;
@@ -262,6 +332,9 @@ int main(void) {
                 cmocka_unit_test_teardown(test_offset, stop_all),
                 cmocka_unit_test_teardown(test_local_mode_and_no_server, stop_all),
                 cmocka_unit_test_teardown(test_silent_source, stop_all),
+                cmocka_unit_test_teardown(test_init_accepts_a_new_chronyd_with_a_distant_server, stop_all),
+                cmocka_unit_test_teardown(test_init_refuses_a_wrong_clock_with_a_new_chronyd, stop_all),
+                cmocka_unit_test_teardown(test_local_reference_does_not_hide_the_server, stop_all),
                 cmocka_unit_test_teardown(test_nobody_there, stop_all),
                 cmocka_unit_test_teardown(test_silent_peer_times_out, stop_all),
         };

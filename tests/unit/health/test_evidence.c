@@ -302,13 +302,25 @@ static void test_alone_the_own_judgement_counts_but_nobody_is_there(void **state
         assert_int_equal(w.m[0].health.item[HEALTH_CLOCK].class, VRRP_DEGRADED);
 }
 
+static void test_new_chronyd_does_not_move_the_vip(void **state) {
+        struct world w;
+
+        (void)state;
+        world_init(&w, false, true);
+        w.m[0].distance_s = 16.7;
+        world_run(&w, SEC(120));
+        assert_string_equal(w.trace, "");
+}
+
 static void test_worst_root_distance(void **state) {
         struct world w;
 
         (void)state;
         world_init(&w, false, true);
-        for (size_t i = 0; i < NODES; i++)
+        for (size_t i = 0; i < NODES; i++) {
+                w.m[i].silent_s = 3600;
                 w.m[i].distance_s = 0.15 + 0.05 * (double)i; /* all beyond, none clearly better */
+        }
         world_run(&w, SEC(60));
         assert_string_equal(w.trace, "");
         w.m[1].distance_s = 0.01;
@@ -329,6 +341,7 @@ static void test_all_drift_and_one_is_further_from_its_source(void **state) {
                 w.m[i].drift = 0.002;
                 w.m[i].drift_us = w.now_us;
                 w.m[i].distance_s = i == 0 ? 0.02 : 0.001;
+                w.m[i].silent_s = 3600;
         }
         world_run(&w, SEC(60));
         assert_string_equal(w.trace, "");
@@ -449,6 +462,7 @@ int main(void) {
                 cmocka_unit_test(test_with_two_left_both_drifting_it_stays),
                 cmocka_unit_test(test_alone_the_own_judgement_counts_but_nobody_is_there),
                 cmocka_unit_test(test_worst_root_distance),
+                cmocka_unit_test(test_new_chronyd_does_not_move_the_vip),
                 cmocka_unit_test(test_all_drift_and_one_is_further_from_its_source),
                 cmocka_unit_test(test_move_by_the_operator),
                 cmocka_unit_test(test_who_has_started_is_told_and_heard_at_once),

@@ -29,12 +29,18 @@ void sim_violation(struct sim *w, enum sim_claim claim, const char *fmt, ...) {
         sim_tell(w, "VIOLATION of %s: %s", names[claim], text);
 }
 
+/* Rule 7: this lease does not expire, so no other host may get one even while this host is frozen. */
+static bool is_sole_owner(const struct sim_host *h) {
+        return h->lease.state == VRRP_LEASE_ACTIVE && h->lease.p.list.n == 1;
+}
+
 /* A clock that stands still, or has stood still unnoticed, is outside of what the lease presumes. */
 bool sim_has_lease(const struct sim *w, unsigned i) {
         const struct sim_host *h = &w->host[i];
 
         return h->running && h->suspended_us == 0 && !h->suspect && !h->paused &&
-               h->lease.state != VRRP_LEASE_BACKUP && sim_local(w, i) < h->lease.lease_us;
+               h->lease.state != VRRP_LEASE_BACKUP &&
+               (sim_local(w, i) < h->lease.lease_us || is_sole_owner(h));
 }
 
 bool sim_owns(const struct sim *w, unsigned i) {

@@ -61,6 +61,10 @@ bool vrrp_lease_listed(const struct vrrp_lease *l) {
         return l->dropped_gen <= l->p.list.gen && vrrp_list_find(&l->p.list, l->p.self) != NULL;
 }
 
+bool vrrp_lease_sole_owner(const struct vrrp_lease *l) {
+        return l->state == VRRP_LEASE_ACTIVE && l->p.list.n == 1 && vrrp_lease_listed(l);
+}
+
 static bool is_witness(const struct vrrp_lease *l) {
         const struct vrrp_list_member *m = vrrp_list_find(&l->p.list, l->p.self);
 
@@ -322,7 +326,7 @@ static uint64_t deadline(const struct vrrp_lease *l, uint64_t now) {
 
 /* Returns the guard's deadline (lease rule 13). If the VIP should not be present, its removal is overdue. */
 static uint64_t guard(const struct vrrp_lease *l) {
-        if (!LEASE_RULE(LEASE_CHECK) || !(l->adding || l->holds || l->removing))
+        if (!LEASE_RULE(LEASE_CHECK) || vrrp_lease_sole_owner(l) || !(l->adding || l->holds || l->removing))
                 return VRRP_NEVER;
         return l->state == VRRP_LEASE_ACTIVE || l->state == VRRP_LEASE_LEAVING ? vrrp_lease_hold_us(l) : 0;
 }

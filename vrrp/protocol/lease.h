@@ -197,7 +197,7 @@ struct vrrp_lease {
         /* Outputs for the caller, updated by each step. */
         uint64_t deadline_us; /* the only timer; VRRP_NEVER: none */
         uint64_t guard_us;    /* While the VIP is or may be on the interface: lease - R, or 0 without a lease.
-                                 Otherwise VRRP_NEVER. */
+                                 Otherwise, and for the only member (rule 7), VRRP_NEVER. */
 };
 
 /* Initializes the lease. Returns -EINVAL if self or priority is 0, vrrp_list_check() rejects the list, the

@@ -237,6 +237,8 @@ void vrrp_lease_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_ac
 
 /* Gives up the VIP if the lease has expired. Runs before any event is handled (lease rules 13 and 14). */
 void vrrp_lease_check(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
+        if (vrrp_lease_sole_owner(l))
+                vrrp_lease_active_tick(l, now, out); /* lease rule 7: renews, however late */
         if (!LEASE_RULE(LEASE_CHECK) || l->state != VRRP_LEASE_ACTIVE || now < vrrp_lease_hold_us(l))
                 return;
         l->counters.expired++;

@@ -10,6 +10,8 @@
 /* Finds a peer. Returns NULL if it is not listed. */
 struct vrrp_lease_peer *vrrp_lease_peer(struct vrrp_lease *l, uint64_t id);
 bool vrrp_lease_listed(const struct vrrp_lease *l); /* true if this node is listed */
+/* Checks whether this node is Active and the only member, whose lease does not expire (rule 7). */
+bool vrrp_lease_sole_owner(const struct vrrp_lease *l);
 /* Checks whether this node's own state allows it to become a Candidate, regardless of the other members
  * (rules 5 and 11). */
 bool vrrp_lease_may_stand(const struct vrrp_lease *l);

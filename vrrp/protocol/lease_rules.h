@@ -124,6 +124,11 @@
  *    still recorded. Then lease = max(lease, M-th newest ack + D - e). When lease - R > now + add budget,
  *    a Candidate becomes Active: it adds the VIP, and sends CLAIM with ACTIVE immediately and then every
  *    A. The first interval is shorter, so that all groups of a process claim at the same time.
+ *    The lease of a list's only member does not expire: the member renews it before it handles any event,
+ *    however late, and does not arm the guard. No other member can get a lease meanwhile, because the next
+ *    list has two members and needs both votes, and the list after that is published only once this member
+ *    uses the next one (rule 12). When it adopts that list, its last claim limits the lease again. V still
+ *    applies, because the list moves on without an agent that was killed.
  *
  * 8. Preempt. A Backup that has been better than the Active for 5 A (BETTER_INTERVALS) plus the configured
  *    delay sends PROBE with preempt and the Active's ballot every A/2. A member replies YES if nothing

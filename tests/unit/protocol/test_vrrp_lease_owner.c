@@ -58,11 +58,32 @@ static void alone(void **state) {
         p.list = members(1, 2);
         p.list.n = 1, p.list.v[0].id = 2;
         l = started(&p);
-        expect(&l, EV(TIMER, VACANT), "active by k1: ADD (this node is the only member)");
-        expect(&l, EV(ADDED, VACANT + 5), "active by k1: ANNOUNCE");
-        expect(&l, DUE(l), "active by k3:");
+        expect(&l, EV(TIMER, VACANT), "active: ADD (this node is the only member)");
+        expect(&l, EV(ADDED, VACANT + 5), "active: ANNOUNCE");
+        expect(&l, DUE(l), "active:");
         expect(&l, EV(STOP, VACANT + A + 1000), "leaving idle by k3: REMOVE (shutting down)");
         expect(&l, EV(REMOVED, VACANT + A + 2000), "backup idle: (the VIP was removed)");
+}
+
+/* Rule 7. */
+static void only_member_keeps_the_vip_until_a_second_is_listed(void **state) {
+        struct vrrp_lease_params p = params(3);
+        const struct vrrp_list two = members(2, 2);
+        struct vrrp_lease l;
+
+        (void)state;
+        p.list = members(1, 2);
+        p.list.n = 1, p.list.v[0].id = 2;
+        l = started(&p);
+        step(&l, &EV(TIMER, VACANT));
+        expect(&l, EV(ADDED, VACANT + 2 * D), "active: ANNOUNCE");
+        expect(&l, EV(GAP, VACANT + 4 * D, .on = true), "active:");
+        expect(&l, EV(GAP, VACANT + 20 * D), "active: ADD"); /* valid_lft has expired */
+        expect(&l, EV(ADDED, VACANT + 20 * D), "active: ANNOUNCE");
+        step(&l, &EV(LIST, VACANT + 22 * D, .list = &two));
+        assert_int_equal(l.state, VRRP_LEASE_ACTIVE);
+        assert_int_equal(l.guard_us, VACANT + 23 * D - E - R);
+        expect(&l, EV(TIMER, l.guard_us), "leaving idle by k6: REMOVE (the lease could not be renewed)");
 }
 
 /* Rule 6. */
@@ -453,6 +474,7 @@ static const struct CMUnitTest tests[] = {
         cmocka_unit_test(asks_nothing_while_promised),
         cmocka_unit_test(a_majority_must_answer),
         cmocka_unit_test(alone),
+        cmocka_unit_test(only_member_keeps_the_vip_until_a_second_is_listed),
         cmocka_unit_test(claims_until_d_has_passed),
         cmocka_unit_test(stands_above_all_it_heard),
         cmocka_unit_test(a_majority_makes_the_lease),

@@ -100,6 +100,7 @@ static int pull(const struct config *c, const struct str_list *images, const cha
         CLEANUP(freep) struct image_result *results = calloc(images->n + 1, sizeof *results);
         /* An explicit pull overrides the policy Never, which applies only to automatic pulls. */
         struct images_pull q = { .config = c,
+                                 .thorough = true,
                                  .policy = c->image_pull_policy == IMAGE_PULL_ALWAYS
                                                    ? IMAGE_PULL_ALWAYS
                                                    : IMAGE_PULL_IF_NOT_PRESENT,

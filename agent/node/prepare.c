@@ -22,7 +22,7 @@ void sync_clean_up(const struct sync *s) {
                 store_prune(&store, nothing);
 }
 
-/* Finds the new images that the runtime lacks. */
+/* Finds the new images that the runtime lacks, or that are damaged. */
 static int find_missing(const struct sync *s, const struct sync_plan *p, const struct config *c,
                         struct missing *ret, struct error *e) {
         const struct node_spec *spec = &s->desired.spec;
@@ -36,7 +36,8 @@ static int find_missing(const struct sync *s, const struct sync_plan *p, const s
                 struct cri_image unused;
 
                 if ((sandbox || !names_have(s->journal.applied.images, name)) &&
-                    (r = cri_image_status(cri, name, &unused, e)) == 0)
+                    ((r = cri_image_status(cri, name, &unused, e)) == 0 ||
+                     (r > 0 && images_verify(c, name, false, e) < 0)))
                         ret->names[ret->list.n++] = (char *)name;
         }
         return r < 0 ? r : 0;

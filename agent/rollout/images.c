@@ -10,15 +10,18 @@ static bool has(const struct str_list *l, const char *image) {
         return false;
 }
 
-/* Keeps only the images that are neither in `known` nor in the runtime. */
-static int keep_missing(struct cri *cri, const struct str_list *known, struct str_list *l, struct error *e) {
+/* Keeps only the images that are neither in `known` nor in the runtime. With the configuration `repair`, an
+ * image that remains damaged counts as missing. */
+static int keep_missing(struct cri *cri, const struct config *repair, const struct str_list *known,
+                        struct str_list *l, struct error *e) {
         for (size_t i = l->n; i-- > 0;) {
                 struct cri_image unused;
                 int r = has(known, l->items[i]) ? 1 : cri_image_status(cri, l->items[i], &unused, e);
 
                 if (r < 0)
                         return r;
-                if (r == 0)
+                if (r == 0 ||
+                    (repair && !has(known, l->items[i]) && images_verify(repair, l->items[i], false, e) < 0))
                         continue;
                 free(l->items[i]);
                 memmove(l->items + i, l->items + i + 1, (l->n-- - i) * sizeof *l->items);
@@ -78,7 +81,7 @@ static int of_generation(const struct hop *l, struct cri *cri, const struct str_
 
         quiet.findings = NULL;
         if ((r = rendered_after(&quiet, &s, e)) < 0 || (r = images_list(s.config, &missing, e)) < 0 ||
-            (r = keep_missing(cri, known, &missing, e)) < 0 || missing.n == 0)
+            (r = keep_missing(cri, fetch ? l->own : NULL, known, &missing, e)) < 0 || missing.n == 0)
                 return r;
         if (*archive && access(archive, R_OK) < 0) {
                 finding_add(l->findings, FINDING_ERROR,
@@ -93,7 +96,7 @@ static int of_generation(const struct hop *l, struct cri *cri, const struct str_
         }
         if (*archive && load(l, archive) < 0)
                 return 0;
-        r = keep_missing(cri, known, &missing, e);
+        r = keep_missing(cri, l->own, known, &missing, e);
         return r < 0 || missing.n == 0 ? r : pull(l, s.config, &missing, e);
 }
 

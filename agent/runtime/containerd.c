@@ -1,4 +1,5 @@
 /* The connection to containerd, and its metadata records: image names and leases. */
+#include "agent/base/monotonic.h"
 #include "agent/runtime/containerd_priv.h"
 #include <errno.h>
 #include <time.h>
@@ -200,49 +201,78 @@ int containerd_put_image(struct containerd *c, const char *name, const struct oc
         return r < 0 ? containerd_failed(c, r, &s, e) : 0;
 }
 
-int containerd_lease(struct containerd *c, struct error *e) {
+static int create_lease(struct containerd *c, char ret[64], struct grpc_status *s) {
         time_t until = time(NULL) + LEASE_S;
         struct pb_out q = { 0 };
-        struct grpc_status s;
         char expire[32];
         struct tm tm;
-        int r;
 
-        snprintf(c->lease, sizeof c->lease, "triarch-load-%d-%lld", (int)getpid(), (long long)time(NULL));
+        snprintf(ret, 64, "triarch-load-%d-%lld", (int)getpid(), (long long)monotonic_us());
         gmtime_r(&until, &tm);
         strftime(expire, sizeof expire, "%Y-%m-%dT%H:%M:%SZ", &tm);
-        pb_text(&q, 1, c->lease);
+        pb_text(&q, 1, ret);
         pb_entry(&q, 3, "containerd.io/gc.expire", expire);
-        if ((r = containerd_call(c, LEASES "Create", &q, NULL, &s)) < 0) {
+        return containerd_call(c, LEASES "Create", &q, NULL, s);
+}
+
+static void delete_lease(struct containerd *c, const char *id) {
+        struct pb_out q = { 0 };
+        struct grpc_status s;
+
+        pb_text(&q, 1, id);
+        pb_number(&q, 2, 1); /* sync: the space is free when the call returns */
+        containerd_call(c, LEASES "Delete", &q, NULL, &s);
+}
+
+int containerd_lease(struct containerd *c, struct error *e) {
+        struct grpc_status s;
+        int r;
+
+        if (*c->lease)
+                return 0;
+        if ((r = create_lease(c, c->lease, &s)) < 0) {
                 *c->lease = '\0';
                 return containerd_failed(c, r, &s, e);
         }
-        if ((r = grpc_add_header(c->grpc, "containerd-lease", c->lease)) < 0)
-                error_set(e, EXIT_FAILED, "out of memory");
-        return r;
+        return grpc_add_header(c->grpc, "containerd-lease", c->lease) < 0 ? error_memory(e) : 0;
 }
 
-int containerd_lease_add(struct containerd *c, const char *digest, struct error *e) {
+static int add_resource(struct containerd *c, const char *type, const char *id, struct error *e) {
         struct pb_out q = { 0 }, resource = { 0 };
         struct grpc_status s;
         int r;
 
-        pb_text(&resource, 1, digest);
-        pb_text(&resource, 2, "content");
+        pb_text(&resource, 1, id);
+        pb_text(&resource, 2, type);
         pb_text(&q, 1, c->lease);
         pb_sub(&q, 2, &resource);
         r = containerd_call(c, LEASES "AddResource", &q, NULL, &s);
         return r < 0 ? containerd_failed(c, r, &s, e) : 0;
 }
 
+int containerd_lease_add(struct containerd *c, const char *digest, struct error *e) {
+        return add_resource(c, "content", digest, e);
+}
+
+int containerd_lease_snapshot(struct containerd *c, const char *snapshotter, const char *name,
+                              struct error *e) {
+        char type[96];
+
+        snprintf(type, sizeof type, "snapshots/%s", snapshotter);
+        return add_resource(c, type, name, e);
+}
+
 void containerd_lease_end(struct containerd *c) {
-        struct pb_out q = { 0 };
+        if (*c->lease)
+                delete_lease(c, c->lease);
+        *c->lease = '\0';
+}
+
+/* The API has no call for this, but the deletion of a lease can wait for a collection. */
+void containerd_collect(struct containerd *c) {
+        char id[sizeof c->lease];
         struct grpc_status s;
 
-        if (!*c->lease)
-                return;
-        pb_text(&q, 1, c->lease);
-        pb_number(&q, 2, 1); /* sync: the space is free when the call returns */
-        containerd_call(c, LEASES "Delete", &q, NULL, &s);
-        *c->lease = '\0';
+        if (create_lease(c, id, &s) >= 0)
+                delete_lease(c, id);
 }

@@ -9,6 +9,7 @@
 
 #include "agent/clients/grpc.h"
 #include "agent/config/settings.h"
+#include "agent/runtime/image_store.h"
 #include "agent/runtime/oci.h"
 
 struct containerd;
@@ -28,6 +29,10 @@ int containerd_put_image(struct containerd *c, const char *name, const struct oc
 
 /* Returns 1 if the blob is in the content store, or 0 if not. */
 int containerd_has(struct containerd *c, const char *digest, struct error *e);
+/* Returns 1 if the blob can be read and matches its digest, or 0 if not. */
+int containerd_is_intact(struct containerd *c, const struct oci_blob *blob, struct error *e);
+/* Deletes a blob, and its file unless another namespace shares it. */
+int containerd_delete(struct containerd *c, const char *digest, struct error *e);
 /* Streams a blob to `sink` in order. A sink that fails aborts the read and sets *e itself. Returns -ENOENT
  * if the blob does not exist. */
 typedef int (*containerd_sink_fn)(void *userdata, const void *data, size_t size);
@@ -50,19 +55,28 @@ int containerd_label_image(struct containerd *c, const char *name, const struct 
 /* Appends the names of the images that have this label. The caller frees them, also after a failure. */
 int containerd_images_with_label(struct containerd *c, const char *key, struct str_list *ret,
                                  struct error *e);
+/* Sets labels (terminated by an empty key) on a blob, and keeps its other labels. */
+int containerd_label(struct containerd *c, const char *digest, const struct containerd_label *labels,
+                     struct error *e);
 /* Writes a blob. containerd verifies its size and digest before it becomes visible. An existing blob is
- * kept, but receives the labels (NULL, or terminated by an empty key). Partial data is removed after a
- * failure. */
+ * kept. Partial data is removed after a failure. */
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,
-                     void *userdata, const struct containerd_label *labels, struct error *e);
+                     void *userdata, struct error *e);
 
-/* Unpacks an image whose blobs are in the store. Requires a lease. Layers that are already unpacked are
- * kept. */
-int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const char *snapshotter,
+struct containerd_unpack {
+        const struct image_store *store;
+        /* Verify every existing layer. Otherwise a layer is trusted if its size has not changed since triarch
+         * synced it, or if another client unpacked it after the last boot. */
+        bool thorough;
+};
+/* Unpacks an image whose blobs are in the store, and syncs each layer before it becomes visible. Repairs
+ * existing layers of the overlayfs and native snapshotters. Creates the lease if it needs one. Returns 1
+ * after a repair, or -EUCLEAN if the image is damaged and the repair failed. */
+int containerd_unpack(struct containerd *c, const struct oci_manifest *m, const struct containerd_unpack *q,
                       struct error *e);
 
 /* Creates a lease that protects everything written from now on from garbage collection, for at most an
- * hour, although no image references it yet. */
+ * hour, although no image references it yet. Does nothing if the lease exists. */
 int containerd_lease(struct containerd *c, struct error *e);
 /* Adds a blob that another client has written to the lease. */
 int containerd_lease_add(struct containerd *c, const char *digest, struct error *e);

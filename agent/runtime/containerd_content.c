@@ -75,6 +75,35 @@ int containerd_read(struct containerd *c, const struct oci_blob *blob, container
         return -EBADMSG;
 }
 
+static int hash_data(void *userdata, const void *data, size_t size) {
+        oci_hash_feed(userdata, data, size);
+        return 0;
+}
+
+int containerd_is_intact(struct containerd *c, const struct oci_blob *blob, struct error *e) {
+        CLEANUP(oci_hash_freep) struct oci_hash *hash = NULL;
+        char found[OCI_DIGEST];
+        int r;
+
+        if (oci_hash_new(&hash) < 0)
+                return error_memory(e);
+        if ((r = containerd_read(c, blob, hash_data, hash, e)) < 0)
+                return r == -ENOENT || r == -EBADMSG || r == -EREMOTEIO ? 0 : r;
+        oci_hash_end(hash, found);
+        return !strcmp(found, blob->digest);
+}
+
+int containerd_delete(struct containerd *c, const char *digest, struct error *e) {
+        struct pb_out q = { 0 };
+        int r;
+
+        pb_text(&q, 1, digest);
+        if ((r = containerd_request(c, CONTENT "Delete", &q, NULL, NULL, e)) < 0 && r != -ENOENT)
+                return r;
+        containerd_collect(c);
+        return 0;
+}
+
 struct document {
         char *text;
         size_t size, room;
@@ -118,7 +147,6 @@ struct upload {
         const struct oci_blob *blob;
         containerd_source_fn source;
         void *userdata;
-        const struct containerd_label *labels;
         char ref[OCI_DIGEST + 16];
         uint64_t offset;
         uint8_t *chunk;
@@ -165,8 +193,6 @@ static int next_chunk(void *userdata, struct pb_out *out) {
         }
         pb_number(out, 5, offset);
         pb_bytes(out, 6, u->chunk, (size_t)n);
-        for (const struct containerd_label *l = u->labels; u->committed && l && *l->key; l++)
-                pb_entry(out, 7, l->key, l->value);
         return 1;
 }
 
@@ -177,8 +203,6 @@ int containerd_label(struct containerd *c, const char *digest, const struct cont
         char path[96];
         int r;
 
-        if (!labels)
-                return 0;
         pb_text(&info, 1, digest);
         for (const struct containerd_label *l = labels; *l->key; l++) {
                 pb_entry(&info, 5, l->key, l->value);
@@ -201,11 +225,9 @@ static void abort_write(struct containerd *c, const char *ref) {
 }
 
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,
-                     void *userdata, const struct containerd_label *labels, struct error *e) {
+                     void *userdata, struct error *e) {
         CLEANUP(freep) uint8_t *chunk = malloc(CHUNK);
-        struct upload u = {
-                .blob = blob, .source = source, .userdata = userdata, .chunk = chunk, .labels = labels
-        };
+        struct upload u = { .blob = blob, .source = source, .userdata = userdata, .chunk = chunk };
         struct grpc_call write = { .method = CONTENT "Write",
                                    .next = next_chunk,
                                    .userdata = &u,
@@ -216,9 +238,10 @@ int containerd_write(struct containerd *c, const struct oci_blob *blob, containe
         if (!chunk)
                 return error_memory(e);
         snprintf(u.ref, sizeof u.ref, "triarch-load-%s", blob->digest);
+        abort_write(c, u.ref); /* containerd cannot resume a write that a power failure interrupted */
         r = grpc_run(c->grpc, &write, &s);
         if (containerd_has_code(r, &s, GRPC_ALREADY_EXISTS))
-                return containerd_label(c, blob->digest, labels, e);
+                return 0;
         if (r < 0) {
                 r = u.source_failed ? r : containerd_failed(c, r, &s, e);
                 abort_write(c, u.ref);

@@ -28,9 +28,11 @@ int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, 
  * -EEXIST with *e if containerd reports NotFound or AlreadyExists. */
 int containerd_request(struct containerd *c, const char *method, struct pb_out *request, grpc_reply_fn reply,
                        void *userdata, struct error *e);
-/* Sets labels (NULL, or terminated by an empty key) on a blob, and keeps its other labels. */
-int containerd_label(struct containerd *c, const char *digest, const struct containerd_label *labels,
-                     struct error *e);
+/* Adds a snapshot to the lease. */
+int containerd_lease_snapshot(struct containerd *c, const char *snapshotter, const char *name,
+                              struct error *e);
+/* Runs the garbage collector, which deletes the files of removed blobs and snapshots. */
+void containerd_collect(struct containerd *c);
 void containerd_put_descriptor(struct pb_out *q, unsigned field, const struct oci_blob *blob);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/progress.h"
 #include "agent/base/wait.h"
+#include "agent/runtime/image_store.h"
 #include "agent/runtime/images.h"
 #include "agent/runtime/oci.h"
 #include "agent/util/file.h"
@@ -15,6 +16,7 @@ struct pull {
         const struct images_pull *q;
         const struct registry_auths *auths;
         struct image_result *results;
+        struct image_store store;
         size_t n, next, done;
         pthread_mutex_t lock; /* protects next, done and stdout; held only briefly */
         pthread_cond_t finished;
@@ -99,10 +101,14 @@ static bool is_final(int r) {
         return r == -ENOENT || r == -EACCES || r == -EKEYREJECTED || r == -ECONNREFUSED || r == -ETIMEDOUT;
 }
 
-static int try_pull(struct cri *cri, const char *image, const struct registry_auth *auth, struct error *e) {
+static int try_pull(const struct pull *p, struct cri *cri, const char *image,
+                    const struct registry_auth *auth, struct error *e) {
         for (unsigned try = 1;; try++) {
                 int r = cri_pull(cri, image, auth, PULL_TIMEOUT_S, e);
 
+                /* An interrupted pull may have lost a layer. verify_all() restores its files. */
+                while (r < 0 && image_store_recreate(&p->store, e->message))
+                        r = cri_pull(cri, image, auth, PULL_TIMEOUT_S, e);
                 if (r == 0 || is_final(r) || try == TRIES)
                         return r;
                 wait_pause(try * 1000);
@@ -114,7 +120,7 @@ static int pull(const struct pull *p, struct cri *cri, const char *image, struct
         int found = own_auth(p->q->config, image, &own, e), r = found;
 
         if (found >= 0)
-                r = try_pull(cri, image, found ? &own : registry_auths_find(p->auths, image), e);
+                r = try_pull(p, cri, image, found ? &own : registry_auths_find(p->auths, image), e);
         secret_free(own.password);
         return r;
 }
@@ -226,6 +232,21 @@ static int run_workers(struct pull *p) {
         return n || !p->n ? 0 : -EAGAIN;
 }
 
+/* A new image is verified too, because it may share a damaged layer. An image that was kept is synced too,
+ * because another client may have just pulled it. */
+static int verify_all(const struct pull *p, struct error *e) {
+        bool pulled = false;
+
+        for (struct image_result *x = p->results; x < p->results + p->n; x++) {
+                pulled |= x->outcome == IMAGE_PULLED;
+                if (x->outcome != IMAGE_FAILED &&
+                    images_verify(p->q->config, x->image, p->q->thorough && x->outcome == IMAGE_KEPT,
+                                  &x->error) < 0)
+                        x->outcome = IMAGE_FAILED;
+        }
+        return pulled || *p->store.directory ? image_store_sync(&p->store, e) : 0;
+}
+
 int images_pull(const struct images_pull *q, const struct str_list *images, struct image_result *ret,
                 struct error *e) {
         CLEANUP(registry_auths_freep) struct registry_auths *auths = NULL;
@@ -241,8 +262,11 @@ int images_pull(const struct images_pull *q, const struct str_list *images, stru
             (r = cri_new(q->config->cri_socket, &cri, e)) < 0 || (r = cri_version(cri, &version, e)) < 0)
                 return r;
         p.auths = auths;
+        image_store_find(q->config->cri_socket, &p.store);
         if ((r = run_workers(&p)) < 0)
                 return error_errno(e, r, NULL, "failed to create a thread");
+        if ((r = verify_all(&p, e)) < 0)
+                return r;
         for (size_t i = 0; i < images->n; i++)
                 failures += ret[i].outcome == IMAGE_FAILED;
         if (!failures)

@@ -34,12 +34,18 @@ struct images_pull {                 /* borrowed */
         unsigned parallel;     /* concurrent pulls, at most IMAGES_PARALLEL */
         const char *auth_file; /* additional credentials; NULL: REGISTRY_AUTH_FILE */
         bool quiet;            /* do not report images that are already present */
+        bool thorough;         /* as for images_verify() */
 };
-/* Ensures that `images` are present. A failed pull does not delay the others. `ret` must have room for
- * images->n results. Returns 0, or -ENOENT with *e if some images failed, in which case `ret` shows which.
- * Any other error means that no pull was started. */
+/* Ensures that `images` are present, intact and on disk. A failed pull does not delay the others. `ret` must
+ * have room for images->n results. Returns 0, or -ENOENT with *e if some images failed, in which case `ret`
+ * shows which. Any other error means that no pull was started, or that the sync failed. */
 int images_pull(const struct images_pull *q, const struct str_list *images, struct image_result *ret,
                 struct error *e);
+
+/* Verifies the unpacked layers of a present image, and repairs them from its blobs. `thorough` compares
+ * every layer, not only the suspect ones (containerd.h). Does nothing with other runtimes. Returns 0, or
+ * -EUCLEAN with *e if the image remains damaged. */
+int images_verify(const struct config *c, const char *image, bool thorough, struct error *e);
 
 /* A place that images are read from, such as containerd or a registry. The callbacks return 0, or a negative
  * errno with *e. */
@@ -58,8 +64,9 @@ int images_write(const struct image_source *from, const struct str_list *images,
 /* Writes `images` from the runtime to an archive. All of them must be present. */
 int images_save(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 /* Loads images from an archive into the runtime: those in `images` (full names), or all if the list is
- * empty. Existing images are kept. Pins the images, and unpins versions older than those of `c`
- * (image_pin.h). Returns -EBADMSG without changing anything if the archive is truncated or corrupt. */
+ * empty. Existing images are verified and repaired, and everything is synced to disk. Pins the images, and
+ * unpins versions older than those of `c` (image_pin.h). Returns -EBADMSG without changing anything if the
+ * archive is truncated or corrupt. */
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 
 /* Formats a size, such as "12.3 MiB". */

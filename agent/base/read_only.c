@@ -49,3 +49,11 @@ bool path_is_read_only(const char *root, const char *path) {
                 return is_read_only_for_systemd(existing);
         return statvfs(existing, &fs) == 0 && fs.f_flag & ST_RDONLY;
 }
+
+bool path_is_noexec(const char *root, const char *path) {
+        char full[PATH_MAX], existing[PATH_MAX];
+        struct statvfs fs;
+
+        return root_path(full, root, path) == 0 && find_existing(full, existing) &&
+               statvfs(existing, &fs) == 0 && fs.f_flag & ST_NOEXEC;
+}

@@ -72,9 +72,10 @@ static int merge(const struct output *o, const struct tmpl_values *v, struct yno
 }
 
 /* Adds resolvConf to the cluster's ConfigMap. Before 1.31, nodes take it from there, because kubeadm does
- * not detect the resolver on each node. */
+ * not detect the resolver on each node. Only systemd-resolved's file can be expected on other nodes. */
 static int add_shared_resolver(const struct tmpl_values *v, struct ynode *config) {
-        if (!v->resolv_conf || ynode_get(config, "resolvConf") ||
+        if (!v->resolv_conf || !strstr(v->resolv_conf, "/systemd/resolve/") ||
+            ynode_get(config, "resolvConf") ||
             tmpl_version_has(v->kubernetes_version, NULL, 0, TMPL_NODE_RESOLVER))
                 return 0;
         return ynode_put(config, "resolvConf", ynode_new_text(v->resolv_conf));

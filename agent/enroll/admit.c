@@ -382,6 +382,7 @@ static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct e
                                    .replaces = x->token.replaces };
         int r = read_entries(x->s, &b, e);
 
+        host_identity(x->s->root, b.machine);
         if (r == 0 && b.role == ENROLL_WORKER)
                 r = sign_worker(x, &b, e);
         else if (r == 0 && (r = add_files(x->s, &b, e)) == 0 && (r = add_keys(x->s, &b, e)) == 0)

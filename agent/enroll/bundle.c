@@ -96,9 +96,10 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
 
 int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {
         CLEANUP(jread_decref) json_t *o = bundle_to_json(b);
-        char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
+        char *text;
 
-        if (!text)
+        if (!o || (*b->machine && json_object_set_new(o, "machine", json_string(b->machine)) < 0) ||
+            !(text = json_dumps(o, JSON_COMPACT)))
                 return -ENOMEM;
         if (strlen(text) > ENROLL_SEALED_MAX - 128) {
                 secret_free(text);
@@ -218,6 +219,7 @@ static int bundle_from_json(const json_t *o, struct enroll_bundle *b) {
         r = (b->role == ENROLL_WORKER ? worker_from_json : master_from_json)(o, fields, 4, b);
         if (r < 0 || (r = entries_from_json(entries, b)) < 0)
                 return r;
+        (void)sscanf(json_string_value(json_object_get(o, "machine")) ?: "", "%64[0-9a-f]", b->machine);
         return (b->config = strdup(config)) ? 0 : -ENOMEM;
 }
 

@@ -29,6 +29,8 @@
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
  *
+ * Both may have "machine", a digest of the server's machine ID (agent/host/identity.h).
+ *
  * With an external etcd, `members` lists the masters, each with an empty client_url. A worker's certificate
  * is issued for the name that the proof covers (pki/node.h). A worker's token therefore never yields a CA key
  * or a certificate for another name. */
@@ -37,6 +39,7 @@
 
 #include "agent/clients/etcd.h"
 #include "agent/enroll/role.h"
+#include "agent/host/identity.h"
 #include "agent/keys/ring.h"
 #include "agent/members/leaver.h"
 #include "agent/render/file_set.h"
@@ -158,15 +161,16 @@ int enroll_entry_path(enum enroll_entry i, const char *root, const char *cert_di
 
 struct enroll_bundle {
         enum enroll_role role;
-        char *entries[ENROLL_ENTRIES]; /* owned; PEM or key file text; NULL if not for this role */
-        char *config;                  /* config_render(shared); owned */
-        char *certificate;             /* worker: the kubelet's certificate in PEM; owned */
-        unsigned position;             /* master: its position; the priority is 250 - 20 * position */
-        struct etcd_members members;   /* master: the members before this join */
-        struct leaver replaces;        /* master: the master that it replaces */
-        struct ring keys;              /* master: the keys that the configuration names */
-        struct file_set files;         /* master: the shared files; owned */
-        json_t *digests;               /* master: named_files_digests(); owned, may be NULL */
+        char *entries[ENROLL_ENTRIES];    /* owned; PEM or key file text; NULL if not for this role */
+        char *config;                     /* config_render(shared); owned */
+        char *certificate;                /* worker: the kubelet's certificate in PEM; owned */
+        unsigned position;                /* master: its position; the priority is 250 - 20 * position */
+        struct etcd_members members;      /* master: the members before this join */
+        struct leaver replaces;           /* master: the master that it replaces */
+        struct ring keys;                 /* master: the keys that the configuration names */
+        struct file_set files;            /* master: the shared files; owned */
+        char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
+        json_t *digests;                  /* master: named_files_digests(); owned, may be NULL */
 };
 /* Returns true if a bundle for this role has the entry. The entries for an external etcd are present only
  * if they are configured. */

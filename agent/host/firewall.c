@@ -264,7 +264,7 @@ static int configure(struct phase_ctx *ctx, struct fw *f, struct error *e) {
 static void advise(const struct phase_ctx *ctx) {
         char chains[MAX_CHAINS][HOST_CHAIN_SIZE];
         struct host_port ports[HOST_MAX_PORTS];
-        int n = host_dropping_chains(chains, MAX_CHAINS);
+        int n = host_dropping_chains(false, chains, MAX_CHAINS);
         size_t n_ports = n > 0 ? host_ports(ctx->config, ctx->worker, ports) : 0;
 
         for (int i = 0; i < n; i++)
@@ -274,6 +274,11 @@ static void advise(const struct phase_ctx *ctx) {
         for (size_t i = 0; i < n_ports; i++)
                 printf("[host]   %s %s: %s\n", *ports[i].port ? ports[i].protocol : "protocol",
                        *ports[i].port ? ports[i].port : ports[i].protocol, ports[i].what);
+        n = host_dropping_chains(true, chains, MAX_CHAINS);
+        for (int i = 0; i < n; i++)
+                host_warn("the packet filter chain \"%s\" drops forwarded traffic by default. Allow traffic "
+                          "from and to the pod network",
+                          chains[i]);
 }
 
 int host_firewall(struct phase_ctx *ctx, struct error *e) {

@@ -93,8 +93,7 @@ static int save_backup(const struct phase_ctx *ctx, struct managed_entry *x, con
 
         if ((r = root_path(dir, ctx->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
             (r = root_path(dir, ctx->root, MANAGED_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
-                return error_errno(e, r, MANAGED_DIR,
-                                   "failed to create the directory, so nothing was changed");
+                return error_errno(e, r, MANAGED_DIR, "failed to create the directory for backups");
         snprintf(x->before, sizeof x->before, "%.16s.before", s->digest);
         if ((r = root_path_below(path, ctx->root, MANAGED_DIR, x->before)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, s->text, s->size, 0);

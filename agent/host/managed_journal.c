@@ -159,6 +159,6 @@ int managed_journal_save(const char *root, const struct managed_journal *j, stru
             (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_JOURNAL)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, MANAGED_JOURNAL,
-                                   "failed to write the journal, so nothing was changed")
+                                   "failed to write the journal, so the next change was not made")
                      : 0;
 }

@@ -19,6 +19,7 @@ int host_modules(struct phase_ctx *ctx, struct error *e);
 int host_sysctls(struct phase_ctx *ctx, struct error *e);
 int host_swap(struct phase_ctx *ctx, struct error *e);
 int host_names(struct phase_ctx *ctx, struct error *e);
+int host_dns(struct phase_ctx *ctx, struct error *e);
 int host_time(struct phase_ctx *ctx, struct error *e);
 int host_firewall(struct phase_ctx *ctx, struct error *e);
 int host_selinux(struct phase_ctx *ctx, struct error *e);
@@ -37,6 +38,10 @@ bool host_has_ipv6(const struct config *c);
 /* Returns true if init or join will run this sub-phase of host ("sysctls", ...). Preflight skips the
  * checks for problems that the sub-phase will fix. */
 bool host_will_do(const struct phase_ctx *ctx, const char *part);
+/* Tests whether skipPhases names the phase, or its sub-phase `sub` ("" for none). */
+bool host_phase_skipped(const struct config *c, const char *phase, const char *sub);
+/* Returns true if the pod network needs the kernel module br_netfilter. */
+bool host_needs_bridge_filter(const struct config *c);
 
 /* --- pure parts, for tests ------------------------------------------------------------------ */
 
@@ -83,10 +88,17 @@ int host_swap_undo(void *userdata, const char *key, const char *before, struct e
 int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why);
 int host_selinux_undo(void *userdata, const char *key, const char *before, struct error *why);
 
-/* Lists up to n packet filter input chains whose policy is drop, as "family table chain". Returns their
- * number, or a negative errno if the query fails. */
+/* Warns about each service or script that enables swap at boot. Returns true if there is one. */
+bool host_swap_warn_of_boot(const char *root);
+
+/* Returns NULL if br_netfilter is or can be loaded, or else a static text with the reason and a remedy. */
+#define HOST_BRIDGE_CHECK "KernelModule-br_netfilter"
+const char *host_bridge_filter_problem(const char *root);
+
+/* Lists up to n input or forward chains that block by default, through their policy or a catch-all rule, as
+ * "family table chain". Returns their number, or a negative errno if the query fails. */
 enum { HOST_CHAIN_SIZE = 160 };
-int host_dropping_chains(char (*out)[HOST_CHAIN_SIZE], size_t n);
+int host_dropping_chains(bool forward, char (*out)[HOST_CHAIN_SIZE], size_t n);
 
 /* Tests whether the kernel supports this kind of link ("vxlan"). Returns 1, 0, or a negative errno if the
  * query fails (EPERM without CAP_NET_ADMIN). The query makes the kernel load the module, even from a

@@ -9,9 +9,9 @@ static const struct part {
         const char *name;
         int (*run)(struct phase_ctx *ctx, struct error *e);
 } parts[] = {
-        { "modules", host_modules }, { "sysctls", host_sysctls },   { "swap", host_swap },
-        { "names", host_names },     { "firewall", host_firewall }, { "selinux", host_selinux },
-        { "time", host_time },
+        { "modules", host_modules }, { "sysctls", host_sysctls }, { "swap", host_swap },
+        { "names", host_names },     { "dns", host_dns },         { "firewall", host_firewall },
+        { "selinux", host_selinux }, { "time", host_time },
 };
 
 int phase_host(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -69,15 +69,19 @@ bool host_has_ipv6(const struct config *c) {
         return six;
 }
 
-bool host_will_do(const struct phase_ctx *ctx, const char *part) {
-        const struct config *c = ctx->config;
+bool host_phase_skipped(const struct config *c, const char *phase, const char *sub) {
+        size_t n = strlen(phase);
 
         for (size_t i = 0; i < c->skip_phases.n; i++) {
                 const char *s = c->skip_phases.items[i];
 
-                if (!strcmp(s, "host") || !strcmp(s, "host/all") ||
-                    (!strncmp(s, "host/", 5) && !strcmp(s + 5, part)))
-                        return false;
+                if (!strncmp(s, phase, n) &&
+                    (!s[n] || (s[n] == '/' && (!strcmp(s + n + 1, "all") || !strcmp(s + n + 1, sub)))))
+                        return true;
         }
-        return true;
+        return false;
+}
+
+bool host_will_do(const struct phase_ctx *ctx, const char *part) {
+        return !host_phase_skipped(ctx->config, "host", part);
 }

@@ -1,4 +1,4 @@
-#include "agent/base/rootpath.h"
+#include "agent/base/root_file.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 #include "agent/util/file.h"
@@ -106,8 +106,8 @@ static int mask(struct phase_ctx *ctx, const char *path, const char *where, stru
         snprintf(link, sizeof link, UNITS "%s", unit);
         r = managed_link(ctx, "host", link, "/dev/null", e);
         if (r == MANAGED_MADE && !ctx->config->dry_run)
-                printf("[host] swap on %s (%s) will stay disabled after a reboot: masked %s\n", path, where,
-                       unit);
+                printf("[host] swap on %s (%s) is no longer enabled by systemd at boot: masked %s\n", path,
+                       where, unit);
         return r;
 }
 
@@ -148,9 +148,20 @@ static int off(struct phase_ctx *ctx, const char *path, const char *priority, st
         return 0;
 }
 
+static bool is_in_fstab(const char *area) {
+        CLEANUP(freep) char *text = root_read("", "/etc/fstab");
+        char path[256], device[PATH_MAX];
+        unsigned line;
+
+        for (size_t i = 0; text && host_fstab_swap(text, i, &line, path); i++)
+                if (root_resolve("", path, device) == 0 && !strcmp(device, area))
+                        return true;
+        return false;
+}
+
 /* Disables all swap areas. After its header, /proc/swaps has one line per area: path (with a space written
  * as \040), type, size, used, priority. */
-static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
+static int off_all(struct phase_ctx *ctx, bool warned, bool *ret_changed, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         char path[256], priority[16];
@@ -164,6 +175,10 @@ static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
                 unescape(path);
                 if ((r = off(ctx, path, priority, e)) == 0)
                         r = mask(ctx, path, "in use", e);
+                if (r >= 0 && !warned && !is_in_fstab(path))
+                        host_warn("swap on %s is not in /etc/fstab. If a service enables it again at boot, "
+                                  "the kubelet fails to start. Check `swapon --show` after a reboot",
+                                  path);
                 *ret_changed |= r == MANAGED_MADE;
         }
         return r;
@@ -171,15 +186,18 @@ static int off_all(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
 
 int host_swap(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        bool changed = false;
+        bool changed = false, warned;
         char value[16];
         int r;
 
         if (host_kubelet_value(ctx->config, "failSwapOn", value, sizeof value) && !strcmp(value, "false"))
                 return 0;
-        if ((r = mask_fstab(ctx, &changed, e)) < 0 || *ctx->root || ctx->config->dry_run)
-                return r < 0 ? r : 0;
-        if ((r = off_all(ctx, &changed, e)) < 0 || !changed)
+        if ((r = mask_fstab(ctx, &changed, e)) < 0)
+                return r;
+        warned = host_swap_warn_of_boot(ctx->root);
+        if (*ctx->root || ctx->config->dry_run)
+                return 0;
+        if ((r = off_all(ctx, warned, &changed, e)) < 0 || !changed)
                 return r < 0 ? r : 0;
         return (r = unit_bus_open(&b, e)) < 0 ? r : unit_daemon_reload(b, e);
 }

@@ -15,7 +15,7 @@
 static const struct phase phases[] = {
         { "preflight", NULL, NULL, "run preflight checks", phase_preflight },
         { "install", NULL, NULL, "install the missing programs from --bundle or --download", phase_install },
-        { "host", NULL, "all modules sysctls swap names firewall selinux time",
+        { "host", NULL, "all modules sysctls swap names dns firewall selinux time",
           "prepare this machine: modules, sysctls, swap, names, firewall, time", phase_host },
         { "runtime", NULL, NULL, "configure containerd: sandbox image, cgroups, registries", phase_runtime },
         { "images", NULL, NULL, "pull the control plane images that are missing",

@@ -15,6 +15,7 @@ int join_files(struct join *j, struct error *e) {
         if (r > 0)
                 printf("[join] stored %zu shared file%s in %s\n", b.files.n, b.files.n == 1 ? "" : "s",
                        b.files.dir);
+        host_identity_check(j->root, b.machine);
         return preflight_run_files(&j->ctx, b.digests, e);
 }
 

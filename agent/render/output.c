@@ -66,8 +66,8 @@ int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, 
         if (ctx->upgraded || same_flags(f->path, old, f->text) || same_file(old, n, f, &why))
                 return 1;
         return error_file(e, -EEXIST, f->path,
-                          "the file already exists and does not match this configuration: %s. Nothing was "
-                          "changed. Move the file away so that it is created again, or use the configuration "
+                          "the file already exists and does not match this configuration: %s. "
+                          "Move the file away so that it is created again, or use the configuration "
                           "that it was created from",
                           why.what);
 }

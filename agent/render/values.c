@@ -7,6 +7,7 @@
 #include "agent/render/addon.h"
 #include "agent/render/file_set.h"
 #include "agent/render/no_proxy.h"
+#include "agent/render/resolver.h"
 #include "agent/render/rotation.h"
 #include "agent/util/file.h"
 #include "templates/cluster_config.h"
@@ -281,7 +282,6 @@ bool phase_external_ca(const struct phase_ctx *ctx, const char *name) {
 
 static struct tmpl_values scalars(const struct phase_ctx *ctx) {
         const struct config *c = ctx->config;
-        const char *resolv = "/run/systemd/resolve/resolv.conf";
 
         return (struct tmpl_values){
                 .kubernetes_version = c->kubernetes_version,
@@ -305,9 +305,7 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .etcd_data_dir = c->etcd_data_dir,
                 .initial_cluster = ctx->initial_cluster,
                 .cri_socket = c->cri_socket,
-                /* NULL means /etc/resolv.conf. If the file is missing, the kubelet starts no pod, and only
-                 * its journal shows why. */
-                .resolv_conf = root_has(ctx->root, resolv) ? resolv : NULL,
+                .resolv_conf = resolver_for_kubelet(ctx),
                 .flannel_image_repository =
                         addon_unwanted(c, "flannel") ? NULL : config_flannel_repository(c),
                 .dns_image_repository = c->dns_image_repository,

@@ -4,6 +4,7 @@
 #include "agent/render/encryption.h"
 #include "agent/render/named_files.h"
 #include "agent/render/references.h"
+#include "agent/render/resolver.h"
 #include "agent/snapshot/pack.h"
 #include "agent/snapshot/volumes.h"
 #include "agent/util/file.h"
@@ -300,6 +301,7 @@ static const char *const singles[] = {
         PKI_KUBELET_HOME "/kubeadm-flags.env",
         "/etc/default/kubelet",
         "/etc/sysconfig/kubelet",
+        RESOLVER_OWN_FILE,
 };
 
 int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_fn warn,

@@ -2,6 +2,7 @@
 #include "tests/unit/join_fixture.h"
 
 #include "agent/join/reset.h"
+#include "tests/unit/tree_file.h"
 #include <dirent.h>
 #include <ftw.h>
 
@@ -199,8 +200,29 @@ static void test_reset_of_a_worker(void **state) {
         fixture_end(f);
 }
 
+static void test_a_clone_of_the_master_gets_a_warning(void **state) {
+        struct fixture *f = begin(state);
+        CLEANUP(freep) char *output = NULL;
+        char path[PATH_MAX];
+        int status;
+        pid_t pid;
+
+        tree_put(*state, "master/etc/machine-id", "0123456789abcdef0123456789abcdef\n");
+        tree_put(f->root, "/etc/machine-id", "0123456789abcdef0123456789abcdef\n");
+        fflush(NULL);
+        if ((pid = fork()) == 0)
+                _exit(!freopen(tmp_path(*state, "output", path), "w", stdout) ||
+                      join_run(&f->join, NULL) < 0);
+        assert_int_equal(waitpid(pid, &status, 0), pid);
+        assert_int_equal(status, 0);
+        output = tree_get(*state, "output");
+        assert_contains(output, "has the same /etc/machine-id as the master");
+        fixture_end(f);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                tmp_test(test_a_clone_of_the_master_gets_a_warning),
                 tmp_test(test_worker_has_a_kubelet_and_nothing_of_a_master),
                 tmp_test(test_finished_join_of_a_worker_changes_nothing),
                 tmp_test(test_lost_answer_is_asked_for_again),

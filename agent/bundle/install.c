@@ -1,17 +1,15 @@
 #include "agent/bundle/install.h"
 #include "agent/base/jread.h"
 #include "agent/base/progress.h"
-#include "agent/base/rootpath.h"
 #include "agent/bundle/installed.h"
 #include "agent/bundle/units.h"
+#include "agent/host/software.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/images.h"
 #include "agent/runtime/run.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-
-#define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin"
 
 enum { UNIT_TIMEOUT_S = 90 };
 
@@ -35,18 +33,6 @@ static const struct component_rule *rule_of(const char *component) {
         return NULL;
 }
 
-static bool is_in(const char *root, const char *dirs, const char *name) {
-        char dir[PATH_MAX];
-
-        for (size_t n; dirs && *dirs; dirs += n + (dirs[n] == ':')) {
-                n = strcspn(dirs, ":");
-                snprintf(dir, sizeof dir, "%.*s", (int)n, dirs);
-                if (*dir == '/' && root_has_below(root, dir, name))
-                        return true;
-        }
-        return false;
-}
-
 static bool owns(const struct installed *x, const char *name) {
         char path[PATH_MAX];
 
@@ -54,21 +40,30 @@ static bool owns(const struct installed *x, const char *name) {
 }
 
 static bool has_program(const char *root, const char *name) {
-        return is_in(root, SYSTEM_PATH, name) || (!*root && is_in("", getenv("PATH"), name));
+        char path[PATH_MAX];
+
+        return software_find(root, name, path);
 }
 
-/* Tests whether triarch provides the component: it has done so before, or the machine lacks it. A containerd
- * outside the usual directories is recognized by its unit. */
+/* Recognizes a containerd outside the usual directories by its unit. */
+static bool has_runtime_service(const char *root) {
+        struct software_service s;
+
+        software_service_load(root, RUNTIME_UNIT, &s);
+        return *s.unit_file && !s.masked && !s.broken && !(*s.program && software_defect(root, s.program));
+}
+
+/* Tests whether triarch provides the component: it has done so before, or the machine lacks it. */
 static bool provides(const struct phase_ctx *ctx, const struct installed *x, const struct component_rule *c) {
         if (c->runtime && !runtime_is_containerd(ctx->config))
                 return false;
         return owns(x, c->name) || (!has_program(ctx->root, c->name) &&
-                                    !(c->gets == PHASE_GETS_RUNTIME && units_exist(ctx->root, RUNTIME_UNIT)));
+                                    !(c->gets == PHASE_GETS_RUNTIME && has_runtime_service(ctx->root)));
 }
 
-/* Finds the directory for the CNI plugins. Returns false if the machine has its own. */
+/* Finds the directory for the CNI plugins. Returns false if the machine has its own complete set. */
 static bool provides_cni(const struct phase_ctx *ctx, const struct installed *x, char dir[PATH_MAX]) {
-        const char *dirs = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni";
+        const char *dirs = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni", *name;
         char path[PATH_MAX];
 
         snprintf(dir, PATH_MAX, CNI_BIN_DIR);
@@ -76,8 +71,11 @@ static bool provides_cni(const struct phase_ctx *ctx, const struct installed *x,
                 runtime_cni_bin_dir(ctx, dir);
                 dirs = dir;
         }
-        return (root_path(path, dir, "/loopback") == 0 && installed_has(x, path)) ||
-               !is_in(ctx->root, dirs, "loopback");
+        for (size_t i = 0; (name = runtime_cni_plugin(i)); i++)
+                if ((root_path_below(path, "", dir, name) == 0 && installed_has(x, path)) ||
+                    !software_find_in(ctx->root, dirs, name, path))
+                        return true;
+        return false;
 }
 
 unsigned bundle_install_needs(const struct phase_ctx *ctx) {
@@ -111,16 +109,19 @@ static const char *target_of(const struct selection *s, const struct bundle_file
         return out;
 }
 
-static bool exists(const char *root, const char *path) {
-        char real[PATH_MAX];
-        struct stat st;
+/* containerd needs the shim of its own release, so a shim in another directory does not count. */
+static bool needs_file(const struct selection *s, const struct bundle_file *f) {
+        const struct component_rule *c = rule_of(f->component);
+        const char *root = s->installed.root;
+        char path[PATH_MAX];
 
-        return root_path(real, root, path) == 0 && lstat(real, &st) == 0;
+        if (installed_has(&s->installed, target_of(s, f, path)))
+                return (c && c->versioned) || software_defect(root, path);
+        return software_defect(root, path) && (!c || strstr(f->name, "-shim") || !has_program(root, f->name));
 }
 
 static int select_files(const struct phase_ctx *ctx, const struct bundle *b, struct selection *s,
                         struct error *e) {
-        char path[PATH_MAX];
         bool cni;
         int r;
 
@@ -133,10 +134,7 @@ static int select_files(const struct phase_ctx *ctx, const struct bundle *b, str
 
                 if (c ? !provides(ctx, &s->installed, c) : !cni || strcmp(f->component, BUNDLE_CNI) != 0)
                         continue;
-                target_of(s, f, path);
-                if (installed_has(&s->installed, path)
-                            ? (c && c->versioned) || !exists(ctx->root, path)
-                            : !exists(ctx->root, path) && !(c && has_program(ctx->root, f->name)))
+                if (needs_file(s, f))
                         s->files[s->n++] = f;
         }
         return 0;
@@ -164,7 +162,7 @@ int bundle_install_check(const struct phase_ctx *ctx, const struct bundle *b, st
                 return r;
         bytes[0] = store_missing_bytes(&s.store, b);
         for (size_t i = 0; i < s.n; i++)
-                if (!exists(ctx->root, target_of(&s, s.files[i], path)))
+                if (software_defect(ctx->root, target_of(&s, s.files[i], path)))
                         bytes[rule_of(s.files[i]->component) ? 1 : 2] += s.files[i]->size;
         for (size_t i = 0; r == 0 && i < ARRAY_SIZE(dirs); i++) {
                 uint64_t total = 0;
@@ -178,18 +176,37 @@ int bundle_install_check(const struct phase_ctx *ctx, const struct bundle *b, st
         return r;
 }
 
+/* Renames a leftover that is not a program, such as a broken link, and is in the way of one. */
+static int move_leftover(const struct phase_ctx *ctx, const char *path, struct error *e) {
+        const char *defect = software_defect(ctx->root, path);
+        char from[PATH_MAX], to[PATH_MAX];
+
+        if (!defect || !root_has_entry(ctx->root, path))
+                return 0;
+        if (root_path(from, ctx->root, path) < 0 || root_path(to, from, ".before-triarch") < 0 ||
+            root_has_entry("", to) || (!phase_is_dry(ctx) && rename(from, to) < 0))
+                return error_file(e, -EEXIST, path,
+                                  "the file %s, and cannot be renamed. Remove it, then run the command again",
+                                  defect);
+        progress_print("[install] %s %s: %srenamed it to %s", path, defect,
+                       phase_is_dry(ctx) ? "would have " : "", strrchr(to, '/') + 1);
+        return 0;
+}
+
 static int put_files(struct phase_ctx *ctx, struct selection *s, struct error *e) {
         unsigned plugins = 0;
         char path[PATH_MAX];
         int r = 0;
 
         for (size_t i = 0; r == 0 && i < s->n; i++)
+                r = move_leftover(ctx, target_of(s, s->files[i], path), e);
+        for (size_t i = 0; r == 0 && i < s->n; i++)
                 r = installed_note(&s->installed, target_of(s, s->files[i], path), s->files[i], e);
         if (r < 0 || (s->n && !phase_is_dry(ctx) && (r = installed_save(&s->installed, e)) < 0))
                 return r;
         for (size_t i = 0; i < s->n; i++) {
                 target_of(s, s->files[i], path);
-                r = phase_is_dry(ctx) ? !exists(ctx->root, path)
+                r = phase_is_dry(ctx) ? software_defect(ctx->root, path) != NULL
                                       : installed_put(&s->installed, path, s->files[i], &s->store, e);
                 if (r < 0)
                         return r;
@@ -208,8 +225,10 @@ static int put_files(struct phase_ctx *ctx, struct selection *s, struct error *e
 static void extend_path(void) {
         const char *now = getenv("PATH");
         CLEANUP(freep) char *path = NULL;
+        char found[PATH_MAX];
 
-        if (now && !is_in("", now, "kubelet") && asprintf(&path, "%s:" INSTALLED_BIN_DIR, now) >= 0)
+        if (now && !software_find_in("", now, "kubelet", found) &&
+            asprintf(&path, "%s:" INSTALLED_BIN_DIR, now) >= 0)
                 setenv("PATH", path, 1);
 }
 

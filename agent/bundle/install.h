@@ -1,5 +1,5 @@
 /* The installation of a stored bundle on this machine, and its removal. A program is installed only if the
- * machine has none of that name, so triarch never touches or hides a package's file. Programs go to
+ * machine has no working one of that name, so triarch never touches a package's file. Programs go to
  * /usr/local/bin and to the runtime's CNI directory, and units to /etc/systemd/system. With --root, only
  * files are written.
  *

@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
+#include "agent/host/parts.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -10,8 +11,11 @@
 #define JOIN (PREFLIGHT_JOIN | PREFLIGHT_WORKER | PREFLIGHT_ROOT)
 #define TREE (PREFLIGHT_BOTH | PREFLIGHT_ROOT)
 #define FULL (PREFLIGHT_BOTH | PREFLIGHT_FULL)
-#define E    PREFLIGHT_ERROR
-#define W    PREFLIGHT_WARNING
+/* Checks of any node's files, with --root too. CONFIGURED ones need the cluster's configuration. */
+#define HOST       (PREFLIGHT_ALL | PREFLIGHT_ROOT | PREFLIGHT_JOINED_TREE)
+#define CONFIGURED (PREFLIGHT_INIT | PREFLIGHT_JOINED | PREFLIGHT_ROOT)
+#define E          PREFLIGHT_ERROR
+#define W          PREFLIGHT_WARNING
 
 static const struct preflight_check checks[] = {
         { "NumCPU", FULL, E, preflight_cpus, 0, NULL },
@@ -35,6 +39,7 @@ static const struct preflight_check checks[] = {
         { "FileAvailable", JOIN, E, preflight_no_file, 0, "/etc/kubernetes/bootstrap-kubelet.conf" },
         { "FileAvailable", JOIN, E, preflight_no_file, 0, TRIARCH_CONFIG_FILE },
         { "FileAvailable", PREFLIGHT_WORKER, E, preflight_no_file, 0, KUBE_CA_CRT },
+        { "FileAvailable", ALL | PREFLIGHT_ROOT, E, preflight_kubelet_files, 0, NULL },
         { "DirAvailable", TREE, E, preflight_etcd_dir, 0, NULL },
         { "ExternalEtcdClientCertificates", PREFLIGHT_INIT | PREFLIGHT_LATE, E, preflight_external_etcd_files,
           0, NULL },
@@ -45,13 +50,22 @@ static const struct preflight_check checks[] = {
         { "FileExisting", ALL, E, preflight_program, 0, "mount" },
         { "FileExisting", ALL, E, preflight_program, 0, "losetup" },
         { "FileExisting", ALL, E, preflight_program, 0, "cp" },
-        { "Hostname", ALL, W, preflight_hostname, 0, NULL },
+        { "Hostname", HOST, W, preflight_hostname, 0, NULL },
         { "Service-kubelet", ALL, W, preflight_kubelet, 0, NULL },
+        { "Service-kubelet", HOST, E, preflight_kubelet_service, 0, NULL },
+        { "KubeletFlags", CONFIGURED, W, preflight_kubelet_flags, 0, NULL },
+        { "Service-containerd", HOST, E, preflight_containerd_service, 0, NULL },
+        { "ContainerdConfig", ALL | PREFLIGHT_ROOT, E, preflight_containerd_config, 0, NULL },
+        { "OtherKubernetes", HOST, W, preflight_other_kubernetes, 0, NULL },
+        { "CNIConfig", CONFIGURED, W, preflight_cni_config, 0, NULL },
+        { "MountOptions", HOST, E, preflight_mounts, 0, NULL },
+        { "Fapolicyd", HOST, W, preflight_fapolicyd, 0, NULL },
+        { "FIPS", HOST, E, preflight_fips, 0, NULL },
+        { HOST_BRIDGE_CHECK, CONFIGURED, E, preflight_bridge_filter, 0, NULL },
         { "KubeletVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_kubelet_version, 0, NULL },
         { "SystemVerification", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_cgroups, 0, NULL },
         { "KernelVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_kernel, 0, NULL },
-        { "HostPathWritable", PREFLIGHT_INIT | PREFLIGHT_JOINED | PREFLIGHT_ROOT, E, preflight_host_paths, 0,
-          NULL },
+        { "HostPathWritable", CONFIGURED, E, preflight_host_paths, 0, NULL },
         { "CRI", ALL, E, preflight_cri, 0, NULL },
         { "ContainerRuntimeVersion", ALL, W, preflight_runtime_version, 0, NULL },
         /* A joining node learns from the bundle whether flannel is used, and checks in the phase runtime. */
@@ -80,6 +94,16 @@ void preflight_add(struct preflight *p, enum preflight_level level, const char *
         vsnprintf(f->text, sizeof f->text, fmt, ap);
         va_end(ap);
         p->n++;
+}
+
+enum preflight_level preflight_level_if(const struct preflight *p, bool fatal) {
+        return fatal && !p->rerun && !*p->ctx->root ? PREFLIGHT_ERROR : PREFLIGHT_WARNING;
+}
+
+/* "kubelet" is an alias of kubelet-start. */
+bool preflight_will_run(const struct preflight *p, const char *phase) {
+        return !host_phase_skipped(p->ctx->config, phase, "") &&
+               (strcmp(phase, "kubelet-start") != 0 || !host_phase_skipped(p->ctx->config, "kubelet", ""));
 }
 
 void preflight_path_name(char out[96], const char *prefix, const char *path) {
@@ -172,7 +196,7 @@ static int run_late(const struct phase_ctx *ctx, unsigned column, const json_t *
 }
 
 int preflight_run_joined(const struct phase_ctx *ctx, struct error *e) {
-        return run_late(ctx, PREFLIGHT_JOINED, NULL, e);
+        return run_late(ctx, PREFLIGHT_JOINED | (*ctx->root ? PREFLIGHT_JOINED_TREE : 0), NULL, e);
 }
 
 int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e) {

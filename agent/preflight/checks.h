@@ -83,12 +83,18 @@ enum {
         PREFLIGHT_BOTH = PREFLIGHT_INIT | PREFLIGHT_JOIN,
         PREFLIGHT_WORKER = 8,
         PREFLIGHT_ALL = PREFLIGHT_BOTH | PREFLIGHT_WORKER,
-        PREFLIGHT_ROOT = 4,    /* also with --root */
-        PREFLIGHT_LATE = 16,   /* joining master, once it has the external etcd's files */
-        PREFLIGHT_JOINED = 32, /* joining node, once it has the cluster's configuration */
-        PREFLIGHT_FULL = 64,   /* not on a witness */
-        PREFLIGHT_FILES = 128, /* preflight_run_files() */
+        PREFLIGHT_ROOT = 4,          /* also with --root */
+        PREFLIGHT_LATE = 16,         /* joining master, once it has the external etcd's files */
+        PREFLIGHT_JOINED = 32,       /* joining node, once it has the cluster's configuration */
+        PREFLIGHT_FULL = 64,         /* not on a witness */
+        PREFLIGHT_FILES = 128,       /* preflight_run_files() */
+        PREFLIGHT_JOINED_TREE = 256, /* join with --root, which runs no checks before it enrolls */
 };
+/* Returns the level of a host problem. It is only a warning on a machine that is already set up, and in a
+ * tree, which the operator may still change before it boots. */
+enum preflight_level preflight_level_if(const struct preflight *p, bool fatal);
+/* Tests whether the command will run the phase. */
+bool preflight_will_run(const struct preflight *p, const char *phase);
 void preflight_add(struct preflight *p, enum preflight_level level, const char *name, const char *fmt, ...)
         PRINTF_LIKE(4, 5);
 /* Builds a check name as kubeadm does: "FileAvailable" and "/etc/x/y.yaml" give
@@ -117,6 +123,17 @@ void preflight_kernel(struct preflight *p, const struct preflight_check *c);
 /* The same for a given release, as `uname -r` prints it. */
 void preflight_kernel_release(struct preflight *p, const struct preflight_check *c, const char *release);
 void preflight_host_paths(struct preflight *p, const struct preflight_check *c);
+void preflight_kubelet_service(struct preflight *p, const struct preflight_check *c);
+void preflight_kubelet_flags(struct preflight *p, const struct preflight_check *c);
+void preflight_kubelet_files(struct preflight *p, const struct preflight_check *c);
+void preflight_containerd_service(struct preflight *p, const struct preflight_check *c);
+void preflight_containerd_config(struct preflight *p, const struct preflight_check *c);
+void preflight_cni_config(struct preflight *p, const struct preflight_check *c);
+void preflight_other_kubernetes(struct preflight *p, const struct preflight_check *c);
+void preflight_mounts(struct preflight *p, const struct preflight_check *c);
+void preflight_fapolicyd(struct preflight *p, const struct preflight_check *c);
+void preflight_fips(struct preflight *p, const struct preflight_check *c);
+void preflight_bridge_filter(struct preflight *p, const struct preflight_check *c);
 void preflight_cri(struct preflight *p, const struct preflight_check *c);
 void preflight_images(struct preflight *p, const struct preflight_check *c);
 void preflight_runtime_version(struct preflight *p, const struct preflight_check *c);

@@ -1,4 +1,5 @@
 #include "agent/base/ports.h"
+#include "agent/base/rootpath.h"
 #include "agent/clients/unit.h"
 #include "agent/host/parts.h"
 #include "agent/preflight/checks.h"
@@ -88,13 +89,17 @@ void preflight_no_file(struct preflight *p, const struct preflight_check *c) {
                               c->arg);
 }
 
+/* A new ext4 file system has an empty lost+found. */
 static bool dir_is_empty(const char *path) {
         DIR *d = opendir(path);
         const struct dirent *entry;
+        char below[PATH_MAX];
         bool empty = true;
 
         while (d && empty && (entry = readdir(d)))
-                empty = !strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..");
+                empty = !strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..") ||
+                        (!strcmp(entry->d_name, "lost+found") && root_path(below, path, "/lost+found") == 0 &&
+                         dir_is_empty(below));
         if (d)
                 closedir(d);
         return empty;
@@ -141,9 +146,17 @@ void preflight_program(struct preflight *p, const struct preflight_check *c) {
 }
 
 void preflight_hostname(struct preflight *p, const struct preflight_check *c) {
+        const char *node = p->ctx->config->node_name;
         char host[256] = "";
 
-        if (gethostname(host, sizeof host - 1) == 0 && strcasecmp(host, p->ctx->config->node_name) != 0)
+        if (!strncasecmp(node, "localhost", 9) && strchr(".", node[9 + strspn(node + 9, "46")]))
+                preflight_add(p, c->level, c->name,
+                              "the node name %s is the default of a machine without a host name. Each node "
+                              "needs a unique name, which cannot be changed later. Run `hostnamectl "
+                              "set-hostname NAME`, or use --node-name",
+                              node);
+        else if (!*p->ctx->root && gethostname(host, sizeof host - 1) == 0 &&
+                 strcasecmp(host, p->ctx->config->node_name) != 0)
                 preflight_add(p, c->level, c->name,
                               "the node name %s differs from the host name %s. Make sure that both resolve "
                               "to this machine",

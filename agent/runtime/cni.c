@@ -1,5 +1,5 @@
 #include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/host/software.h"
 #include "agent/render/addon.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/cri.h"
@@ -12,10 +12,8 @@ static const char *const programs[] = { "loopback", "bridge", "host-local", "por
 /* The directories into which flannel's plugin is installed on every node. */
 static const char *const usual[] = { CNI_BIN_DIR, CNI_BIN_DIR_DEBIAN };
 
-static bool is_in(const struct phase_ctx *ctx, const char *dir, const char *program) {
-        char path[PATH_MAX];
-
-        return root_path_below(path, ctx->root, dir, program) == 0 && access(path, X_OK) == 0;
+const char *runtime_cni_plugin(size_t i) {
+        return i < ARRAY_SIZE(programs) ? programs[i] : NULL;
 }
 
 enum { MAX_DIRS = 8, DIRS_SIZE = MAX_DIRS * 512 };
@@ -85,18 +83,10 @@ void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]) {
         dir_at(dirs, 0, out);
 }
 
-static bool is_in_any(const struct phase_ctx *ctx, const char *dirs, const char *program) {
-        char dir[PATH_MAX];
-
-        for (size_t i = 0; dir_at(dirs, i, dir); i++)
-                if (is_in(ctx, dir, program))
-                        return true;
-        return false;
-}
-
 bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_SIZE]) {
         char dirs[DIRS_SIZE] = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN
                                            ":/usr/libexec/cni"; /* for runtimes other than containerd */
+        char path[PATH_MAX];
         size_t n = 0;
 
         if (addon_unwanted(ctx->config, "flannel"))
@@ -105,7 +95,7 @@ bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_S
                 find_dirs(ctx, dirs);
         *out = '\0';
         for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
-                if (!is_in_any(ctx, dirs, programs[i]))
+                if (!software_find_in(ctx->root, dirs, programs[i], path))
                         n += (size_t)snprintf(out + n, RUNTIME_MISSING_SIZE - n, "%s%s", n ? ", " : "",
                                               programs[i]);
         if (!n)

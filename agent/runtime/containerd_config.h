@@ -47,6 +47,8 @@ int runtime_hosts(const struct config *c, size_t i, char dir[300], char **ret);
 
 /* Returns the major version of the running containerd, such as 1 or 2, or 0 if it is unknown. */
 unsigned runtime_major(const struct phase_ctx *ctx);
+/* Reads containerd's configuration. Returns -EINVAL with *e for content that no containerd accepts. */
+int runtime_check_files(const struct phase_ctx *ctx, struct error *e);
 /* Tests whether the CRI socket is containerd's. */
 bool runtime_is_containerd(const struct config *c);
 /* Returns the directory in which containerd looks for CNI plugins: "/opt/cni/bin" by default, and
@@ -54,6 +56,8 @@ bool runtime_is_containerd(const struct config *c);
  * does not change the setting, because that would hide the plugins of Debian's package, which flannel
  * calls. */
 void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]);
+/* Returns the name of the i-th CNI plugin that flannel needs, or NULL past the end. */
+const char *runtime_cni_plugin(size_t i);
 /* Tests whether a CNI plugin that flannel needs is missing from the runtime's directories. If so, `out`
  * receives the names and a remedy. Returns false if flannel is disabled. */
 enum { RUNTIME_MISSING_SIZE = 512 };

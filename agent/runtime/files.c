@@ -35,7 +35,7 @@ static int check_text(struct runtime_file *f, struct error *e) {
         if ((r = toml_check(f->text, f->size, &why)) != -EINVAL)
                 return r;
         return error_at(e, f->path, why.line, why.line ? 1 : 0,
-                        "%s. containerd cannot start with this file, and nothing was changed. Fix the file, "
+                        "%s. containerd cannot start with this file. Fix the file, "
                         "or move it away",
                         why.what);
 }
@@ -176,4 +176,11 @@ int runtime_outcome(struct runtime_file *f, int r, const struct toml_error *why,
                 return error_set(e, EXIT_FAILED, "out of memory"), r;
         f->changed |= r == 1;
         return 0;
+}
+
+int runtime_check_files(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+        int r = runtime_files_load(ctx, &f, e);
+
+        return r < 0 ? r : runtime_format(&f, e);
 }

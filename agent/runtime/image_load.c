@@ -98,7 +98,7 @@ static int check_free_space(const struct load *l, struct error *e) {
                 return 0;
         error_set(e, EXIT_FAILED,
                   "not enough disk space to load %s: %s is needed in %s, but only %s is free, and unpacking "
-                  "needs more. Nothing was changed. Free up space, then run the command again",
+                  "needs more. No image was loaded. Free up space, then run the command again",
                   l->a->file, images_size(l->bytes, need), l->store.directory,
                   images_size((uint64_t)st.f_bavail * st.f_frsize, have));
         return -ENOSPC;

@@ -319,7 +319,7 @@ check "a layer under another's name is not unpacked" eval 'says "does not match 
 mkdir -p "$dir/four/root" && mount -t tmpfs -o size=2m four "$dir/four/root"
 start_containerd four
 images four load "$dir/all.tar"
-check "not enough room: known before" eval 'done_with 1 && says "not enough disk space to load .*Nothing was changed. Free up space" &&
+check "not enough room: known before" eval 'done_with 1 && says "not enough disk space to load .*No image was loaded. Free up space" &&
 	has_images four 0'
 used=$(df --output=iused "$dir/four/root" | tail -1)
 mount -o remount,size=64m,nr_inodes=$((used + 24)) "$dir/four/root"

@@ -137,6 +137,39 @@ static void test_init_installs_and_reset_removes(void **state) {
         assert_false(root_has(root, "/etc/systemd/system/kubelet.service"));
 }
 
+static void test_leftovers_do_not_count_as_programs(void **state) {
+        char root[PATH_MAX], file[PATH_MAX], path[PATH_MAX];
+
+        make_root(*state, "root", root);
+        put(root, "/usr/local/bin/runc", "");
+        put(root, "/usr/bin/containerd-shim-runc-v2", "Docker's");
+        put(root, "/etc/systemd/system/containerd.service",
+            "[Service]\nExecStart=/usr/local/bin/containerd\n");
+        put(root, "/opt/cni/bin/bridge", "not executable");
+        assert_int_equal(chmod(tmp_path(root, "/opt/cni/bin/bridge", path), 0644), 0);
+        assert_int_equal(symlink("k3s", tmp_path(root, "/usr/local/bin/kubectl", path)), 0);
+        assert_int_equal(symlink("/bin/sh", tmp_path(root, "/usr/bin/kubelet", path)),
+                         0); /* not in the tree */
+
+        put(root, "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf", "[Service]\n");
+        assert_int_equal(TRIARCH("init", "--root", root, "--bundle", make_bundle(*state, OLD, file), NODE),
+                         2);
+        assert_non_null(strstr(output, "10-kubeadm.conf: the file already exists"));
+        assert_false(root_has(root, "/usr/local/bin/kubelet") || root_has(root, BUNDLE_STORE));
+        assert_int_equal(
+                unlink(tmp_path(root, "/etc/systemd/system/kubelet.service.d/10-kubeadm.conf", path)), 0);
+
+        assert_int_equal(TRIARCH("init", "--root", root, "--bundle", file, NODE), 0);
+        assert_non_null(strstr(output, "/usr/local/bin/kubectl is a broken link"));
+        assert_has(root, "/usr/local/bin/kubectl", OLD);
+        assert_has(root, "/usr/local/bin/kubelet", OLD);
+        assert_has(root, "/usr/local/bin/runc", OLD);
+        assert_has(root, "/usr/local/bin/containerd", OLD);
+        assert_has(root, "/usr/local/bin/containerd-shim-runc-v2", OLD);
+        assert_has(root, "/opt/cni/bin/bridge", OLD);
+        assert_has(root, "/opt/cni/bin/bridge.before-triarch", "not executable");
+}
+
 static void test_the_files_of_packages_stay(void **state) {
         static const char *const theirs[] = { "/usr/bin/kubelet", "/usr/sbin/runc", "/opt/cni/bin/loopback",
                                               "/usr/lib/systemd/system/containerd.service" };
@@ -154,7 +187,8 @@ static void test_the_files_of_packages_stay(void **state) {
         assert_false(bundle_owns(root, BUNDLE_KUBELET));
         assert_has(root, "/usr/local/bin/kubectl", "kubectl of " NEW);
         assert_int_equal(tmp_count(tmp_path(root, "usr/local/bin", path)), 1);
-        assert_false(root_has(root, "/etc/systemd") || root_has(root, "/opt/cni/bin/bridge"));
+        assert_false(root_has(root, "/etc/systemd"));
+        assert_has(root, "/opt/cni/bin/bridge", "bridge of " OLD);
         assert_int_equal(TRIARCH("reset", "--force", "--root", root), 0);
         assert_false(root_has(root, "/usr/local"));
         for (size_t i = 0; i < ARRAY_SIZE(theirs); i++)
@@ -464,6 +498,7 @@ static void test_mirror_addresses(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_init_installs_and_reset_removes),
+                tmp_test(test_leftovers_do_not_count_as_programs),
                 tmp_test(test_the_files_of_packages_stay),
                 tmp_test(test_switch_and_back),
                 tmp_test(test_transfer),

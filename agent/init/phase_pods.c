@@ -8,6 +8,7 @@
 #include "agent/render/profile_files.h"
 #include "agent/util/file.h"
 #include <errno.h>
+#include <sys/stat.h>
 
 enum { ETCD_MS = 9000 };
 
@@ -85,6 +86,9 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
         r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
         if (r < 0)
                 return error_errno(e, r, dir, "failed to create the directory");
+        /* The mount point of a separate disk already exists, usually with mode 0755. */
+        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) && chmod(real, 0700) < 0)
+                return error_errno(e, -errno, dir, "failed to set the directory's mode to 0700");
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
                 phase_would(ctx, "etcd", "created %s/", dir);
         return phase_put_template(ctx, "etcd", v, "etcd", e);

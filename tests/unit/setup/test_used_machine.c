@@ -111,6 +111,16 @@ static void test_refusals_come_before_any_change(void **state) {
         assert_int_equal(INIT(root, "n1", "phase", "preflight"), 0);
 }
 
+static void test_hardened_profile_restricts_an_etcd_disk(void **state) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/var/lib/etcd/lost+found", path), 0700), 0);
+        assert_int_equal(INIT(*state, "n1", "--profile=hardened"), 0);
+        assert_int_equal(stat(tmp_path(*state, "/var/lib/etcd", path), &st), 0);
+        assert_int_equal(st.st_mode & 0777, 0700);
+}
+
 static void test_join_finds_an_old_dropin_before_it_enrolls(void **state) {
         const struct config_flags flags = { .cluster = true,
                                             .join = true,
@@ -217,6 +227,7 @@ int main(void) {
                 tmp_test(test_preflight_warnings),
                 tmp_test(test_refusals_come_before_any_change),
                 tmp_test(test_join_finds_an_old_dropin_before_it_enrolls),
+                tmp_test(test_hardened_profile_restricts_an_etcd_disk),
                 tmp_test(test_host_warnings),
                 tmp_test(test_pods_get_a_usable_resolver),
                 tmp_test(test_identity_follows_the_machine_id),

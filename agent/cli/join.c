@@ -121,6 +121,7 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                 { "undo", &a->undo },
                 { "dry-run", &j->flags.dry_run },
                 { "ignore-preflight-errors", &j->flags.ignore_preflight_errors },
+                { "skip-phases", &j->flags.skip_phases },
                 { "worker", &j->worker },
                 { "witness", &j->flags.witness },
                 { "control-plane", &a->control_plane },

@@ -124,6 +124,8 @@ const struct command tree_setup[] = {
                   VALUE("apiserver-advertise-address", "ADDR",
                         "node IP; default: the source address used to reach HOST"),
                   CRI_SOCKET, PATCHES, IGNORE_PREFLIGHT,
+                  LIST("skip-phases", "NAME,...",
+                       "phases to skip: preflight, host, host/SUB-PHASE, runtime or images"),
                   FLAG("dry-run", "print what would be done without changing anything or using up the token"),
                   FLAG("undo", "roll back an unfinished join"),
                   VERBOSE("print every file, unit and object")) },

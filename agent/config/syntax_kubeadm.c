@@ -87,9 +87,9 @@ const char *syntax_pin(const char *s) {
 }
 
 const char *syntax_join_phase(const char *s) {
-        return !strcmp(s, "preflight") ? NULL
-                                       : "must be preflight: no other phase of join can be skipped, because "
-                                         "each depends on the previous one";
+        return !strcmp(s, "preflight")
+                       ? NULL
+                       : "must be preflight: use --skip-phases for the phases host, runtime and images";
 }
 
 const char *syntax_path_or_empty(const char *s) {

@@ -4,6 +4,7 @@
 #include "agent/clients/unit.h"
 #include "agent/host/parts.h"
 #include "agent/init/phase.h"
+#include "agent/init/run_options.h"
 #include "agent/render/profile_files.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -178,21 +179,29 @@ static int enroll_port_file(struct phase_ctx *ctx, struct error *e) {
         return phase_put_file(ctx, "agent", &f, e);
 }
 
-/* Keeps the existing file's text if it is equivalent to the new text. An older release may have formatted
- * the same configuration differently. */
+static void warn_unstored_skips(const struct config *c, const struct config *stored) {
+        for (size_t i = 0; i < c->skip_phases.n; i++)
+                if (run_options_skip_lasts(c->skip_phases.items[i]) &&
+                    !run_options_skips(stored, c->skip_phases.items[i]))
+                        host_warn("the phase %s is skipped only in this run. To make rollouts skip it too, "
+                                  "add it to skipPhases in " TRIARCH_CONFIG_FILE,
+                                  c->skip_phases.items[i]);
+}
+
+/* Keeps the existing file's text if it describes the same cluster. It may have other run options, or an older
+ * release may have formatted it differently. */
 static void keep_equivalent_text(const struct phase_ctx *ctx, char **text, size_t *size) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *old = NULL;
-        CLEANUP(freep) char *again = NULL;
-        size_t n_old, n_again;
         struct error unused;
         char path[PATH_MAX];
+        size_t n_old;
 
         if (!phase_path(ctx, TRIARCH_CONFIG_FILE, path) || file_read(path, YAML_MAX_SIZE, &old, &n_old) < 0 ||
             config_parse(old, n_old, path, NULL, &c, &unused) < 0 ||
-            config_render(c, false, &again, &n_again) < 0 || n_again != *size ||
-            memcmp(again, *text, *size) != 0)
+            !run_options_same_cluster(c, ctx->config))
                 return;
+        warn_unstored_skips(ctx->config, c);
         free(*text);
         *text = TAKE_PTR(old);
         *size = n_old;

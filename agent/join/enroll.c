@@ -6,6 +6,8 @@
 #include "agent/clients/chrony.h"
 #include "agent/config/join.h"
 #include "agent/enroll/clock.h"
+#include "agent/init/run_options.h"
+#include "agent/join/options.h"
 #include "agent/join/run.h"
 #include "agent/preflight/checks.h"
 #include "agent/util/file.h"
@@ -247,11 +249,11 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
         flags.join = true;
         flags.control_plane_endpoint = j->host;
         r = config_parse(overlay, strlen(overlay), j->overlay ? "the JoinConfiguration" : "", &flags, ret, e);
-        if (r < 0)
+        if (r < 0 || (r = join_options_check(*ret, e)) < 0)
                 return r;
         snprintf(j->state.node_name, sizeof j->state.node_name, "%s", (*ret)->node_name);
         j->ctx.config = *ret;
-        if (*j->root || (*ret)->skip_phases.n > 0) /* preflight is the only phase that join can skip */
+        if (*j->root || run_options_skips(*ret, "preflight"))
                 return 0;
         join_install_expect(j);
         return preflight_run(&j->ctx, false, e);

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
+#include "agent/join/options.h"
 #include "agent/members/retired.h"
 #include "agent/render/live_config.h"
 #include "agent/util/file.h"
@@ -115,7 +116,7 @@ static int run_steps(struct join *j, struct error *e) {
 
         if (j->state.n_done > 0) {
                 printf("[join] resuming an earlier join as %s at %s\n", j->state.node_name, j->state.address);
-                if ((r = join_load_config(j, e)) >= 0)
+                if ((r = join_options_update(j, e)) >= 0 && (r = join_load_config(j, e)) >= 0)
                         r = join_etcd_resume(j, e);
                 progress_clear();
                 if (r < 0)

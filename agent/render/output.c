@@ -68,7 +68,8 @@ int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, 
         return error_file(e, -EEXIST, f->path,
                           "the file already exists and does not match this configuration: %s. "
                           "Move the file away so that it is created again, or use the configuration "
-                          "that it was created from",
+                          "that it was created from. To change a running cluster, use `triarch config "
+                          "apply`. To start over after a failed init, run `triarch reset`",
                           why.what);
 }
 

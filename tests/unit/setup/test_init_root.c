@@ -269,9 +269,33 @@ static void test_the_last_snapshots_outlive_a_reset(void **state) {
         assert_int_equal(access(path, F_OK), -1);
 }
 
+static void test_run_options_may_change(void **state) {
+        struct tree *t = *state;
+        struct listing before, after;
+        char file[PATH_MAX];
+
+        tree_put(t->dir, "/slow.yaml",
+                 "apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"
+                 "timeouts: {controlPlaneComponentHealthCheck: 20m}\n"
+                 "nodeRegistration: {imagePullPolicy: Never, imagePullSerial: false}\n");
+        expect_exit(t, INIT(t, NULL, "--ignore-preflight-errors", "Mem"), 0);
+        list(t, &before);
+        expect_exit(t, INIT(t, NULL, "--ignore-preflight-errors", "NumCPU", "--skip-phases", "addon,runtime"),
+                    0);
+        expect_output(t, "the phase runtime is skipped only in this run");
+        expect_exit(t, INIT(t, NULL, "--config", tmp_path(t->dir, "/slow.yaml", file), "--token-ttl", "1h"),
+                    0);
+        expect_exit(t, INIT(t, NULL, "--dry-run"), 0);
+        assert_int_not_equal(INIT(t, NULL, "--service-addresses", "172.18.0.250"), 0);
+        expect_output(t, "use `triarch config apply`");
+        list(t, &after);
+        expect_kept(&before, &after, NULL, NULL);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 TREE_TEST(test_everything_is_made_with_its_mode),
+                TREE_TEST(test_run_options_may_change),
                 TREE_TEST(test_second_run_changes_nothing_and_says_so),
                 TREE_TEST(test_other_words_of_the_configuration_stay),
                 TREE_TEST(test_a_deleted_file_is_made_again_and_only_it),

@@ -1,5 +1,6 @@
 /* How join gets to a master, and in: what it must be told, by words or in a file, how long it tries, and what
  * a refusal leaves. The tree is under a root; the enrolment service is real. */
+#include "agent/join/options.h"
 #include "tests/unit/join_fixture.h"
 
 #include "agent/cli/command.h"
@@ -233,9 +234,40 @@ static void test_file_is_the_way_in(void **state) {
         fixture_end(f);
 }
 
+#define NODE_SETTINGS(level) "nodeRegistration: {kubeletExtraArgs: [{name: v, value: '" level "'}]}\n"
+
+static void test_resumed_join_takes_new_run_options(void **state) {
+        struct fixture *f = fixture_begin(state);
+        struct error e = { 0 };
+
+        f->join.flags.skip_phases = "certs";
+        assert_int_equal(join_run(&f->join, &e), -EINVAL);
+        assert_non_null(strstr(e.message, "join cannot skip \"certs\""));
+        assert_int_equal(entries_under(f->root), EMPTY);
+        f->join.flags.skip_phases = NULL;
+        f->join.overlay = JOIN_FILE NODE_SETTINGS("2");
+        run_until(f, 1);
+        assert_int_equal(join_state_load(f->root, &f->join.state, &e), 0);
+
+        f->join.flags.skip_phases = "host/tiem";
+        assert_int_equal(join_run(&f->join, &e), -EINVAL);
+        f->join.flags.skip_phases = "host/time";
+        assert_int_equal(join_options_update(&f->join, &e), 0);
+        f->join.flags.skip_phases = NULL;
+        f->join.overlay = JOIN_FILE NODE_SETTINGS("4") "timeouts: {etcdAPICall: 9s}\n";
+        assert_int_equal(join_options_update(&f->join, &e), 0);
+        assert_int_equal(join_load_config(&f->join, &e), 0);
+        assert_int_equal(f->join.config->timeouts.etcd_call_us, 9000000);
+        assert_int_equal(f->join.config->skip_phases.n, 1);
+        assert_string_equal(f->join.config->skip_phases.items[0], "host/time");
+        assert_string_equal(config_argument(&f->join.config->kubelet_extra_args, "v"), "2");
+        fixture_end(f);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_refused_join_leaves_nothing),
+                tmp_test(test_resumed_join_takes_new_run_options),
                 tmp_test(test_missing_words_are_asked_for),
                 tmp_test(test_is_cut_and_calls_again),
                 tmp_test(test_discovery_has_its_time),

@@ -5,6 +5,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/curl.h"
+#include "agent/init/crash_watch.h"
 #include "agent/init/phase.h"
 #include "agent/render/component.h"
 #include "agent/runtime/pod_reason.h"
@@ -206,9 +207,8 @@ static bool timed_out(const struct timeouts *limits, double elapsed, struct prob
 
 static int fail_timeout(const struct wait *w, const struct probe *p, double elapsed, struct error *e) {
         if (*w->cause)
-                error_set(e, EXIT_FAILED,
-                          "%s is not healthy after %.0f s: %s. Fix the cause, then run the command again",
-                          p->url, elapsed, w->cause);
+                error_set(e, EXIT_FAILED, "%s is not healthy after %.0f s: %s. %s", p->url, elapsed, w->cause,
+                          crash_watch_remedy(w->ctx));
         else if (p->name)
                 error_set(e, EXIT_FAILED,
                           "%s at %s is not healthy after %.0f s: %s; kubelet (%s): %s. Check the component's "
@@ -224,14 +224,27 @@ static int fail_timeout(const struct wait *w, const struct probe *p, double elap
         return -ETIMEDOUT;
 }
 
+/* The controller manager and the scheduler may exit as long as the API server is down. */
+static int check_crashes(const struct wait *w, struct crash_watch *crashes, struct error *e) {
+        crash_watch_await(crashes, "etcd", !w->v[0].up);
+        crash_watch_await(crashes, "kube-apiserver", !w->v[0].up);
+        for (size_t i = 1; i < w->n; i++)
+                crash_watch_await(crashes, w->v[i].name, w->v[0].up && !w->v[i].up);
+        return crash_watch_check(crashes, e);
+}
+
 static int wait_loop(struct wait *w, struct error *e) {
         const struct timeouts *limits = &w->ctx->config->timeouts;
         struct waiting waiting = wait_begin(limits->control_plane_us, PAUSE_MS);
         struct progress progress = { .phase = "wait-control-plane", .verbose = w->ctx->verbose };
         double next_cause = REPORT_S, elapsed;
+        struct crash_watch crashes = crash_watch_begin(w->ctx);
         const struct probe *p;
+        int r;
 
         for (probe_unhealthy(w); (p = first_unhealthy(w)); probe_unhealthy(w)) {
+                if ((r = check_crashes(w, &crashes, e)) < 0)
+                        return r;
                 if (timed_out(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
                         report_cause(w, p);
                         progress_clear();
@@ -246,10 +259,11 @@ static int wait_loop(struct wait *w, struct error *e) {
         }
         progress_print("[wait-control-plane] the %s is healthy after %.1f s",
                        w->n > 1 ? "control plane" : "API server", wait_seconds(&waiting));
-        if (!probe_run(&w->kubelet))
-                progress_print("[wait-control-plane] the kubelet (%s) is not healthy: %s", w->kubelet.url,
-                               w->kubelet.last);
-        return 0;
+        if (probe_run(&w->kubelet))
+                return 0;
+        progress_print("[wait-control-plane] the kubelet (%s) is not healthy: %s", w->kubelet.url,
+                       w->kubelet.last);
+        return crash_watch_confirm_kubelet(&crashes, e);
 }
 
 static int open_all(struct wait *w, bool all, struct error *e) {

@@ -2,6 +2,7 @@
 #include "agent/base/monotonic.h"
 #include "agent/base/progress.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/init/crash_watch.h"
 #include "agent/join/etcd.h"
 #include "agent/join/learner_cause.h"
 #include "agent/members/masters.h"
@@ -41,9 +42,22 @@ static int probe(struct join_etcd *x, struct probe_state *s) {
         return learner_describe(&x->client, x->own, s->cause, progressed, &unused);
 }
 
+/* Pauses like join_etcd_pause(), but fails if the kubelet or etcd is in a crash loop. */
+static int pause_unless_crashing(struct join_etcd *x, struct crash_watch *crashes, struct error *e) {
+        int r;
+
+        crash_watch_await(crashes, "etcd", true);
+        if ((r = crash_watch_check(crashes, e)) == 0)
+                return join_etcd_pause(x, e);
+        /* The probe may know more than etcd's log, such as a blocked port. */
+        progress_print("[etcd] %s", x->why.message);
+        return r;
+}
+
 /* Polls until `try` returns 0 for this machine's member, which is x->own. */
 static int until(struct join_etcd *x, int (*try)(struct join_etcd *x), struct error *e) {
         struct probe_state s = { .at_us = monotonic_us(), .behind = LEARNER_SILENT };
+        struct crash_watch crashes = crash_watch_begin(&x->join->ctx);
         int r;
 
         do {
@@ -59,7 +73,7 @@ static int until(struct join_etcd *x, int (*try)(struct join_etcd *x), struct er
                                           *s.cause ? ". It had not caught up: " : "", s.cause);
                 if (*s.cause && !s.caught_up)
                         error_set(&x->why, EXIT_FAILED, "%s", s.cause);
-        } while ((r = join_etcd_pause(x, e)) == 0);
+        } while ((r = pause_unless_crashing(x, &crashes, e)) == 0);
         return r;
 }
 
@@ -138,6 +152,7 @@ int join_etcd_promote(struct join *j, struct error *e) {
  * receives a snapshot. The port is already open during this time, so only a successful request shows that
  * it serves. */
 int join_etcd_serves(struct join *j, struct error *e) {
+        struct crash_watch crashes = crash_watch_begin(&j->ctx);
         struct join_etcd x;
         int r = join_etcd_begin(&x, j, "for this machine's etcd to serve clients",
                                 j->config->timeouts.control_plane_us, e);
@@ -147,7 +162,7 @@ int join_etcd_serves(struct join *j, struct error *e) {
         x.client = etcd_client_with(&x.files, x.client_url, SERVE_TIMEOUT_MS);
         while (r == 0 && etcd_member_list(&x.client, &x.members, &x.why) < 0) {
                 error_set(&x.why, EXIT_FAILED, "it is a voting member, but does not respond to clients yet");
-                r = join_etcd_pause(&x, e);
+                r = pause_unless_crashing(&x, &crashes, e);
         }
         return r;
 }

@@ -3,6 +3,7 @@
 #include "agent/base/wait.h"
 #include "agent/clients/kube.h"
 #include "agent/host/parts.h"
+#include "agent/init/crash_watch.h"
 #include "agent/init/phase_kube.h"
 #include "agent/join/run.h"
 #include "agent/util/file.h"
@@ -113,11 +114,14 @@ int join_worker_wait(struct join *j, struct error *e) {
         struct waiting w = wait_begin(limit_us, PAUSE_MS);
         struct progress progress = { .phase = "kubelet-wait", .verbose = j->verbose };
         int limit_s = (int)(limit_us / 1000000), r;
+        struct crash_watch crashes = crash_watch_begin(&j->ctx);
         struct error why = { 0 };
 
         if (*j->root)
                 return 0;
         while ((r = registered(j, &why)) == 0) {
+                if ((r = crash_watch_check(&crashes, e)) < 0)
+                        return r;
                 if (wait_is_over(&w)) {
                         error_set(e, EXIT_FAILED,
                                   "the kubelet has not registered this node after %d s: %.600s. Check "
@@ -134,5 +138,7 @@ int join_worker_wait(struct join *j, struct error *e) {
         }
         progress_print("[kubelet-wait] Node %s was registered after %.1f s", j->state.node_name,
                        wait_seconds(&w));
+        if ((r = crash_watch_confirm_kubelet(&crashes, e)) < 0)
+                return r;
         return (r = mark(j, e)) < 0 ? r : start_sync(j, e);
 }

@@ -25,8 +25,15 @@ static struct line without_head(struct line l) {
 
 static bool is_fatal(struct line l) {
         static const char *const signs[] = {
-                "\"level\":\"fatal\"", "\"level\":\"panic\"",           " C | ",          "panic: ",
-                "fatal error: ",       "flag provided but not defined", "invalid value ",
+                "\"level\":\"fatal\"",
+                "\"level\":\"panic\"",
+                " C | ",
+                "panic: ",
+                "fatal error: ",
+                "flag provided but not defined",
+                "invalid value ",
+                "\"command failed\"",
+                "\"Failed to start ContainerManager\"",
         };
 
         for (size_t i = 0; i < ARRAY_SIZE(signs); i++)

@@ -41,6 +41,7 @@ told 'etcd keeps exiting.*not defined: -no-such-flag'
 on host2 sh -c 'sed -i "s/hostNetwork: true/hostNetwork: false/" /etc/kubernetes/manifests/etcd.yaml && systemctl restart kubelet && rm -r /var/log/pods'
 told 'has not started the etcd pod.*without hostNetwork'
 on host2 systemctl stop kubelet
+on host2 systemctl reset-failed kubelet # a failed unit would end the wait early
 told 'the kubelet is not running'
 image "$(cat "$lab_dir/files/etcd")"
 undo host2

@@ -5,6 +5,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_masters.h"
@@ -148,6 +149,7 @@ static int print(json_t *report, const char *config_file, const struct common *c
                             json_object_get(members, "members") ? change_status_of(config_file)
                                                                 : json_null());
         json_object_set_new(report, "capacity", status_capacity_json(report, config_file));
+        json_object_set_new(report, "addons", status_addons_json(report, config_file));
         refresh_version(report, config_file);
         if (!common->json) {
                 print_text(report, config_file, common->verbose > 0);

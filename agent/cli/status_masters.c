@@ -1,5 +1,6 @@
 #include "agent/cli/status_masters.h"
 #include "agent/base/jread.h"
+#include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
@@ -175,6 +176,8 @@ static const char *find_warning(const json_t *report) {
                 return "etcd and the VIP have different members";
         if (status_space_is_low(report))
                 return "etcd is close to its quota";
+        if (status_addons_warning(json_object_get(report, "addons")))
+                return status_addons_warning(json_object_get(report, "addons"));
         if (status_certs_expire_soon(json_object_get(report, "certificates")))
                 return "a certificate expires soon";
         if (any(json_object_get(report, "transports"), "keysProblem", ""))

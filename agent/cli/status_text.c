@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/cli/change_follow.h"
+#include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_masters.h"
@@ -158,6 +159,7 @@ static void print_details(FILE *f, const json_t *report, bool verbose, bool heal
         if (*json_text(members, "error"))
                 fprintf(f, "etcd     failed to list the members: %s\n", json_text(members, "error"));
         status_space_text(f, report, verbose);
+        status_addons_text(f, json_object_get(report, "addons"), verbose);
         status_capacity_text(f, json_object_get(report, "capacity"), verbose);
         status_certs_text(f, json_object_get(report, "certificates"));
         status_snapshot_text(f, json_object_get(report, "snapshot"));

@@ -24,7 +24,7 @@ const struct command tree_operate[] = {
                          "and what to do about any problem. A table of the masters follows. `-v` adds the "
                          "details: health checks, the VIP election and recent events.\n"
                          "The information comes from this machine's agent. Run the command as root on a "
-                         "master to include etcd, certificates and snapshots.",
+                         "master to include etcd, add-ons, certificates and snapshots.",
           .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v",
           .options = OPTIONS(SOCKET, CONFIG, OUTPUT,
                              VERBOSE("show health checks, protocol details and recent events")) },

@@ -40,6 +40,8 @@ static const struct phase phases[] = {
           "enable rotation of the kubelet's client certificate", phase_kubelet_finalize },
         { "addon", NULL, "all coredns kube-proxy flannel", "install CoreDNS, kube-proxy and flannel",
           phase_addon },
+        { "wait-addons", NULL, NULL, "wait up to 20 s for the add-ons, and name those that do not work",
+          phase_wait_addons },
         { "show-join-command", "token", NULL, "create a token and print the join command", phase_show_join },
 };
 
@@ -133,6 +135,16 @@ static bool skipped(const struct config *c, const struct phase *p, const char *s
                         return true;
         }
         return false;
+}
+
+bool phase_will_run(const struct config *c, const char *name) {
+        const struct phase *p = phase_find(name);
+        char sub[64];
+
+        for (size_t i = 0; phase_sub(p, i, sub); i++)
+                if (strcmp(sub, "all") != 0 && !skipped(c, p, sub))
+                        return true;
+        return !p->sub && !skipped(c, p, "");
 }
 
 /* Runs the sub-phases one by one, so that each can be skipped. */

@@ -22,6 +22,8 @@ bool phase_has_sub(const struct phase *p, const char *sub);
 bool phase_placeless(const struct phase *p, const char *sub);
 /* Validates --skip-phases ("certs" or "certs/apiserver"). An unknown entry is EXIT_INPUT. */
 int phase_check_skips(const struct config *c, struct error *e);
+/* Tells whether config->skip_phases leaves any part of the phase to run. */
+bool phase_will_run(const struct config *c, const char *name);
 /* Runs one phase with all its sub-phases, except those that config->skip_phases names. */
 int phase_run(struct phase_ctx *ctx, const char *name, struct error *e);
 /* Runs all phases in the order of init, except those that config->skip_phases names. */
@@ -57,6 +59,7 @@ int phase_mark_control_plane(struct phase_ctx *ctx, const char *sub, struct erro
 int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e);
+int phase_wait_addons(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e);
 
 #endif

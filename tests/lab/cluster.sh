@@ -21,6 +21,7 @@ trap 'say "$test_name: line $LINENO: $BASH_COMMAND: status $?" >&2' ERR
 use_podrunner() {
         stack=podrunner flavor=podrunner
         init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --ignore-preflight-errors CRI)
+        init_options+=(--skip-phases wait-addons) # the pod runner starts only static pods
         join_options=(--ignore-preflight-errors CRI)
 }
 

@@ -61,6 +61,7 @@ static void test_order(void **state) {
                 "bootstrap-token",
                 "kubelet-finalize",
                 "addon",
+                "wait-addons",
                 "show-join-command",
         };
 

@@ -5,7 +5,7 @@
 
 struct search {
         const struct config *config;
-        const json_t *record;
+        const json_t *record, *requests;
         json_t *names;   /* of all nodes, as keys */
         json_t *masters; /* {ADDRESS: NODE} from the status of masters */
         json_t *reports; /* {ADDRESS: {NODE: true}} from the status of all nodes */
@@ -93,6 +93,26 @@ static int append(struct node_claims *l, const struct node_claim *claim) {
         return 0;
 }
 
+/* A master's approver records its node IP when it starts. Until then, a pending request means nothing. */
+static bool left_pending(const struct search *s, const char *master) {
+        struct review review;
+
+        if (!addresses_know(s->record, master))
+                return false;
+        for (size_t i = 0; i < json_array_size(s->requests); i++) {
+                review_request(s->config, s->record, json_array_get(s->requests, i), &review);
+                if (review.verdict >= REVIEW_UNKNOWN && !strcmp(review.node, master))
+                        return true;
+        }
+        return false;
+}
+
+static bool master_approves(const struct search *s, const struct node_claim *c, const char *type) {
+        if (!strcmp(c->node, s->config->node_name))
+                return review_is_of_this_master(s->config, c->address);
+        return !strcmp(c->address, c->node) || (!strcmp(type, "InternalIP") && !left_pending(s, c->node));
+}
+
 static int add_claims(const struct search *s, const json_t *node) {
         bool master = review_is_master(node);
         struct node_claim c = { 0 };
@@ -109,8 +129,7 @@ static int add_claims(const struct search *s, const json_t *node) {
                 if (what)
                         snprintf(c.refusal, sizeof c.refusal, "is %s", what);
                 else if (review_owns(s->config, s->record, c.node, c.address) ||
-                         (master &&
-                          (!strcmp(c.address, c.node) || !strcmp(json_text(one, "type"), "InternalIP"))))
+                         (master && master_approves(s, &c, json_text(one, "type"))))
                         continue;
                 else if (owner)
                         snprintf(c.refusal, sizeof c.refusal, "belongs to the node %s", owner);
@@ -118,15 +137,16 @@ static int add_claims(const struct search *s, const json_t *node) {
                          !*addresses_owner(s->record, c.address))
                         continue; /* approved with any other address */
                 snprintf(c.rival, sizeof c.rival, "%s", other_reporter(s, &c));
+                c.remedy = review_remedy(s->config, c.address, master);
                 r = append(s->claims, &c);
         }
         return r;
 }
 
 int node_claims_find(const struct config *c, const json_t *record, const json_t *nodes,
-                     struct node_claims *ret) {
+                     const json_t *requests, struct node_claims *ret) {
         CLEANUP(search_done)
-        struct search s = { c, record, json_object(), json_object(), json_object(), ret };
+        struct search s = { c, record, requests, json_object(), json_object(), json_object(), ret };
         int r = 0;
 
         *ret = (struct node_claims){ 0 };
@@ -154,18 +174,21 @@ static int check_exists(const json_t *nodes, const char *name, struct error *e) 
 
 int node_claims_load(struct kube *k, const struct config *c, char *const *names, size_t n_names,
                      struct node_claims *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *record = NULL, *nodes = NULL;
+        static const struct kube_ref all_requests = { .api_version = "certificates.k8s.io/v1",
+                                                      .kind = "CertificateSigningRequest" };
+        CLEANUP(jread_decref) json_t *record = NULL, *nodes = NULL, *requests = NULL;
         size_t kept = 0;
         int r;
 
         *ret = (struct node_claims){ 0 };
         if ((r = addresses_load(k, &record, e)) < 0 ||
+            (record && (r = kube_list(k, &all_requests, &requests, e)) < 0) ||
             (r = kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, e)) < 0)
                 return r;
         for (size_t i = 0; i < n_names; i++)
                 if ((r = check_exists(nodes, names[i], e)) < 0)
                         return r;
-        if (node_claims_find(c, record, nodes, ret) < 0)
+        if (node_claims_find(c, record, nodes, requests, ret) < 0)
                 return error_memory(e);
         for (size_t i = 0; i < ret->n; i++)
                 if (n_names == 0 || is_among(names, n_names, ret->v[i].node))
@@ -179,10 +202,8 @@ static int to_change(const struct node_claims *claims, json_t *record, struct er
                 const char *rival = addresses_owner(record, c->address);
 
                 if (*c->refusal)
-                        return error_set(e, EXIT_FAILED,
-                                         "cannot approve %s: %s %s. Nothing was changed. Correct the "
-                                         "kubelet's --node-ip or the node's name",
-                                         c->node, c->address, c->refusal);
+                        return error_set(e, EXIT_FAILED, "cannot approve %s: %s %s. Nothing was changed. %s",
+                                         c->node, c->address, c->refusal, c->remedy);
                 if (*rival && strcmp(rival, c->node) != 0)
                         return error_set(
                                 e, EXIT_FAILED,

@@ -11,6 +11,7 @@ struct node_claim {
         char node[PKI_SERVING_NAME_SIZE], address[PKI_SERVING_NAME_SIZE];
         char refusal[PKI_SERVING_NAME_SIZE + 64]; /* completes "ADDRESS ..."; "" if it can be approved */
         char rival[PKI_SERVING_NAME_SIZE];        /* another node that reports the address, or "" */
+        const char *remedy;                       /* static; for a refusal */
 };
 struct node_claims {
         struct node_claim *v; /* grouped by node */
@@ -18,10 +19,12 @@ struct node_claims {
 };
 void node_claims_done(struct node_claims *c);
 
-/* Finds the claims in an array of Nodes. A master's own name and IP addresses are skipped, because it
- * approves them itself. Returns 0 or -ENOMEM; *ret needs node_claims_done() in every case. Pure. */
+/* Finds the claims in an array of Nodes. A master approves its name and the addresses of its interfaces
+ * itself. The interfaces of another master are unknown here, so its internal IPs are claims only if it has
+ * left one of its own `requests` (CertificateSigningRequests) pending. Returns 0 or -ENOMEM; *ret needs
+ * node_claims_done() in every case. */
 int node_claims_find(const struct config *c, const json_t *record, const json_t *nodes,
-                     struct node_claims *ret);
+                     const json_t *requests, struct node_claims *ret);
 /* Reads the Nodes and the record, and finds the claims. If `names` is not empty, only the claims of these
  * nodes are kept, and an unknown name is an error. */
 int node_claims_load(struct kube *k, const struct config *c, char *const *names, size_t n_names,

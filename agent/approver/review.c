@@ -55,16 +55,43 @@ static const char *reserved_name(const struct config *c, const char *name) {
                        : NULL;
 }
 
+static bool in_cert_sans(const struct config *c, const char *address) {
+        for (size_t i = 0; i < c->cert_sans.n; i++)
+                if (is_same(address, c->cert_sans.items[i]))
+                        return true;
+        return false;
+}
+
 const char *review_reserved(const struct config *c, const char *address, bool master) {
         struct vrrp_ip ip;
         const char *what = vrrp_ip_parse(address, &ip) == 0 ? reserved_ip(c, &ip) : reserved_name(c, address);
 
         if (what || master)
                 return what;
-        for (size_t i = 0; i < c->cert_sans.n; i++)
-                if (is_same(address, c->cert_sans.items[i]))
-                        return "in the API server's certSANs";
+        if (in_cert_sans(c, address))
+                return "in the API server's certSANs";
         return is_same(address, c->endpoint_host) ? "the control plane endpoint" : NULL;
+}
+
+const char *review_remedy(const struct config *c, const char *address, bool master) {
+        struct vrrp_ip ip;
+        bool is_ip = vrrp_ip_parse(address, &ip) == 0;
+
+        if (!review_reserved(c, address, master))
+                return "If that node no longer exists, remove it with `triarch node remove`, or `triarch "
+                       "master remove` for a master, and approve this node. Otherwise correct the kubelet's "
+                       "--node-ip or the node's name";
+        if (is_ip && pool_find(&c->pool, &ip) >= 0)
+                return "If it is the node's own address, remove it from serviceAddresses with `triarch "
+                       "config apply`. Otherwise set the kubelet's --node-ip";
+        if (review_reserved(c, address, true))
+                return is_ip ? "Set the kubelet's --node-ip to another address of the node"
+                             : "Give the machine another name, and join it again";
+        if (is_same(address, c->endpoint_host))
+                return "A worker with that certificate could impersonate the API server. Give the node "
+                       "another --node-ip or name, or move controlPlaneEndpoint to an address of its own";
+        return "A worker with that certificate could impersonate the API server. Remove the workers' names "
+               "and addresses from apiServer.certSANs with `triarch config apply`, then approve the node";
 }
 
 /* ---- ownership ---- */
@@ -91,7 +118,7 @@ bool review_is_master(const json_t *node) {
                kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
 }
 
-static bool is_of_this_master(const struct config *c, const char *address) {
+bool review_is_of_this_master(const struct config *c, const char *address) {
         struct vrrp_ip ip;
 
         return !strcmp(address, c->node_name) || is_same(address, c->advertise_address) ||
@@ -137,11 +164,14 @@ static void review_names(const struct config *c, const json_t *record, const str
                 const char *owner = addresses_owner(record, name);
 
                 if (what)
-                        decide(ret, REVIEW_REFUSED, "%s is %s", name, what);
-                else if (review_owns(c, record, q->node, name) || (self && is_of_this_master(c, name)))
+                        decide(ret, REVIEW_REFUSED, "%s is %s. %s", name, what, review_remedy(c, name, self));
+                else if (review_owns(c, record, q->node, name) || (self && review_is_of_this_master(c, name)))
                         continue;
                 else if (*owner)
-                        decide(ret, REVIEW_REFUSED, "%s belongs to the node %s", name, owner);
+                        decide(ret, REVIEW_REFUSED,
+                               "%s belongs to the node %s. If the address has moved, run `triarch node "
+                               "approve %s` on a master",
+                               name, owner, q->node);
                 else
                         decide(ret, REVIEW_UNKNOWN, "triarch has not verified that %s belongs to this node",
                                name);

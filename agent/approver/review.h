@@ -28,6 +28,10 @@ void review_request(const struct config *c, const json_t *record, const json_t *
 /* Returns what the address is ("a VIP") if no node may have it, or NULL. A master may have the names in the
  * API server's certificate, because it has the key of that certificate anyway. Pure. */
 const char *review_reserved(const struct config *c, const char *address, bool master);
+/* Returns the advice for an address that is reserved, or else belongs to another node. Pure. */
+const char *review_remedy(const struct config *c, const char *address, bool master);
+/* Tells whether the address is this master's name, or is on one of its interfaces. */
+bool review_is_of_this_master(const struct config *c, const char *address);
 /* Tells whether the address is the node's name and needs no approval. A joining node chooses its name, so
  * that name must not be an IP address or match a wildcard in the API server's certSANs. Pure. */
 bool review_is_own_name(const struct config *c, const char *node, const char *address);

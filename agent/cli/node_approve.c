@@ -54,7 +54,8 @@ int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct 
         print_claims(&claims);
         fflush(stdout);
         if (!all && n_names == 0) {
-                puts("\nCheck that each address belongs to its node, then run: triarch node approve NAME");
+                puts("\nCheck that each address belongs to its node, then run: triarch node approve "
+                     "NAME\nFor a refused address, that command shows the remedy.");
                 return 0;
         }
         if ((r = node_claims_check(&claims, e)) < 0 || (yes && (r = refuse_rivals(&claims, e)) < 0))

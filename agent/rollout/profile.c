@@ -31,9 +31,8 @@ static int check_addresses(struct kube *k, const struct config *to, json_t *find
 
                 if (*c->refusal)
                         finding_add(findings, FINDING_ERROR,
-                                    "%s cannot get a serving certificate, because %s %s. Correct the "
-                                    "kubelet's --node-ip or the node's name",
-                                    c->node, c->address, c->refusal);
+                                    "%s cannot get a serving certificate, because %s %s. %s", c->node,
+                                    c->address, c->refusal, c->remedy);
                 else
                         finding_add(findings, FINDING_ERROR,
                                     "%s needs a serving certificate for %s, which triarch has not verified. "

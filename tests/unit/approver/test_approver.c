@@ -196,7 +196,9 @@ static json_t *node_of(const char *name, bool master, const char *internal, cons
 }
 
 static void test_claims(void **state) {
-        static const struct node_claim expected[] = {
+        static const struct {
+                const char *node, *address, *refusal, *rival;
+        } expected[] = {
                 { "m2", "203.0.113.9", "", "" },
                 { "w3", "192.0.2.22", "", "a.wild.example" }, /* w2 has been deleted */
                 { "w3", "192.0.2.26", "", "" },               /* w1 no longer reports it */
@@ -207,7 +209,8 @@ static void test_claims(void **state) {
                 { "a.wild.example", "192.0.2.22", "", "w3" },
                 { "a.wild.example", "a.wild.example", "", "" },
         };
-        const struct node_claim rivals[] = { { "a", "192.0.2.5", "", "b" }, { "b", "192.0.2.5", "", "a" } };
+        const struct node_claim rivals[] = { { "a", "192.0.2.5", "", "b", "" },
+                                             { "b", "192.0.2.5", "", "a", "" } };
         CLEANUP(jread_decref)
         json_t *nodes = json_pack("[o, o, o, o, o, o]", node_of("m2", true, "192.0.2.2", "203.0.113.9"),
                                   node_of("w1", false, "192.0.2.21", "2001:DB8:0::21"),
@@ -219,7 +222,7 @@ static void test_claims(void **state) {
         const struct world *w = *state;
         struct error e;
 
-        assert_int_equal(node_claims_find(w->config, w->record, nodes, &c), 0);
+        assert_int_equal(node_claims_find(w->config, w->record, nodes, NULL, &c), 0);
         assert_int_equal(c.n, ARRAY_SIZE(expected));
         for (size_t i = 0; i < c.n; i++) {
                 assert_string_equal(c.v[i].node, expected[i].node);
@@ -235,9 +238,53 @@ static void test_claims(void **state) {
         assert_contains(e.message, "both a and b report");
 }
 
+static void test_master_address_on_no_interface(void **state) {
+        const struct world *w = *state;
+        CLEANUP(freep) char *pem = request_of(w, "m2", "IP:192.0.2.2,IP:192.0.2.78", NONE);
+        CLEANUP(jread_decref) json_t *requests = json_pack("[o]", object_of("m2", pem));
+        CLEANUP(jread_decref) json_t *record = json_pack("{s:{s:s}}", "data", "192.0.2.2", "m2");
+        CLEANUP(jread_decref)
+        json_t *nodes = json_pack("[o, o]", node_of("m1", true, "192.0.2.77", "192.0.2.1"),
+                                  node_of("m2", true, "192.0.2.78", "192.0.2.2"));
+        CLEANUP(node_claims_done) struct node_claims idle = { 0 }, pending = { 0 };
+
+        assert_int_equal(node_claims_find(w->config, record, nodes, NULL, &idle), 0);
+        assert_int_equal(idle.n, 1);
+        assert_string_equal(idle.v[0].address, "192.0.2.77");
+        assert_int_equal(node_claims_find(w->config, record, nodes, requests, &pending), 0);
+        assert_int_equal(pending.n, 2);
+        assert_string_equal(pending.v[1].address, "192.0.2.78");
+}
+
+static void test_each_refusal_has_its_remedy(void **state) {
+        static const char *const cases[][2] = {
+                { "203.0.113.9", "from apiServer.certSANs" },
+                { "192.0.2.200", "remove it from serviceAddresses" },
+                { "192.0.2.100", "Set the kubelet's --node-ip" },
+                { "api.example", "move controlPlaneEndpoint" },
+                { "localhost", "another name" },
+                { "192.0.2.21", "triarch node remove" },
+        };
+        const struct world *w = *state;
+
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(jread_decref)
+                json_t *nodes = json_pack("[o, o]", node_of("w1", false, "192.0.2.21", "w1"),
+                                          node_of("w9", false, cases[i][0], "w9"));
+                CLEANUP(node_claims_done) struct node_claims c = { 0 };
+                struct error e;
+
+                assert_int_equal(node_claims_find(w->config, w->record, nodes, NULL, &c), 0);
+                assert_true(node_claims_check(&c, &e) < 0);
+                assert_contains(e.message, cases[i][1]);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_names_and_addresses),
+                cmocka_unit_test(test_each_refusal_has_its_remedy),
+                cmocka_unit_test(test_master_address_on_no_interface),
                 cmocka_unit_test(test_the_object_around_the_request),
                 cmocka_unit_test(test_claims),
         };

@@ -16,7 +16,9 @@
 #include "agent/clients/agent.h"
 #include "agent/clients/etcd_maintenance.h"
 #include "agent/clients/etcd_own.h"
+#include "agent/health/summary.h"
 #include "agent/members/retired.h"
+#include "agent/util/file.h"
 #include <errno.h>
 
 enum { ETCD_TIMEOUT_MS = 3000, MEMBER_MS = 1000 };
@@ -118,11 +120,20 @@ static void refresh_version(json_t *report, const char *config_file) {
                                     json_string(c->kubernetes_version));
 }
 
+static bool read_fresh_summary(struct summary *ret) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        return file_read(SUMMARY_FILE, SUMMARY_FILE_MAX, &text, &size) == 0 &&
+               summary_parse(text, size, ret) == 0 && time(NULL) - ret->checked_s <= SUMMARY_STALE_S;
+}
+
 /* Prints the text output. `report` is NULL if the agent is not running. */
 static void print_text(const json_t *report, const char *config_file, bool verbose) {
         CLEANUP(config_freep) struct config *c = NULL;
         struct status_options options = { .verbose = verbose };
         struct retired retired;
+        struct summary summary;
         struct error e;
 
         if (report && config_load(config_file, NULL, &c, &e) == 0)
@@ -130,6 +141,10 @@ static void print_text(const json_t *report, const char *config_file, bool verbo
         if (root_has("", TRIARCH_RETIRED_FILE))
                 options.retired =
                         retired_load("", &retired, &e) == 0 ? retired.reason : TRIARCH_RETIRED_FILE " exists";
+        if (read_fresh_summary(&summary)) {
+                options.lock_holder = summary.lock_holder;
+                options.lock_halted = summary.lock_halted;
+        }
         status_text(stdout, report, &options);
         fflush(stdout);
 }

@@ -178,6 +178,8 @@ void status_text(FILE *f, const json_t *report, const struct status_options *opt
         if (report)
                 status_masters_read(clean, options->external_etcd, &cluster);
         cluster.retired = options->retired;
+        cluster.lock_holder = options->lock_holder;
+        cluster.lock_halted = options->lock_halted;
         status_verdict(&cluster, &verdict);
         clean_line(f, "%s", verdict.line);
         if (*verdict.note)

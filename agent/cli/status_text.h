@@ -9,7 +9,9 @@
 struct status_options {
         bool verbose; /* also print protocol details, passing checks and the history */
         bool external_etcd;
-        const char *retired; /* why this master is retired, or NULL */
+        const char *retired;     /* why this master is retired, or NULL */
+        const char *lock_holder; /* as in struct status_cluster */
+        bool lock_halted;
 };
 
 /* Prints the verdict, the table of masters, and whatever else needs attention. `report` is the object that

@@ -36,7 +36,9 @@ void html_services(FILE *f, const struct html_view *v) {
         if (!s)
                 return;
         html_section(f, "services", "Service addresses");
-        html(f, "<div class=\"card\"><ul class=\"services\">\n");
+        html(f, "<div class=\"card\"><ul class=\"services\">\n"
+                "<li class=\"headings\"><span>Address</span><span>Service and traffic policy</span>"
+                "<span>Held by</span><span>Reason</span></li>\n");
         for (size_t i = 0; i < s->n; i++)
                 address(f, s, &s->v[i]);
         html(f, "</ul>");

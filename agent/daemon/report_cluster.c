@@ -161,6 +161,10 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
                                                .recoverable = !external_etcd && r->etcd,
                                                .rollout_halted = rollout == SUMMARY_HALTED,
                                                .rollout_running = rollout != SUMMARY_IDLE };
+        if (r->summary && r->wall.tv_sec - r->summary->checked_s <= SUMMARY_STALE_S) {
+                ret->status.lock_holder = r->summary->lock_holder;
+                ret->status.lock_halted = r->summary->lock_halted;
+        }
         read_masters(r, ret);
         read_vips(r, ret);
         read_certificates(r, &ret->status);

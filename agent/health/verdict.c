@@ -136,6 +136,28 @@ static const char *noun(const struct status_cluster *c) {
         return c->kubernetes ? "master" : "node";
 }
 
+/* ---- planned restarts ---- */
+
+#define FOLLOW "Use `triarch upkeep status` to follow the progress."
+
+/* Tells whether the filter selects only masters that are restarting on purpose. A master that reboots cannot
+ * report its maintenance, but still holds the lock. */
+static bool is_planned(const struct status_cluster *c, master_filter *filter) {
+        for (const struct status_master *m = c->masters; m < c->masters + c->n; m++)
+                if (filter(m) && !m->maintenance &&
+                    !(c->lock_holder && *m->name && !strcmp(m->name, c->lock_holder)))
+                        return false;
+        return count(c, filter) > 0 && !c->lock_halted && !c->rollout_halted;
+}
+
+/* A rollout releases the lock before the health checks' hold time has passed. It never affects the clock. */
+static bool rollout_explains(const struct status_cluster *c, master_filter *filter) {
+        for (const struct status_master *m = c->masters; m < c->masters + c->n; m++)
+                if (filter(m) && names_check(m->reason, "clock"))
+                        return false;
+        return c->rollout_running && !c->rollout_halted && !c->lock_halted;
+}
+
 /* ---- failure tolerance ---- */
 
 /* Returns how many more masters can fail, whichever they are, before etcd loses its quorum, the VIP
@@ -219,6 +241,10 @@ static bool quorum_lost(const struct status_cluster *c, struct status_verdict *v
         if (!c->quorum_lost)
                 return false;
         unavailable(c, v);
+        if (c->n <= 2 && is_planned(c, in_maintenance) && !count(c, is_unreachable)) {
+                append(v->line, "quorum is lost during a planned restart. " FOLLOW);
+                return true;
+        }
         if (all == 0 || reachable > all / 2) {
                 append(v->line, "quorum is lost (the local etcd member has no leader). Check etcd on the "
                                 "other masters.");
@@ -239,7 +265,9 @@ static bool no_vip_owner(const struct status_cluster *c, struct status_verdict *
                 return false;
         unavailable(c, v);
         append(v->line, "no %s is known to hold the VIP %s. ", noun(c), c->unowned_vip);
-        if (count(c, in_standby) && !count(c, may_hold_vip))
+        if (is_planned(c, runs_api_server))
+                append(v->line, "A planned restart is in progress. " FOLLOW);
+        else if (count(c, in_standby) && !count(c, may_hold_vip))
                 append(v->line, "Run `triarch vip standby off` on %s.", names(c, in_standby, " or ").v);
         else if (count(c, is_unreachable))
                 append(v->line, "Check the network and triarch-agent.service on %s.",
@@ -256,7 +284,9 @@ static bool no_api_server(const struct status_cluster *c, struct status_verdict 
         if (!c->kubernetes || !c->complete || count(c, may_serve))
                 return false;
         unavailable(c, v);
-        append(v->line, "no reachable master has a working API server. Fix the failures shown below.");
+        append(v->line, "no reachable master has a working API server. %s",
+               is_planned(c, runs_api_server) ? "A planned restart is in progress. " FOLLOW
+                                              : "Fix the failures shown below.");
         return true;
 }
 
@@ -298,6 +328,25 @@ static const struct condition {
         { in_standby, "needs attention", "in standby", "When ready, run `triarch vip standby off` on" },
 };
 
+static void advise(const struct status_cluster *c, const struct condition *k, const char *who,
+                   char line[STATUS_LINE_SIZE]) {
+        bool unhealthy = k->applies == is_failed || k->applies == is_degraded || k->applies == has_etcd_down;
+
+        if (k->applies == in_maintenance && c->lock_halted)
+                append(line,
+                       "Maintenance is halted and waits for you. `triarch upkeep status` shows the cause.");
+        else if (k->applies == is_unreachable && is_planned(c, is_unreachable))
+                append(line, "It holds the maintenance lock and may be restarting. If it does not return, "
+                             "check its power, network and triarch-agent.service.");
+        else if ((unhealthy || k->applies == in_standby) && is_planned(c, k->applies))
+                append(line, "A planned restart is in progress. " FOLLOW);
+        else if (unhealthy && rollout_explains(c, k->applies))
+                append(line, "A rollout is in progress and restarts components. If this lasts more than a "
+                             "few minutes, see the cause below.");
+        else
+                append(line, "%s %s.", k->action, who);
+}
+
 static bool master_condition(const struct status_cluster *c, struct status_verdict *v) {
         for (const struct condition *k = conditions; k < conditions + ARRAY_SIZE(conditions); k++) {
                 struct names who = names(c, k->applies, ", ");
@@ -306,8 +355,8 @@ static bool master_condition(const struct status_cluster *c, struct status_verdi
                 if (n == 0)
                         continue;
                 summarize(c, k->state, v->line);
-                append(v->line, ": %s %s %s. %s %s.", who.v, n == 1 ? "is" : "are", k->condition, k->action,
-                       who.v);
+                append(v->line, ": %s %s %s. ", who.v, n == 1 ? "is" : "are", k->condition);
+                advise(c, k, who.v, v->line);
                 return true;
         }
         return false;

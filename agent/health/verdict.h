@@ -44,6 +44,8 @@ struct status_cluster {
         const char *retired;     /* why this master is retired, or NULL */
         const char *unowned_vip; /* a VIP without a known owner, or NULL */
         const char *vip_problem; /* why a virtual router is not running here, or NULL */
+        const char *lock_holder; /* who holds the maintenance lock; NULL or "" if free or unknown */
+        bool lock_halted;        /* the holder waits for the operator */
         const char *warning;     /* a lesser problem that is printed below the table, or NULL */
 };
 

@@ -22,6 +22,7 @@ static const struct status_master kinds[] = {
         ['U'] = { .vip_member = true, .health = STATUS_UNREACHABLE },
         ['S'] = { .vip_member = true, .health = STATUS_HEALTHY, .standby = true },
         ['M'] = { .vip_member = true, .health = STATUS_HEALTHY, .standby = true, .maintenance = true },
+        ['R'] = { .vip_member = true, .health = STATUS_FAILED, .maintenance = true },
         ['W'] = { .vip_member = true, .health = STATUS_HEALTHY, .witness = true },
         ['E'] = { .vip_member = true, .health = STATUS_HEALTHY, .etcd_unchecked = true },
         ['A'] = { .vip_member = true, .health = STATUS_HEALTHY, .api_unchecked = true },
@@ -88,6 +89,32 @@ static const struct example {
           "Control plane is degraded and might not tolerate the failure of a master: n3 is degraded.",
           "shown below for n3",
           NULL },
+        { "HHD",
+          { STACKED, .rollout_running = true },
+          "Control plane is degraded",
+          "A rollout is in progress",
+          NULL },
+        { "HHD",
+          { STACKED, .rollout_running = true, .rollout_halted = true },
+          "Control plane is degraded",
+          "Fix the problem",
+          NULL },
+        { "HHD", { STACKED, .lock_holder = "n3" }, "Control plane is degraded", "A planned restart", NULL },
+        { "HDD", { STACKED, .lock_holder = "n3" }, "Control plane is degraded", "Fix the problem", NULL },
+        { "HHU", { STACKED, .lock_holder = "n3" }, "Control plane is degraded", "may be restarting", NULL },
+        { "HHR",
+          { STACKED, .lock_halted = true },
+          "Control plane is under maintenance",
+          "halted and waits for you",
+          NULL },
+        { "R", { STACKED }, "Control plane is unavailable", "A planned restart", NULL },
+        { "R", { STACKED, .lock_halted = true }, "Control plane is unavailable", "Fix the failures", NULL },
+        { "HR",
+          { STACKED, .quorum_lost = true },
+          "Control plane is unavailable",
+          "during a planned restart",
+          NULL },
+        { "HHC", { STACKED, .rollout_running = true }, "Control plane is degraded", "Fix the problem", NULL },
         { "HHC",
           { STACKED },
           "Control plane is degraded and can tolerate the failure of 1 master: n3 is degraded.",
@@ -278,6 +305,7 @@ static void judge(const struct example *x, struct status_verdict *ret) {
         for (; c.n < ARRAY_SIZE(names) && x->masters[c.n]; c.n++) {
                 c.masters[c.n] = kinds[(unsigned char)x->masters[c.n]];
                 c.masters[c.n].name = names[c.n];
+                c.masters[c.n].reason = c.masters[c.n].minor_fault ? "clock: wrong" : "";
                 c.masters[c.n].self = c.n == 0;
         }
         status_verdict(&c, ret);

@@ -1,3 +1,4 @@
+#include "agent/base/clean.h"
 #include "agent/base/paths.h"
 #include "agent/base/ports.h"
 #include "agent/base/yaml.h"
@@ -183,9 +184,11 @@ static void warn_unstored_skips(const struct config *c, const struct config *sto
         for (size_t i = 0; i < c->skip_phases.n; i++)
                 if (run_options_skip_lasts(c->skip_phases.items[i]) &&
                     !run_options_skips(stored, c->skip_phases.items[i]))
-                        host_warn("the phase %s is skipped only in this run. To make rollouts skip it too, "
-                                  "add it to skipPhases in " TRIARCH_CONFIG_FILE,
-                                  c->skip_phases.items[i]);
+                        clean_line(stderr,
+                                   "triarch: warning: the phase %s is skipped only in this run. To make "
+                                   "rollouts skip it too, "
+                                   "add it to skipPhases in " TRIARCH_CONFIG_FILE,
+                                   c->skip_phases.items[i]);
 }
 
 /* Keeps the existing file's text if it describes the same cluster. It may have other run options, or an older

@@ -1,7 +1,7 @@
 /* The phase wait-addons, which names the add-ons that do not work. It only warns: the control plane is
  * complete, and operators may load images or add nodes after init. */
+#include "agent/base/clean.h"
 #include "agent/base/progress.h"
-#include "agent/host/parts.h"
 #include "agent/init/addon_health.h"
 #include "agent/init/phase_kube.h"
 
@@ -42,7 +42,7 @@ static int wait_for_addons(const struct phase_ctx *ctx, struct kube *k, struct a
 
 static void report(const struct addon_health *h) {
         if (h->state == ADDON_FAILING)
-                host_warn("the add-on %s is failing: %s", h->name, h->cause);
+                clean_line(stderr, "triarch: warning: the add-on %s is failing: %s", h->name, h->cause);
         else if (h->state == ADDON_READY)
                 progress_print("[wait-addons] %s is ready", h->name);
         else
@@ -62,7 +62,10 @@ int phase_wait_addons(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return r;
         kube_limits(k, ADDON_CALL_MS, 0);
         if (wait_for_addons(ctx, k, &all, e) < 0) {
-                host_warn("failed to check the add-ons: %s. Check them with `triarch status`", e->message);
+                clean_line(
+                        stderr,
+                        "triarch: warning: failed to check the add-ons: %s. Check them with `triarch status`",
+                        e->message);
                 return 0;
         }
         for (size_t i = 0; i < all.n; i++)

@@ -83,6 +83,8 @@ timed on host1 triarch init "${init_options[@]}"
 say "  init on host1: $seconds s, status $status"
 [ "$status" = 0 ] || { cat "$log"; fail "init"; finish; }
 expect "init prints the join command" grep -q 'triarch join 172.18.0.154:7644 --token ' "$log"
+expect "init reports the add-ons, and none is failing" said '^\[wait-addons\] kube-proxy is' '^\[wait-addons\] CoreDNS is'
+grep -E 'add-on|wait-addons' "$log" | sed 's/^/    /' || true
 expect_no_noise init
 masters=host1
 cluster_settle 120 host1
@@ -128,6 +130,7 @@ expect "https://$vip:6443/livez from the client, verified against the cluster CA
 expect "status begins with the verdict" poll 60 verdict_is host1 \
         "Control plane is healthy and can tolerate the failure of 1 master. No action is needed."
 sed 's/^/    /' "$log"
+expect "status -v lists both add-ons as ready" poll 60 on host1 sh -c 'triarch status -v | grep -Ec "^add-on +(kube-proxy|CoreDNS) is ready" | grep -x 2'
 for name in "${machines[@]}"; do
         expect "$name: the agent runs as its own user" on "$name" bash -c \
                 '[ "$(ps -o user= -p "$(systemctl show -p MainPID --value triarch-agent)")" = triarch ]'

@@ -123,7 +123,7 @@ static void test_examples(void **state) {
 }
 
 int main(void) {
-        const struct CMUnitTest tests[] = { TMP_TEST(test_examples) };
+        const struct CMUnitTest tests[] = { tmp_test(test_examples) };
 
         signal(SIGPIPE, SIG_IGN);
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -233,9 +233,20 @@ static void test_info_message(void **state) {
 
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
 
+static void test_service_addresses_have_headings(void **state) {
+        static const struct report_services services = { .problem = "" };
+        CLEANUP(freep) char *page = NULL;
+        struct scene *s = *state;
+
+        s->w.report.services = &services;
+        page = page_of(s, NULL, NULL);
+        contains(page, "<span>Address</span><span>Service and traffic policy</span><span>Held by</span>");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 TEST(test_every_text_is_escaped),
+                TEST(test_service_addresses_have_headings),
                 TEST(test_reload_and_range),
                 TEST(test_rollout_and_stale_facts),
                 TEST(test_reasons),

@@ -9,6 +9,7 @@
 #include "agent/cli/parse.h"
 #include "agent/config/schedule.h"
 #include "agent/init/phase.h"
+#include "agent/init/run_options.h"
 #include "agent/members/retired.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/encryption.h"
@@ -230,19 +231,29 @@ static bool is_placeless(const struct init *in, const struct phase *p, const cha
 }
 
 static bool installs(const struct config *c, const struct phase *only) {
-        for (size_t i = 0; !only && i < c->skip_phases.n; i++)
-                if (!strcmp(c->skip_phases.items[i], "install"))
-                        return false;
-        return !only || only->run == phase_install;
+        return only ? only->run == phase_install : phase_will_run(c, "install");
 }
 
-static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *sub, struct error *e) {
+/* The control plane's timeout also sets the startup probes in the manifests. A repeated init keeps those, and
+ * uses a new timeout only for its wait. */
+static void keep_probe_timeout(const char *root, struct config *c) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        char path[PATH_MAX];
+        struct error unused;
+
+        if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
+            config_load(path, NULL, &stored, &unused) == 0 && run_options_same_cluster(stored, c))
+                c->timeouts.control_plane_us = stored->timeouts.control_plane_us;
+}
+
+static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *sub, uint32_t wait_us,
+                      struct error *e) {
         int r;
 
         if (ctx->bundle && !installs(ctx->config, p))
                 warn(NULL, "nothing is installed from --bundle or --download, because the phase install does "
                            "not run");
-        r = p ? p->run(ctx, sub, e) : phase_run_all(ctx, e);
+        r = p ? p->run(ctx, sub, e) : phase_run_all(ctx, wait_us, e);
         if (r == 0 && ctx->config->dry_run)
                 return phase_finish_dry(ctx, "init", e);
         if (p || r < 0)
@@ -267,6 +278,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                  .skip_token = in->skip_token,
                                  .verbose = in->common.verbose };
         bool placeless = is_placeless(in, p, sub);
+        uint32_t wait_us;
         int r;
 
         if (p && !placeless && (r = use_own_config(in, e)) < 0)
@@ -280,6 +292,9 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                 return error_set(e, EXIT_INPUT,
                                  "a witness (witness: true) cannot initialize a cluster. Run `triarch init` "
                                  "on a master, then run `triarch join --witness` on this machine");
+        wait_us = c->timeouts.control_plane_us;
+        if (!p)
+                keep_probe_timeout(ctx.root, c);
         ctx.config = c;
         ctx.files = &files;
         ctx.ring = &ring;
@@ -293,14 +308,14 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         if ((r = retired_refuse(ctx.root, e)) < 0)
                 return r;
         if (c->dry_run) /* a dry run does not even create the lock file */
-                return run_phases(&ctx, p, sub, e);
+                return run_phases(&ctx, p, sub, wait_us, e);
         /* A user who cannot take the lock cannot write files either. Continue, so that preflight reports
          * this under the check's name. */
         if ((r = phase_lock(ctx.root, &lock, e)) < 0 && (p || r != -EACCES))
                 return r;
         if (lock >= 0)
                 phase_sweep(ctx.root, c->cert_dir);
-        return run_phases(&ctx, p, sub, e);
+        return run_phases(&ctx, p, sub, wait_us, e);
 }
 
 int cmd_init(int argc, char **argv) {

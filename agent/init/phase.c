@@ -166,11 +166,21 @@ int phase_run(struct phase_ctx *ctx, const char *name, struct error *e) {
         return p->sub ? run_subs(ctx, p, e) : p->run(ctx, NULL, e);
 }
 
-int phase_run_all(struct phase_ctx *ctx, struct error *e) {
+static int run_wait(const struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
+        struct config config = *ctx->config; /* a shallow copy */
+        struct phase_ctx own = *ctx;
+
+        config.timeouts.control_plane_us = wait_us;
+        own.config = &config;
+        return phase_run(&own, "wait-control-plane", e);
+}
+
+int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
         int r;
 
         for (size_t i = 0; i < ARRAY_SIZE(phases); i++)
-                if ((r = phase_run(ctx, phases[i].name, e)) < 0)
+                if ((r = phases[i].run == phase_wait ? run_wait(ctx, wait_us, e)
+                                                     : phase_run(ctx, phases[i].name, e)) < 0)
                         return r;
         return 0;
 }

@@ -26,8 +26,9 @@ int phase_check_skips(const struct config *c, struct error *e);
 bool phase_will_run(const struct config *c, const char *name);
 /* Runs one phase with all its sub-phases, except those that config->skip_phases names. */
 int phase_run(struct phase_ctx *ctx, const char *name, struct error *e);
-/* Runs all phases in the order of init, except those that config->skip_phases names. */
-int phase_run_all(struct phase_ctx *ctx, struct error *e);
+/* Runs all phases in the order of init, except those that config->skip_phases names. `wait_us` is the timeout
+ * of wait-control-plane. */
+int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e);
 /* Removes the temporary files of an interrupted run (see agent/util/file.h for their names). The caller
  * holds phase_lock(). cert_dir is NULL unless it is known to differ from kubeadm's default. */
 void phase_sweep(const char *root, const char *cert_dir);

@@ -52,6 +52,17 @@ static int store(const struct join *j, const char *text, size_t size, struct err
         return 0;
 }
 
+/* The control plane's timeout also sets the startup probes, so it cannot change once manifests may exist. */
+static void keep_probe_timeout(const struct join *j, const struct config *stored, struct config *wanted) {
+        if (!join_state_has(&j->state, "etcd-add") ||
+            wanted->timeouts.control_plane_us == stored->timeouts.control_plane_us)
+                return;
+        clean_line(stderr,
+                   "triarch: warning: timeouts.controlPlaneComponentHealthCheck keeps its earlier value, "
+                   "which is part of the manifests. To wait longer, run the command again after a timeout");
+        wanted->timeouts.control_plane_us = stored->timeouts.control_plane_us;
+}
+
 int join_options_update(const struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *stored = NULL, *wanted = NULL;
         CLEANUP(freep) char *old = NULL, *text = NULL;
@@ -70,6 +81,7 @@ int join_options_update(const struct join *j, struct error *e) {
                 clean_line(stderr, "triarch: warning: this command changes the node's settings, but a "
                                    "resumed join keeps those that it began with. To change them, run "
                                    "`triarch join --undo` and join again");
+        keep_probe_timeout(j, stored, wanted);
         if (run_options_render(stored, wanted, &text, &size) < 0)
                 return error_memory(e);
         return strcmp(old, text) == 0 ? 0 : store(j, text, size, e);

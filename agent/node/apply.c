@@ -52,7 +52,8 @@ static int put_host(const struct sync *s, unsigned changes, const struct node_sp
 
         sync_config_make(s, from, &old);
         sync_config_make(s, to, &new);
-        if (changes & NODE_CHANGE_VIP)
+        if (changes & NODE_CHANGE_VIP &&
+            (!s->joined || host_will_do(&(struct phase_ctx){ .config = s->joined }, "names")))
                 r = host_names(&ctx, e);
         if (r >= 0 && changes & NODE_CHANGE_TIME)
                 r = new.c.time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);

@@ -2,6 +2,8 @@
 #include "agent/base/text_file.h"
 #include "agent/bundle/install.h"
 #include "agent/host/managed.h"
+#include "agent/host/parts.h"
+#include "agent/init/run_options.h"
 #include "agent/node/sync_priv.h"
 #include "agent/render/kubeconfig_server.h"
 #include "agent/render/live_config.h"
@@ -119,7 +121,7 @@ static void plan_runtime(const struct sync *s, struct sync_plan *p) {
         sync_config_make(s, &s->desired.spec, &c);
         if (!managed_noted(s->root, "file", RUNTIME_CONFIG))
                 p->changes &= ~(unsigned)NODE_CHANGE_SANDBOX;
-        if (runtime_is_containerd(&c.c))
+        if (runtime_is_containerd(&c.c) && !(s->joined && run_options_skips(s->joined, "runtime")))
                 return;
         if (p->changes & NODE_CHANGE_REGISTRIES)
                 note_kept(p, "registries");
@@ -141,5 +143,10 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
                 return r;
         plan_endpoint(s, ret);
         plan_runtime(s, ret);
+        if (ret->changes & NODE_CHANGE_TIME && s->joined &&
+            !host_will_do(&(struct phase_ctx){ .config = s->joined }, "time")) {
+                note_kept(ret, "time servers");
+                ret->changes &= ~(unsigned)NODE_CHANGE_TIME;
+        }
         return 0;
 }

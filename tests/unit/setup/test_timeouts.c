@@ -18,7 +18,9 @@ static const char config_text[] =
         "controlPlaneEndpoint: 172.18.0.192:6443\n";
 
 static struct join joining(struct config *c) {
-        struct join j = { .root = "", .config = c, .state = { .n_endpoints = 1 } };
+        struct join j = {
+                .root = "", .config = c, .ctx = { .root = "", .config = c }, .state = { .n_endpoints = 1 }
+        };
 
         snprintf(j.state.node_name, sizeof j.state.node_name, "host1");
         snprintf(j.state.address, sizeof j.state.address, "127.0.0.1");

@@ -2,7 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
-#include "agent/config/settings.h"
+#include "agent/config/validate.h"
 #include "agent/init/phase.h"
 #include "agent/render/named_files.h"
 #include "agent/util/file.h"
@@ -50,27 +50,15 @@ static int invalid(const char *file, bool json, const struct error *e) {
         return (int)e->status;
 }
 
-/* Loads the file. A lone AgentConfiguration may be meant for an agent without a cluster, or for init,
- * which uses defaults for the other documents. */
 static int load(const char *file, struct report *report, struct config **ret, struct error *e) {
-        const struct config_flags agent = { .join_alone = true, .any_address = true, .judge = true };
-        const struct config_flags init = { .cluster = true, .any_address = true };
-        char *text = NULL, why[sizeof e->message + 128];
-        struct error unused;
+        char *text = NULL;
         size_t size;
         int r = config_read_file(file, &text, &size, e);
 
         if (r < 0)
                 return r;
-        r = config_parse(text, size, config_file_name(file), &agent, ret, e);
-        if (r == -EINVAL && config_parse(text, size, config_file_name(file), &init, ret, &unused) == 0) {
-                snprintf(why, sizeof why,
-                         "this file is valid only for `triarch init`. An agent without a cluster would "
-                         "reject it: %.900s",
-                         e->message);
-                take_warning(report, why);
-                r = 0;
-        }
+        r = config_parse_any(text, size, report->file, take_warning, report, ret, e);
+        fflush(stdout); /* the warnings precede the error */
         secret_free(text);
         return r;
 }

@@ -2,6 +2,7 @@
  * and free memory. */
 #include "agent/base/suggest.h"
 #include "agent/config/fields.h"
+#include "agent/config/validate.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -146,8 +147,7 @@ static int read_key(struct config_reader *r, const struct field *table, const st
         if (!f->ops)
                 return config_fail(r, key, "this field is not supported: %s", f->refused);
         if (f->cluster && !r->c->cluster)
-                return config_fail(
-                        r, key, "this field applies only to a cluster, but there is no ClusterConfiguration");
+                return config_fail(r, key, CONFIG_NEEDS_CLUSTER);
         k = config_read_value(r, f, value, base);
         if (k == 0)
                 r->path[len] = 0;

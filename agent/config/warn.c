@@ -5,7 +5,7 @@
 #include <stdarg.h>
 
 void config_warn(const struct warner *w, const char *fmt, ...) {
-        char text[400];
+        char text[1024];
         va_list ap;
 
         va_start(ap, fmt);
@@ -91,6 +91,44 @@ static void warn_priority(const struct warner *w, const struct vip_config *v) {
                             v->priority, VRRP_DEGRADED_MAX);
 }
 
+static void warn_preempt_delay(const struct warner *w, const struct vip_config *v) {
+        if (v->preempt == VIP_PREEMPT_NEVER && v->preempt_delay_us > 0)
+                config_warn(w, "vip.preemptDelay has no effect, because vip.preempt is never");
+}
+
+/* Returns the first VIP of the address's family if the address is in the network of no VIP, or else NULL. */
+static const struct vip_address *outside_of(const struct vip_config *v, const struct vrrp_ip *ip) {
+        const struct vip_address *first = NULL;
+
+        for (const struct vip_address *a = v->addresses; a < v->addresses + v->n_addresses; a++) {
+                if (a->ip.family != ip->family || vrrp_ip_link_local(&a->ip))
+                        continue;
+                if (config_prefix_unknown(a) || vrrp_ip_same_network(ip, &a->ip, a->prefix))
+                        return NULL;
+                first = first ? first : a;
+        }
+        return first;
+}
+
+/* This is not an error, because one link can carry several networks. */
+static void warn_pool(const struct warner *w, const struct pool *pool, const struct vip_config *v) {
+        for (size_t i = 0; i < pool->n;) {
+                const struct vip_address *a = outside_of(v, &pool->v[i]);
+                char range[POOL_RANGE_SIZE];
+
+                if (!a) {
+                        i++;
+                        continue;
+                }
+                i = pool_range(pool, i, range);
+                config_warn(w,
+                            "serviceAddresses: %s is outside the VIP's network %s/%u. The masters announce "
+                            "the pool only on the VIP's interface. Choose addresses in that network, unless "
+                            "the same link carries both networks",
+                            range, vrrp_ip_text(&a->ip).v, a->prefix);
+        }
+}
+
 static bool is_listed(const struct str_list *names, const struct vrrp_ip *ip) {
         struct vrrp_ip a;
 
@@ -129,9 +167,11 @@ void config_warnings(const struct config *c, void (*warn)(void *userdata, const 
         warn_size(&w, v);
         warn_members(&w, v);
         warn_sans(&w, c, v);
+        warn_pool(&w, &c->pool, v);
         for (size_t i = 0; i < c->vips.n; i++) {
                 warn_ipv6(&w, &c->vips.items[i]);
                 warn_priority(&w, &c->vips.items[i]);
+                warn_preempt_delay(&w, &c->vips.items[i]);
         }
         if (c->advertise_address && vrrp_ip_parse(c->advertise_address, &self) == 0 &&
             self.family == v->addresses[0].ip.family && !config_prefix_unknown(&v->addresses[0]) &&

@@ -113,6 +113,34 @@ static void warn_proxy(const struct warner *w, const char *component, const stru
                         component);
 }
 
+/* Warns about settings for a feature that another setting turns off. */
+static void warn_unused(const struct warner *w, const struct config *c) {
+        const char *flannel_default = config_find(fields_agent, "flannel.imageRepository")->def;
+        const bool flannel_repository =
+                c->flannel_image_repository &&
+                (!flannel_default || strcmp(c->flannel_image_repository, flannel_default) != 0);
+        const struct {
+                bool unused;
+                const char *setting, *reason;
+        } rows[] = {
+                { c->service_class_only && c->pool.n == 0, "serviceClassOnly",
+                  "serviceAddresses is not set" },
+                { c->api_load_balancing && c->endpoint_host && c->vips.n == 0, "apiServerLoadBalancing",
+                  "the cluster has no VIP" },
+                { c->cni == CNI_NONE && c->flannel_backend != FLANNEL_VXLAN, "flannel.backend",
+                  "cni is none" },
+                { c->cni == CNI_NONE && flannel_repository, "flannel.imageRepository", "cni is none" },
+                { c->dns_disabled && c->dns_image_repository, "dns.imageRepository", "dns.disabled is set" },
+                { c->dns_disabled && c->dns_image_tag, "dns.imageTag", "dns.disabled is set" },
+                { c->proxy_disabled && c->kube_proxy_config_text, "the KubeProxyConfiguration",
+                  "proxy.disabled is set" },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+                if (rows[i].unused)
+                        config_warn(w, "%s has no effect, because %s", rows[i].setting, rows[i].reason);
+}
+
 void config_warn_cluster(const struct warner *w, const struct config *c) {
         warn_versions(w, c);
         warn_tokens(w, c);
@@ -124,5 +152,7 @@ void config_warn_cluster(const struct warner *w, const struct config *c) {
         warn_endpoint(w, c);
         warn_own_addresses(w, c);
         warn_leaders(w, c);
+        warn_unused(w, c);
+        config_warn_ports(w, c);
         profile_warnings(c, w->warn, w->userdata);
 }

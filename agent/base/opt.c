@@ -19,12 +19,14 @@ struct parser {
         struct opt *all; /* the command's options, then the common ones; terminated by a NULL name */
         struct option *longs;
         char *shorts;
+        bool *given; /* for each option in `all`; a target may also hold a default */
 };
 
 static void parser_done(struct parser *p) {
         free(p->all);
         free(p->longs);
         free(p->shorts);
+        free(p->given);
 }
 
 static bool has_name(const struct opt *table, const char *name) {
@@ -51,7 +53,8 @@ static int parser_init(struct parser *p, const struct opt *table, struct raw_com
         p->all = calloc(n + ARRAY_SIZE(common) + 1, sizeof *p->all);
         p->longs = calloc(n + ARRAY_SIZE(common) + 1, sizeof *p->longs);
         p->shorts = calloc(n + ARRAY_SIZE(common) + 2, 3);
-        if (!p->all || !p->longs || !p->shorts)
+        p->given = calloc(n + ARRAY_SIZE(common), sizeof *p->given);
+        if (!p->all || !p->longs || !p->shorts || !p->given)
                 return -ENOMEM;
         if (n)
                 memcpy(p->all, table, n * sizeof *table);
@@ -120,11 +123,24 @@ static int add_to_list(const struct opt *o, const char *value, struct common *c,
         return 0;
 }
 
-static int store(const struct opt *o, const char *value, struct common *c, struct error *e) {
+static void note_repetition(const struct parser *p, const struct opt *o, const char *value,
+                            struct common *c) {
+        const char *earlier = *(const char **)o->target;
+
+        if (p->given[o - p->all] && value && strcmp(earlier, value) != 0 &&
+            c->n_dropped < ARRAY_SIZE(c->dropped))
+                c->dropped[c->n_dropped++] = (struct opt_dropped){ o->name, earlier };
+        p->given[o - p->all] = true;
+}
+
+static int store(const struct parser *p, const struct opt *o, const char *value, struct common *c,
+                 struct error *e) {
         char name[64];
 
         if (o->type == OPT_LIST)
                 return add_to_list(o, value, c, e);
+        if (o->type == OPT_STRING)
+                note_repetition(p, o, value, c);
         if (o->type == OPT_STRING || o->type == OPT_LEVEL) {
                 *(const char **)o->target = value;
                 return 0;
@@ -180,14 +196,14 @@ static int parse_option(const struct parser *p, int c, char **argv, struct commo
                 const char *value = optarg && *optarg == '=' ? optarg + 1 : optarg; /* -v=5 */
 
                 o = find_short(p, c);
-                return store(o, value_of(o, value, argv), common, e);
+                return store(p, o, value_of(o, value, argv), common, e);
         }
         o = &p->all[c - LONG_BASE];
         if (optarg && optarg == word)
                 word = argv[optind - 2];
         if (is_abbreviated(o, word))
                 return unknown_option(p, word, e);
-        return store(o, value_of(o, optarg, argv), common, e);
+        return store(p, o, value_of(o, optarg, argv), common, e);
 }
 
 static int parse_root(const char *root, struct common *c, struct error *e) {

@@ -8,7 +8,7 @@
 
 enum opt_type {
         OPT_FLAG,   /* bool */
-        OPT_STRING, /* const char *, borrowed from argv; if repeated, the last one wins */
+        OPT_STRING, /* const char *, borrowed from argv; if repeated, the last one wins (opt_dropped) */
         OPT_LIST,   /* the same, "a,b"; repeated values are joined in struct common */
         OPT_LEVEL,  /* like OPT_STRING, but the value is an optional number; "1" without it */
 };
@@ -21,6 +21,11 @@ struct opt {
         bool unlisted; /* accepted, but never suggested for a misspelled option */
 };
 
+/* A value that a later, different value of the same option has replaced. The strings are borrowed. */
+struct opt_dropped {
+        const char *name, *value;
+};
+
 /* The options that all commands share. A command's own option with the same name replaces the common one,
  * including its short name. */
 enum opt_without { OPT_NO_JSON = 1, OPT_NO_ROOT = 2 };
@@ -30,6 +35,8 @@ struct common {
         unsigned verbose;    /* -v N; 1 for a bare -v or --verbose */
         char lists[16384];   /* storage for the joined values of repeated OPT_LIST options */
         size_t lists_used;
+        struct opt_dropped dropped[8]; /* the first ones, for the caller's warnings */
+        size_t n_dropped;
         char **args; /* the positional arguments, in order; borrowed from argv */
         int n_args;
         unsigned without; /* for command_parse_only(): the enum opt_without flags of the command */

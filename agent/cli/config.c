@@ -21,6 +21,8 @@ int cmd_config(int argc, char **argv) {
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         n = common.n_args;
+        if (*common.root)
+                command_warn_unused("config", common.args[0], "root");
         if (n == 1 && !strcmp(common.args[0], "migrate") && !common.json)
                 return cmd_config_migrate(old_file, new_file);
         if (n == 2 && !strcmp(common.args[0], "migrate")) {

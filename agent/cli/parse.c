@@ -1,4 +1,6 @@
 #include "agent/cli/parse.h"
+#include "agent/base/clean.h"
+#include "agent/base/scrub.h"
 #include "agent/cli/help.h"
 #include <assert.h>
 
@@ -43,6 +45,21 @@ static bool has_subcommands(const struct command *command) {
         return next && tree_is_child(command, next);
 }
 
+static void warn_of_dropped(const struct opt_dropped *d) {
+        CLEANUP(freep) char *shown = NULL;
+        size_t size;
+
+        if (!strcmp(d->name, "token") || scrub(d->value, strlen(d->value), &shown, &size) < 0)
+                shown = NULL;
+        clean_line(stderr,
+                   "triarch: warning: --%s is given more than once, and only its last value is used%s%s",
+                   d->name, shown ? ". Ignored: " : "", shown ? shown : "");
+}
+
+void command_warn_unused(const char *command, const char *verb, const char *option) {
+        clean_line(stderr, "triarch: warning: --%s has no effect on `%s %s`", option, command, verb);
+}
+
 int command_parse(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
                   struct error *e) {
         const struct command *base = tree_find(path), *command;
@@ -66,6 +83,8 @@ int command_parse(int argc, char **argv, const char *path, const struct binding 
         }
         if (!command->usage || (rest && has_subcommands(command)))
                 return tree_unknown(command, rest, e);
+        for (size_t i = 0; i < c->n_dropped; i++)
+                warn_of_dropped(&c->dropped[i]);
         return 0;
 }
 

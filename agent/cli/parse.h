@@ -22,4 +22,7 @@ int command_parse(int argc, char **argv, const char *path, const struct binding 
 int command_parse_only(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
                        struct error *e);
 
+/* Warns about an option that the subcommand accepts, for the sake of existing scripts, but does not use. */
+void command_warn_unused(const char *command, const char *verb, const char *option);
+
 #endif

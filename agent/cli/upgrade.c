@@ -203,6 +203,8 @@ static int run(const struct common *common, struct input *in, struct error *e) {
                         e, EXIT_INPUT, "upgrade %s does not accept %s", verb,
                         plans ? "--max-unavailable or --skip-workers"
                               : "--skip-workers, because no kubelet may be newer than the API servers");
+        if (!plans && !applies && in->bridge)
+                command_warn_unused("upgrade", verb, "etcd-bridge");
         if (f->archive && bundle_source_given(&in->bundle))
                 return error_set(
                         e, EXIT_INPUT,

@@ -16,6 +16,16 @@ static const char *cell(const json_t *services, const json_t *address, size_t co
                                                                                               : "-";
 }
 
+static void print_shared(FILE *f, const json_t *address, const char *indent, int width) {
+        const json_t *name;
+        size_t i;
+
+        json_array_foreach(json_object_get(address, "sharedWith"), i, name) {
+                if (json_is_string(name))
+                        clean_line(f, "%s%*s  shared with %s", indent, width, "", json_string_value(name));
+        }
+}
+
 static void print_rows(FILE *f, const json_t *services, const char *indent, bool all) {
         const json_t *addresses = json_object_get(services, "addresses"), *a;
         int w[COLUMNS];
@@ -42,6 +52,7 @@ static void print_rows(FILE *f, const json_t *services, const char *indent, bool
                                    w[POLICY], cell(services, a, POLICY), w[OWNER], cell(services, a, OWNER),
                                    json_text(a, "message"), own ? "; " : "",
                                    own ? json_text(a, "classReason") : "");
+                print_shared(f, a, indent, w[ADDRESS]);
         }
 }
 

@@ -45,13 +45,22 @@ const char *report_services_warning(const struct report_services *s) {
 
 /* ---- JSON ---- */
 
-static json_t *address_json(const struct report_service_address *a) {
-        return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:s, s:s}", "address", vrrp_ip_text(&a->ip).v,
-                         "service", a->service, "policy", a->policy, "owner", a->owner, "reason",
-                         placement_reason_word(a->reason), "message", placement_reason_text(a->reason),
-                         "available", !placement_drops_traffic(a->reason), "class",
-                         health_class_name(placement_class(a->health)), "classReason",
-                         placement_health_text(a->health));
+static json_t *shared_json(const struct service_table *t, const struct vrrp_ip *ip) {
+        json_t *names = json_array();
+
+        for (size_t i = 0; t && i < t->n_shared; i++)
+                if (vrrp_ip_equal(&t->shared[i].ip, ip))
+                        json_array_append_new(names, json_string(t->shared[i].service));
+        return names;
+}
+
+static json_t *address_json(const struct service_table *t, const struct report_service_address *a) {
+        return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:s, s:s, s:o}", "address",
+                         vrrp_ip_text(&a->ip).v, "service", a->service, "policy", a->policy, "owner",
+                         a->owner, "reason", placement_reason_word(a->reason), "message",
+                         placement_reason_text(a->reason), "available", !placement_drops_traffic(a->reason),
+                         "class", health_class_name(placement_class(a->health)), "classReason",
+                         placement_health_text(a->health), "sharedWith", shared_json(t, &a->ip));
 }
 
 static json_t *refusal_json(const struct table_refusal *r) {
@@ -69,7 +78,7 @@ json_t *report_services_json(const struct report_services *s) {
         addresses = json_array();
         refusals = json_array();
         for (size_t i = 0; i < s->n; i++)
-                json_array_append_new(addresses, address_json(&s->v[i]));
+                json_array_append_new(addresses, address_json(s->table, &s->v[i]));
         for (size_t i = 0; s->table && i < s->table->n_refusals; i++)
                 json_array_append_new(refusals, refusal_json(&s->table->refusals[i]));
         return json_pack("{s:o, s:b, s:o, s:I, s:s, s:s?}", "addresses", addresses, "servicesKnown",

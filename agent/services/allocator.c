@@ -27,6 +27,7 @@ struct allocator {
         struct pool pool;
         struct kube *kube;
         struct services services;
+        json_t *members; /* from the last answer of the agent, or NULL */
         bool cordoned;
         bool dirty;                /* something has changed since the last round began */
         int64_t round_us, pods_us; /* the earliest time for the next round; the next check for pods */
@@ -39,6 +40,7 @@ static void allocator_done(struct allocator *a) {
         kube_free(a->kube);
         services_done(&a->services);
         free(a->published);
+        json_decref(a->members);
 }
 
 static int64_t in_ms(unsigned ms) {
@@ -80,8 +82,10 @@ static void note_result(struct allocator *a, int r, const struct error *e) {
 }
 
 static struct refusal refusal_to_report(const struct service *s) {
-        if (s->refusal.kind || s->without_pod < POD_CHECKS_TO_WARN)
+        if (s->refusal.kind)
                 return s->refusal;
+        if (s->without_pod < POD_CHECKS_TO_WARN)
+                return s->not_shared;
         return (struct refusal){ REFUSAL_NO_POD, s->assigned[vrrp_ip_none(&s->assigned[0])] };
 }
 
@@ -107,13 +111,31 @@ static void report_refusals(struct allocator *a) {
                 a->retry_us = in_ms(RETRY_MS);
 }
 
+/* Asks the agent for the member list, which only sharing needs. */
+static const json_t *current_members(struct allocator *a) {
+        CLEANUP(jread_decref) json_t *report = NULL;
+        bool needed = false;
+        struct error e;
+
+        for (size_t i = 0; i < a->services.n; i++)
+                needed |= a->services.v[i].sharing.has_key;
+        if (needed && agent_status(a->socket, &report, &e) == 0) {
+                json_decref(a->members);
+                a->members = json_incref(json_object_get(report, "members"));
+        }
+        return a->members;
+}
+
 static int run_round(struct allocator *a, struct error *e) {
-        int r = write_claims(a->kube, &a->pool, &a->services, e);
+        int r = write_claims(a->kube, a->node, current_members(a), &a->pool, &a->services, e);
 
         a->dirty = r == -EBUSY;
         a->retry_us = 0;
         if (r < 0 || (r = publish(a, e)) < 0)
                 return r == -EBUSY ? 0 : r;
+        for (size_t i = 0; i < a->services.n; i++) /* no watch reports a change of the claims */
+                if (a->services.v[i].refusal.kind == REFUSAL_SHARING_RELEASE)
+                        a->retry_us = in_ms(RETRY_MS);
         for (size_t i = 0; i < a->services.n; i++)
                 if (a->services.v[i].needs_status)
                         note_result(a, write_status(a->kube, a->node, &a->services.v[i], e), e);
@@ -128,7 +150,10 @@ static bool lacks_pod(const json_t *report, const struct service *s) {
         size_t i;
 
         json_array_foreach(json_object_get(json_object_get(report, "services"), "addresses"), i, address) {
-                if (!strcmp(json_text(address, "service"), s->name) &&
+                struct vrrp_ip ip;
+
+                if (vrrp_ip_parse(json_text(address, "address"), &ip) == 0 &&
+                    vrrp_ip_equal(&ip, &s->assigned[family_index(&ip)]) &&
                     !strcmp(json_text(address, "reason"), refusal_word(REFUSAL_NO_POD)))
                         return true;
         }

@@ -1,6 +1,10 @@
 #include "agent/services/claims.h"
 #include "agent/base/jread.h"
 
+#define SHARING_PREFIX "sharing."
+
+enum { KEY_SIZE = 254 }; /* the API server's limit */
+
 static void replace(char *text, char from, char to) {
         while ((text = strchr(text, from)))
                 *text++ = to;
@@ -24,6 +28,7 @@ void claims_parse(const json_t *config_map, struct claims *ret) {
         json_t *value;
 
         ret->n = 0;
+        ret->sharing_blocked = false;
         json_object_foreach(json_object_get(config_map, "data"), key, value) {
                 struct claim claim;
 
@@ -44,6 +49,39 @@ json_t *claims_data(const struct claims *c) {
                         return NULL;
         }
         return TAKE_PTR(data);
+}
+
+static const char *sharing_key(const char *node, char out[KEY_SIZE]) {
+        snprintf(out, KEY_SIZE, SHARING_PREFIX "%.240s", node);
+        return out;
+}
+
+bool claims_announce_sharing(const json_t *config_map, const char *node, json_t *data) {
+        char own[KEY_SIZE];
+        const char *key;
+        json_t *value;
+
+        json_object_foreach(json_object_get(config_map, "data"), key, value) {
+                if (!strncmp(key, SHARING_PREFIX, strlen(SHARING_PREFIX)) &&
+                    json_object_set(data, key, value) < 0)
+                        return false;
+        }
+        return json_object_set_new(data, sharing_key(node, own), json_string("true")) == 0;
+}
+
+bool claims_block_sharing(const json_t *config_map, const char *node, const json_t *members) {
+        const json_t *data = json_object_get(config_map, "data"), *member;
+        char key[KEY_SIZE];
+        size_t i;
+
+        json_array_foreach(members, i, member) {
+                const char *name = json_text(member, "name");
+
+                if (*name && strcmp(name, node) != 0 && !json_is_true(json_object_get(member, "witness")) &&
+                    !json_object_get(data, sharing_key(name, key)))
+                        return true;
+        }
+        return false;
 }
 
 const struct claim *claims_find(const struct claims *c, const struct vrrp_ip *ip) {

@@ -5,7 +5,9 @@
  * 2. Requested addresses are assigned first, and older Services before newer ones.
  * 3. A pool address in a Service's status is claimed for that Service if it is free. This restores lost
  * claims, and keeps the addresses that another load balancer assigned from the same range.
- * 4. A claim is released only when the Service's status no longer has the address. */
+ * 4. A claim is released only when the Service's status no longer has the address.
+ * 5. Services may share an address (sharing.h). If they no longer meet the conditions, the one with the claim
+ *    keeps the address, and then the older ones. When the claim is released, rule 3 passes it on. */
 #ifndef AGENT_SERVICES_PLAN_H
 #define AGENT_SERVICES_PLAN_H
 

@@ -31,8 +31,8 @@ static const struct {
                               "lists, "
                               "or remove the request" },
         [REFUSAL_TAKEN] = { "taken", "the requested address ",
-                            " is assigned to another Service, and Services cannot share an address. Request "
-                            "another address, or remove the request" },
+                            " is assigned to another Service. Request another address, or give both Services "
+                            "the same triarch.dev/sharing-key annotation" },
         [REFUSAL_FOREIGN] = { "foreign",
                               "the Service already has an address from another load balancer. Set "
                               "serviceClassOnly if that load balancer is still in use; otherwise request an "
@@ -44,6 +44,24 @@ static const struct {
         [REFUSAL_NO_POD] = { "no-pod", "traffic to ",
                              " is dropped: externalTrafficPolicy is Local, and no master has a ready pod of "
                              "the Service. Run a pod on a master, or use externalTrafficPolicy: Cluster" },
+        [REFUSAL_SHARING_NAMESPACE] = { "sharing-namespace", "cannot share ",
+                                        ": it is assigned to a Service in another namespace. Put both "
+                                        "Services into one namespace, or use another address" },
+        [REFUSAL_SHARING_PORT] = { "sharing-port", "cannot share ",
+                                   ": another Service uses the same port and protocol there. Change the "
+                                   "port, or use another address" },
+        [REFUSAL_SHARING_POLICY] = { "sharing-policy", "cannot share ",
+                                     ": its Services must all have externalTrafficPolicy Cluster, or all "
+                                     "have Local and the same selector. Change the policy, or use another "
+                                     "address" },
+        [REFUSAL_SHARING_LIMIT] = { "sharing-limit", "cannot share ",
+                                    ": the limit is 32 Services with 128 ports each. Use another address" },
+        [REFUSAL_SHARING_RELEASE] = { "sharing-release", "cannot share ",
+                                      " until all masters support sharing. Upgrade the triarch package on "
+                                      "every master, and check that triarch-services.service runs there" },
+        [REFUSAL_SHARING_LATE] = { "sharing-late",
+                                   "the Service keeps the address that it already has. To share ",
+                                   " with the Service that has the same sharing key, request that address" },
 };
 
 const char *refusal_text(const struct refusal *r, char out[REFUSAL_TEXT_SIZE]) {

@@ -17,6 +17,12 @@ enum refusal_kind {
         REFUSAL_FOREIGN,
         REFUSAL_REMOVED,
         REFUSAL_NO_POD,
+        REFUSAL_SHARING_NAMESPACE,
+        REFUSAL_SHARING_PORT,
+        REFUSAL_SHARING_POLICY,
+        REFUSAL_SHARING_LIMIT,
+        REFUSAL_SHARING_RELEASE,
+        REFUSAL_SHARING_LATE,
         REFUSAL_KINDS,
 };
 struct refusal {

@@ -95,6 +95,7 @@ bool service_parse(const json_t *object, bool class_only, struct service *ret) {
         ret->ours = (ret->names_class || (!*class && !class_only && !ignored)) &&
                     !*json_text(meta, "deletionTimestamp");
         read_spec(spec, ret);
+        sharing_parse(object, &ret->sharing);
         read_requests(annotations, spec, ret);
         read_status(json_object_get(object, "status"), ret);
         return true;

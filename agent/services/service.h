@@ -4,6 +4,7 @@
 #define AGENT_SERVICES_SERVICE_H
 
 #include "agent/clients/kube.h"
+#include "agent/services/sharing.h"
 #include "agent/services/table.h"
 
 #define SERVICE_CLASS "triarch.dev/load-balancer"
@@ -27,11 +28,13 @@ struct service {
         struct refusal bad_request;         /* if set, nothing is requested */
         struct vrrp_ip current[FAMILIES];   /* in its status, or none */
         bool more_in_status;                /* such as a host name */
+        struct sharing sharing;
 
         /* The result of plan_addresses(). */
         struct vrrp_ip assigned[FAMILIES];
         bool needs_status; /* its status must change to `assigned` */
         struct refusal refusal;
+        struct refusal not_shared; /* why it has an address of its own despite its sharing key */
 
         /* The allocator's state, which an update of the Service preserves. */
         struct refusal reported; /* the last event */

@@ -24,21 +24,29 @@ const struct table_address *table_find(const struct service_table *t, const stru
         return NULL;
 }
 
-char *table_render(const struct service_table *t) {
-        CLEANUP(jread_decref) json_t *addresses = json_array(), *refusals = json_array(), *o = NULL;
+static int append_addresses(json_t *list, const struct table_address *v, size_t n) {
         int failed = 0;
 
-        for (const struct table_address *a = t->addresses; a < t->addresses + t->n_addresses; a++)
-                failed |= json_array_append_new(
-                        addresses, json_pack("{s:s, s:s, s:i}", "address", vrrp_ip_text(&a->ip).v, "service",
-                                             a->service, "healthPort", a->health_port));
+        for (const struct table_address *a = v; a < v + n; a++)
+                failed |= json_array_append_new(list, json_pack("{s:s, s:s, s:i}", "address",
+                                                                vrrp_ip_text(&a->ip).v, "service", a->service,
+                                                                "healthPort", a->health_port));
+        return failed;
+}
+
+char *table_render(const struct service_table *t) {
+        CLEANUP(jread_decref) json_t *addresses = json_array(), *shared = json_array();
+        CLEANUP(jread_decref) json_t *refusals = json_array(), *o = NULL;
+        int failed = append_addresses(addresses, t->addresses, t->n_addresses) |
+                     append_addresses(shared, t->shared, t->n_shared);
+
         for (const struct table_refusal *r = t->refusals; r < t->refusals + t->n_refusals; r++)
                 failed |=
                         json_array_append_new(refusals, json_pack("{s:s, s:s, s:s}", "service", r->service,
                                                                   "reason", refusal_word(r->refusal.kind),
                                                                   "address", vrrp_ip_text(&r->refusal.ip).v));
-        o = json_pack("{s:O, s:O, s:I, s:b}", "addresses", addresses, "refusals", refusals, "refused",
-                      (json_int_t)t->refused, "cordoned", t->cordoned);
+        o = json_pack("{s:O, s:O, s:O, s:I, s:b}", "addresses", addresses, "shared", shared, "refusals",
+                      refusals, "refused", (json_int_t)t->refused, "cordoned", t->cordoned);
         return o && !failed ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
@@ -69,7 +77,7 @@ static bool read_refusal(const json_t *o, struct table_refusal *ret) {
 
 int table_parse(const char *text, size_t size, struct service_table *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
-        json_t *addresses = NULL, *refusals = NULL;
+        json_t *addresses = NULL, *shared = json_object_get(o, "shared"), *refusals = NULL;
         struct service_table t = { 0 };
         int64_t refused = 0;
         const struct jread_field fields[] = {
@@ -86,6 +94,9 @@ int table_parse(const char *text, size_t size, struct service_table *ret) {
         t.refused = (unsigned)refused;
         for (; t.n_addresses < json_array_size(addresses); t.n_addresses++)
                 if (!read_address(json_array_get(addresses, t.n_addresses), &t.addresses[t.n_addresses]))
+                        return -EBADMSG;
+        for (; t.n_shared < json_array_size(shared) && t.n_shared < TABLE_SHARED; t.n_shared++)
+                if (!read_address(json_array_get(shared, t.n_shared), &t.shared[t.n_shared]))
                         return -EBADMSG;
         for (size_t i = 0; i < json_array_size(refusals); i++) {
                 if (!read_refusal(json_array_get(refusals, i), &t.refusals[t.n_refusals]))

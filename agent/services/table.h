@@ -2,6 +2,7 @@
  * the agent can place the addresses while every API server is down. It is one line of JSON:
  *
  *      {"addresses": [{"address": IP, "service": "NAMESPACE/NAME", "healthPort": 31234}],
+ *       "shared": [the same, for the further Services on these addresses; optional],
  *       "refusals": [{"service": "NAMESPACE/NAME", "reason": WORD, "address": IP or ""}],
  *       "refused": 1, "cordoned": false}
  *
@@ -12,7 +13,7 @@
 #include "agent/config/pool.h"
 #include "agent/services/refusal.h"
 
-enum { SERVICE_NAME_SIZE = 128, TABLE_REFUSALS = 16, TABLE_TEXT_MAX = 16384 };
+enum { SERVICE_NAME_SIZE = 128, TABLE_SHARED = 32, TABLE_REFUSALS = 16, TABLE_TEXT_MAX = 16384 };
 
 struct table_address {
         struct vrrp_ip ip;
@@ -26,6 +27,8 @@ struct table_refusal {
 struct service_table {
         struct table_address addresses[POOL_MAX]; /* only the assigned ones */
         size_t n_addresses;
+        struct table_address shared[TABLE_SHARED]; /* the oldest ones; only for display */
+        size_t n_shared;
         struct table_refusal refusals[TABLE_REFUSALS]; /* of the oldest Services */
         size_t n_refusals;
         unsigned refused; /* the number of all Services with a refusal */

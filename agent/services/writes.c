@@ -28,11 +28,14 @@ static bool is_really_unused(struct kube *k, const struct services *all, const s
 }
 
 /* Replaces the data if the ConfigMap still has the same resourceVersion. */
-static int store(struct kube *k, const json_t *config_map, const struct claims *claims, struct error *e) {
+static int store(struct kube *k, const char *node, const json_t *config_map, const struct claims *claims,
+                 struct error *e) {
         CLEANUP(jread_decref) json_t *data = claims_data(claims), *patch = NULL;
         const json_t *old = json_object_get(config_map, "data");
 
-        if (data && (old ? json_equal(old, data) : claims->n == 0))
+        if (!data || !claims_announce_sharing(config_map, node, data))
+                return error_memory(e);
+        if (json_equal(old, data))
                 return 0;
         patch = json_pack("[{s:s, s:s, s:s}, {s:s, s:s, s:O}]", "op", "replace", "path",
                           "/metadata/resourceVersion", "value",
@@ -41,7 +44,8 @@ static int store(struct kube *k, const json_t *config_map, const struct claims *
         return patch ? kube_patch(k, &claims_ref, KUBE_PATCH_JSON, patch, NULL, e) : error_memory(e);
 }
 
-int write_claims(struct kube *k, const struct pool *pool, struct services *all, struct error *e) {
+int write_claims(struct kube *k, const char *node, const json_t *members, const struct pool *pool,
+                 struct services *all, struct error *e) {
         CLEANUP(jread_decref) json_t *config_map = NULL;
         struct claims claims, trial;
         int r = kube_get(k, &claims_ref, &config_map, e);
@@ -49,6 +53,7 @@ int write_claims(struct kube *k, const struct pool *pool, struct services *all, 
         if (r < 0)
                 return r;
         claims_parse(config_map, &claims);
+        claims.sharing_blocked = claims_block_sharing(config_map, node, members);
         /* Release first, so that a Service that replaces another one is not refused the same address. */
         trial = claims;
         plan_addresses(pool, all, &trial);
@@ -56,7 +61,7 @@ int write_claims(struct kube *k, const struct pool *pool, struct services *all, 
                 if (!plan_uses_claim(all, &trial.v[i]) && is_really_unused(k, all, &trial.v[i]))
                         claims_remove(&claims, &trial.v[i].ip);
         plan_addresses(pool, all, &claims);
-        return store(k, config_map, &claims, e);
+        return store(k, node, config_map, &claims, e);
 }
 
 /* ---- events ---- */
@@ -102,7 +107,9 @@ int write_refusal(struct kube *k, const char *node, const struct service *s, con
                   struct error *e) {
         char text[REFUSAL_TEXT_SIZE];
         const struct event event = { "Warning",
-                                     refusal->kind == REFUSAL_NO_POD ? "NoLocalPod" : "AllocationFailed",
+                                     refusal->kind == REFUSAL_NO_POD ? "NoLocalPod"
+                                     : s->refusal.kind               ? "AllocationFailed"
+                                                                     : "AddressNotShared",
                                      refusal_text(refusal, text) };
 
         clean_line(stderr, "%s: %s", s->name, text);

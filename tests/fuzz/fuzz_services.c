@@ -1,5 +1,5 @@
 /* Reads any input as the agent's table, and any JSON as a pool, claims and Services. No plan may give an
- * address to two Services, and the agent must accept every table of the allocator. */
+ * address to two Services that cannot share it, and the agent must accept every table of the allocator. */
 #include "agent/base/jread.h"
 #include "agent/services/placement.h"
 #include "agent/services/plan.h"
@@ -10,7 +10,8 @@ static void check_unique(const struct services *all) {
                 for (size_t j = 0; j < i; j++)
                         for (size_t f = 0; f < FAMILIES; f++)
                                 if (!vrrp_ip_none(&all->v[i].assigned[f]) &&
-                                    vrrp_ip_equal(&all->v[i].assigned[f], &all->v[j].assigned[f]))
+                                    vrrp_ip_equal(&all->v[i].assigned[f], &all->v[j].assigned[f]) &&
+                                    sharing_conflict(&all->v[i].sharing, &all->v[j].sharing))
                                         abort();
 }
 

@@ -45,7 +45,7 @@ expect "the allocator runs as its own user" says ' triarch services allocate' pg
 # --- allocation
 apply <<-END
 	$(service_yaml local 'externalTrafficPolicy: Local' "metallb.universe.tf/loadBalancerIPs: ' $b '")
-	$(service_yaml legacy "loadBalancerIP: $c")
+	$(service_yaml legacy "loadBalancerIP: $c" 'metallb.io/allow-shared-ip: one')
 	$(service_yaml tenant '' "kube-vip.io/loadbalancerIPs: $d")
 	$(service_yaml web 'ipFamilyPolicy: PreferDualStack, loadBalancerClass: triarch.dev/load-balancer')
 	$(service_yaml other 'loadBalancerClass: example.com/other')
@@ -75,6 +75,17 @@ expect "and the refusals" says "^default/full: all addresses" ctl 3 services
 expect "so do the metrics" says "^triarch_service_address_info.address=\"$a\",service=\"default/web\",policy=\"Cluster\",owner=\"n[123]\"" \
 	in_ns 2 curl -s http://127.0.0.1:7645/metrics
 expect "and the page" says "$a.*default/web.*Cluster.*n[123].*preferred master" in_ns 2 curl -s http://127.0.0.1:7645/
+
+# --- a shared address
+apply <<-END
+	$(service_yaml second '' 'triarch.dev/sharing-key: one' | sed 's/port: 80/port: 81/')
+	$(slice_yaml second 8080 10.244.2.2@2)
+END
+expect "a Service with the same sharing key answers on the same address" answers $c pod2 81
+expect "so does the first one" answers $c pod1
+expect "triarch services shows both" says "shared with default/second" ctl 2 services
+k delete service legacy >/dev/null
+expect "the address stays with the remaining Service" has second $c
 
 # --- externalTrafficPolicy: Local
 expect "a Local Service without a pod is reported" says "^  $b +default/local +Local .*traffic is dropped" ctl 1 status

@@ -186,17 +186,18 @@ static void cluster_done(struct cluster *c) {
         services_done(&c->all);
 }
 
-/* Creates or replaces a Service. All have the same age, so their names decide. */
+/* Creates or replaces a Service. All have the same age, so their names decide. A name that begins with x is
+ * in another namespace. */
 static void put(struct cluster *c, const char *name, const char *spec, const char *annotations,
                 const char *ingress) {
         CLEANUP(jread_decref) json_t *o = NULL;
         char text[1024];
 
         snprintf(text, sizeof text,
-                 "{'metadata': {'namespace': 'ns', 'name': '%s', 'uid': '%s', 'resourceVersion': '1', "
+                 "{'metadata': {'namespace': '%s', 'name': '%s', 'uid': '%s', 'resourceVersion': '1', "
                  "'annotations': {%s}},"
                  "'spec': {'type': 'LoadBalancer', %s}, 'status': {'loadBalancer': {'ingress': [%s]}}}",
-                 name, name, annotations, spec, ingress);
+                 *name == 'x' ? "other" : "ns", name, name, annotations, spec, ingress);
         o = json_of(text);
         assert_int_equal(services_update(&c->all, o, false), 1);
 }
@@ -300,6 +301,86 @@ static void test_families(void **state) {
         claims_parse(config_map, &stored);
         assert_int_equal(stored.n, 3);
         assert_true(plan_uses_claim(&c.all, &stored.v[2]));
+}
+
+#define KEY                    "'metallb.io/allow-shared-ip': 'dns'"
+#define PORT(number, protocol) ", 'ports': [{'port': " #number ", 'protocol': '" #protocol "'}]"
+#define LOCAL(app)                                                                                           \
+        ", 'externalTrafficPolicy': 'Local', 'healthCheckNodePort': 31000, 'selector': {'app': '" app "'}"
+#define FIRST "{'ip': '10.0.0.1'}"
+
+static void test_conditions_of_sharing(void **state) {
+        CLEANUP(cluster_done) struct cluster c = { 0 };
+
+        (void)state;
+        assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.3"));
+        put(&c, "a", REQUESTS("10.0.0.1") PORT(53, TCP), KEY, "");
+        put(&c, "b", REQUESTS("10.0.0.1") PORT(53, UDP), "'triarch.dev/sharing-key': 'dns'", "");
+        put(&c, "c", REQUESTS("10.0.0.1") PORT(53, UDP), KEY, "");
+        put(&c, "d", REQUESTS("10.0.0.1") PORT(80, TCP), "", "");
+        put(&c, "e", REQUESTS("10.0.0.1") PORT(80, TCP), "'triarch.dev/sharing-key': 'web'", "");
+        put(&c, "f", REQUESTS("10.0.0.1") PORT(80, TCP) LOCAL("web"), KEY, "");
+        put(&c, "g", REQUESTS("10.0.0.2") PORT(80, TCP) LOCAL("web"), KEY, "");
+        put(&c, "h", IPV4 PORT(81, TCP) LOCAL("web"), KEY, "");
+        put(&c, "i", REQUESTS("10.0.0.2") PORT(82, TCP) LOCAL("mail"), KEY, "");
+        put(&c, "x1", REQUESTS("10.0.0.1") PORT(80, TCP), KEY, "");
+        put(&c, "x2", IPV4 PORT(80, TCP), KEY, "");
+        expect_plan(&c, "a=10.0.0.1* b=10.0.0.1* c=!sharing-port d=!taken e=!taken f=!sharing-policy "
+                        "g=10.0.0.2* h=10.0.0.2* i=!sharing-policy x1=!sharing-namespace x2=10.0.0.3*");
+        assert_int_equal(services_find(&c.all, "x2")->not_shared.kind, REFUSAL_SHARING_NAMESPACE);
+}
+
+static void test_a_shared_address_stays(void **state) {
+        CLEANUP(jread_decref) json_t *deleted = json_of("{'metadata': {'uid': 'b'}}");
+        CLEANUP(cluster_done) struct cluster c = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        struct service_table table;
+
+        (void)state;
+        assert_null(pool_add(&c.pool, "10.0.0.1"));
+        put(&c, "a", IPV4, "", "");
+        put(&c, "b", IPV4 PORT(53, TCP), KEY, FIRST);
+        put(&c, "c", IPV4 PORT(53, UDP), KEY, FIRST);
+        put(&c, "d", IPV4 PORT(80, TCP), KEY, FIRST);
+        expect_plan(&c, "a=!pool-full b=10.0.0.1 c=10.0.0.1 d=10.0.0.1");
+        plan_table(&c.pool, &c.all, &table);
+        text = table_render(&table);
+        assert_int_equal(table_parse(text, strlen(text), &table), 0);
+        assert_int_equal(table.n_addresses, 1);
+        assert_string_equal(table.shared[1].service, "ns/d");
+
+        assert_int_equal(services_update(&c.all, deleted, true), 1);
+        expect_plan(&c, "a=!pool-full c=10.0.0.1 d=10.0.0.1");
+        assert_false(is_used(&c, "10.0.0.1"));
+        claims_remove(&c.claims, &c.pool.v[0]);
+        expect_plan(&c, "a=!pool-full c=10.0.0.1 d=10.0.0.1");
+        assert_true(is_used(&c, "10.0.0.1"));
+        put(&c, "d", REQUESTS("10.0.0.1") PORT(53, UDP), KEY, FIRST);
+        expect_plan(&c, "a=!pool-full c=10.0.0.1 d=*!sharing-port");
+}
+
+static void test_sharing_waits_for_older_masters(void **state) {
+        CLEANUP(jread_decref)
+        json_t *members = json_of("[{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3', 'witness': true}]");
+        CLEANUP(jread_decref)
+        json_t *before = json_of("{'data': {'sharing.n1': 'true'}}"),
+               *after = json_of("{'data': {}}");
+        CLEANUP(cluster_done) struct cluster c = { 0 };
+
+        (void)state;
+        assert_true(claims_block_sharing(before, "n1", members));
+        assert_true(claims_announce_sharing(before, "n2", json_object_get(after, "data")));
+        assert_false(claims_block_sharing(after, "n1", members));
+        assert_false(claims_block_sharing(after, "n2", members));
+
+        assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.2"));
+        put(&c, "a", IPV4 PORT(53, TCP), KEY, FIRST);
+        put(&c, "b", IPV4 PORT(53, UDP), KEY, FIRST);
+        put(&c, "c", IPV4 PORT(80, TCP), KEY, "");
+        c.claims.sharing_blocked = true;
+        expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=!sharing-release");
+        c.claims.sharing_blocked = false;
+        expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1*");
 }
 
 static void test_table(void **state) {
@@ -506,6 +587,9 @@ int main(void) {
                 cmocka_unit_test(test_an_address_stays),
                 cmocka_unit_test(test_other_load_balancers),
                 cmocka_unit_test(test_families),
+                cmocka_unit_test(test_conditions_of_sharing),
+                cmocka_unit_test(test_a_shared_address_stays),
+                cmocka_unit_test(test_sharing_waits_for_older_masters),
                 cmocka_unit_test(test_table),
                 cmocka_unit_test(test_health),
                 cmocka_unit_test(test_syncs_of_kube_proxy),

@@ -79,7 +79,7 @@ int kube_count(struct kube *k, const struct kube_ref *ref, size_t *ret, struct e
 /* Lists the pods of one node as kube_list() does. */
 int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e);
 /* Lists the objects with one label from the API server's cache, which may lag behind but needs no etcd
- * quorum. The label and its value must need no URL escaping. */
+ * quorum. The label and its value must need no URL escaping. A NULL value matches any. */
 int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,
                      json_t **ret, struct error *e);
 /* Evicts a pod. Returns -EAGAIN at once if a disruption budget does not allow it. */

@@ -192,7 +192,8 @@ int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *lab
                      json_t **ret, struct error *e) {
         char filter[320];
 
-        snprintf(filter, sizeof filter, "&resourceVersion=0&labelSelector=%s%%3D%s", label, value);
+        snprintf(filter, sizeof filter, "&resourceVersion=0&labelSelector=%s%s%s", label, value ? "%3D" : "",
+                 value ? value : "");
         return list(k, ref, filter, ret, e);
 }
 

@@ -21,6 +21,7 @@ enum {
         NODES_ROUNDS = 30,   /* between two listings of the nodes while no pod can move */
         RELOAD_ROUNDS = 200, /* until the configuration and admin.conf are read again */
         RETRY_MS = 2000,
+        CONFLICT_TRIES = 4, /* the other masters change the same slices */
 };
 
 struct service {
@@ -45,26 +46,39 @@ static void log_once(struct service *s, const char *text) {
         snprintf(s->logged, sizeof s->logged, "%s", text);
 }
 
+static void log_failover(struct service *s, const char *node, const struct dns_changes *c,
+                         const struct error *failure) {
+        char text[sizeof s->logged];
+
+        if (*c->services)
+                snprintf(text, sizeof text, "%.253s is down: removed its CoreDNS pods from the Service%s %s",
+                         node, strchr(c->services, ' ') ? "s" : "", c->services);
+        else
+                snprintf(text, sizeof text, "%.253s is down: no Service has a ready CoreDNS endpoint there%s",
+                         node, c->pods_marked ? ". Marked its pods as not ready" : "");
+        if (*c->services || !failure)
+                log_once(s, text);
+        if (!failure)
+                return;
+        snprintf(text, sizeof text,
+                 "%.253s is down, but the failover of its CoreDNS pods is incomplete: %.600s", node,
+                 failure->message);
+        log_once(s, text);
+}
+
 /* Tries again in each round until the write succeeds or the machine answers. */
 static void fail_over(struct service *s, struct dns_target *t) {
         CLEANUP(jread_decref) json_t *report = NULL;
-        char text[sizeof s->logged];
+        struct dns_changes changes = { 0 };
         struct error e;
-        int r;
+        int r = -EBUSY;
 
         if (agent_status(s->config->socket_path, &report, &e) == 0 && dns_agent_vetoes(report, t->node))
                 return;
         kube_limits(s->kube, t->silent < 4 * DNS_SILENT_ROUNDS ? URGENT_MS : MOVE_MS, 0);
-        r = dns_failover(s->kube, &s->pods, t->node, &e);
-        if (r == -EBUSY) /* another master has just changed the slice */
-                r = dns_failover(s->kube, &s->pods, t->node, &e);
-        if (r == 0)
-                snprintf(text, sizeof text, "%s is down: removed its CoreDNS pods from the kube-dns Service",
-                         t->node);
-        else
-                snprintf(text, sizeof text, "%s is down, but its CoreDNS pods are still in service: %.600s",
-                         t->node, e.message);
-        log_once(s, text);
+        for (unsigned i = 0; i < CONFLICT_TRIES && r == -EBUSY; i++)
+                r = dns_failover(s->kube, &s->pods, t->node, &changes, &e);
+        log_failover(s, t->node, &changes, r < 0 ? &e : NULL);
         t->armed = r < 0;
 }
 

@@ -30,6 +30,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         check(&pods, dns_plan_spread(&pods, nodes, "", NOW), json_object_get(input, "replicaSet"));
         check(&pods, dns_plan_evacuate(&pods, nodes, "a", NOW), json_object_get(input, "replicaSet"));
         dns_monitor_update(&monitor, &pods);
-        dns_slice_patch(slices, json_array_get(slices, 0), "a", &patch);
+        dns_slice_patch(&pods, slices, json_array_get(slices, 0), "a", &patch);
         return 0;
 }

@@ -80,6 +80,7 @@ was_probed() { in_ns "$1" nft list table inet "port$2" | grep -q 'packets [1-9]'
 start_control_plane
 add_node 2
 must k apply -f "$here/../unit/golden/addon/coredns.yaml" -f "$here/../unit/golden/addon/coredns-deployment.yaml"
+must k expose service kube-dns --name kube-dns-upstream # as NodeLocal DNSCache has it
 expect "both pods start on the only node" has_pods 2 2
 make_ready 2
 ip netns exec h1 "$triarch" upkeep dns >"$dir/dns.log" 2>&1 &
@@ -109,6 +110,7 @@ ok "that took at most" "$(since "$begun") ms"
 is_marked() { k get pods -o 'jsonpath={.items[*].status.conditions[*].reason}' | grep -q NodeUnreachable; }
 expect "its pod is marked as not ready" is_marked
 expect "the journal has this failover and no other" eval "[ \"\$(grep ' is down: ' '$dir/dns.log' | cut -d ' ' -f 1)\" = n2 ]"
+expect "and names both Services" grep -q "from the Services kube-dns kube-dns-upstream$" "$dir/dns.log"
 
 kill -CONT "$controller_manager"
 ip -n h0 link set port2 up

@@ -99,8 +99,11 @@ static void test_a_new_list_keeps_the_state_of_a_node(void **state) {
 }
 
 #define ON(node, conditions) "{'nodeName': '" node "', 'conditions': {" conditions "}}"
-#define SLICE(type, endpoints)                                                                               \
-        "{'metadata': {'resourceVersion': '7'}, 'addressType': '" type "', 'endpoints': [" endpoints "]}"
+#define POD_ON_A(name)       "{'nodeName': 'a', 'targetRef': {'name': '" name "'}}"
+#define SLICE_OF(service, type, endpoints)                                                                   \
+        "{'metadata': {'resourceVersion': '7', 'labels': {'kubernetes.io/service-name': '" service           \
+        "'}}, 'addressType': '" type "', 'endpoints': [" endpoints "]}"
+#define SLICE(type, endpoints) SLICE_OF("kube-dns", type, endpoints)
 
 static void test_a_failover_leaves_a_ready_endpoint(void **state) {
         static const struct {
@@ -117,7 +120,12 @@ static void test_a_failover_leaves_a_ready_endpoint(void **state) {
                 { "[" SLICE("IPv4", ON("b", "'ready': false") "," ON("a", "")) "]", -ENODATA, false },
                 { "[" SLICE("IPv4", ON("a", "") "," ON("a", "")) "]", -ENODATA, false },
                 { "[" SLICE("IPv4", ON("a", "")) "," SLICE("IPv6", ON("b", "")) "]", -ENODATA, false },
+                { "[" SLICE_OF("upstream", "IPv4", ON("b", "") "," POD_ON_A("coredns")) "]", 0, true },
+                { "[" SLICE_OF("metrics", "IPv4", ON("b", "") "," POD_ON_A("other")) "]", 0, false },
+                { "[" SLICE("IPv4", ON("a", "")) "," SLICE_OF("metrics", "IPv4", ON("b", "")) "]", -ENODATA,
+                  false },
         };
+        const struct dns_pods pods = { .v = &(struct dns_pod){ .name = "coredns" }, .n = 1 };
         CLEANUP(jread_decref)
         json_t *expected = parse("[{'op': 'replace', 'path': '/metadata/resourceVersion', 'value': '7'},"
                                  " {'op': 'add', 'path': '/endpoints/1/conditions',"
@@ -127,7 +135,7 @@ static void test_a_failover_leaves_a_ready_endpoint(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
                 CLEANUP(jread_decref) json_t *slices = parse(rows[i].slices), *patch = NULL;
 
-                assert_int_equal(dns_slice_patch(slices, json_array_get(slices, 0), "a", &patch),
+                assert_int_equal(dns_slice_patch(&pods, slices, json_array_get(slices, 0), "a", &patch),
                                  rows[i].result);
                 assert_true(rows[i].patched ? json_equal(patch, expected) : !patch);
         }

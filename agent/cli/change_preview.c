@@ -2,8 +2,10 @@
 #include "agent/clients/unit.h"
 #include "agent/generation/fields.h"
 #include "agent/rollout/encryption.h"
+#include "agent/rollout/encryption_dry_run.h"
 #include "agent/rollout/files.h"
 #include "agent/rollout/pool.h"
+#include "agent/rollout/profile.h"
 #include "agent/rollout/rendered.h"
 #include "agent/rollout/rotation.h"
 #include "agent/rollout/rotation_route.h"
@@ -123,12 +125,16 @@ static void start_watch(void) {
 
 static json_t *describe_hop(const struct session *s, const struct preview_request *q, size_t i) {
         const json_t *to = json_array_get(q->route, i);
-        const char *stage = encryption_stage(i ? json_array_get(q->route, i - 1) : q->from, to, s->own);
+        const json_t *from = i ? json_array_get(q->route, i - 1) : q->from;
+        const char *stage = encryption_stage(from, to, s->own),
+                   *kubelets = profile_kubelet_stage(from, to, s->own);
         json_t *o = preview_versions(to);
         char keys[ROTATION_HOP_TEXT];
 
-        if (rotation_describe(i ? json_array_get(q->route, i - 1) : q->from, to, s->own, keys))
+        if (rotation_describe(from, to, s->own, keys))
                 json_object_set_new(o, "rotation", json_string(keys));
+        if (kubelets)
+                json_object_set_new(o, "kubeletCertificates", json_string(kubelets));
         if (stage)
                 json_object_set_new(o, "encryption", json_string(stage));
         return o;
@@ -145,6 +151,7 @@ int preview_make(const struct session *s, const struct preview_request *q, json_
         if ((r = preview_ask(&s->etcd.client, q, s->listed, &answers, e)) < 0)
                 return r;
         survey_make(s, q, &survey);
+        encryption_dry_run(s->own, &s->etcd.client, q->route, findings);
         warn_of_downtime(answers, findings);
         change_files_compare(answers, findings);
         pool_check_releases(q->route, answers, findings);

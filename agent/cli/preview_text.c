@@ -88,6 +88,8 @@ static void print_route(const json_t *preview, FILE *f) {
                                 json_text(hop, "encryption"));
                 else if (*json_text(hop, "rotation"))
                         fprintf(f, ": %s", json_text(hop, "rotation"));
+                else if (*json_text(hop, "kubeletCertificates"))
+                        fprintf(f, ": %s", json_text(hop, "kubeletCertificates"));
                 else if (i + 1 < json_array_size(route) &&
                          !*json_text(json_array_get(route, i + 1), "encryption"))
                         fputs(is_upgrade(preview)

@@ -305,6 +305,14 @@ int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how, 
         return r < 0 ? r : send_to(k, &to, types[how], patch, ret, e);
 }
 
+int kube_try_rewrite(struct kube *k, const struct kube_ref *ref, struct error *e) {
+        CLEANUP(jread_decref) json_t *nothing = json_object();
+        struct target to = { .method = "PATCH" };
+        int r = address(ref, false, "?dryRun=All&" STRICT, &to, e);
+
+        return r < 0 ? r : send_to(k, &to, "application/merge-patch+json", nothing, NULL, e);
+}
+
 int kube_patch_status(struct kube *k, const struct kube_ref *ref, const json_t *patch, struct error *e) {
         struct target to = { .method = "PATCH" };
         int r = address(ref, false, "/status?" STRICT, &to, e);

@@ -1,5 +1,5 @@
 /* The requests that only a controller needs: lists without keeping the objects, watches, tokens for a
- * ServiceAccount, and approvals. Errors are as in kube.h. */
+ * ServiceAccount, approvals and dry runs. Errors are as in kube.h. */
 #ifndef AGENT_CLIENTS_KUBE_WATCH_H
 #define AGENT_CLIENTS_KUBE_WATCH_H
 
@@ -21,6 +21,9 @@ int kube_request_token(struct kube *k, const struct kube_ref *account, unsigned 
 
 /* Approves a CertificateSigningRequest. Returns -EBUSY if it has changed since `csr` was read. */
 int kube_approve(struct kube *k, const json_t *csr, const char *reason, const char *message, struct error *e);
+
+/* Sends an empty patch as a server-side dry run, which passes admission but stores nothing. */
+int kube_try_rewrite(struct kube *k, const struct kube_ref *ref, struct error *e);
 
 /* A set of up to two watches, each on a connection of its own. */
 struct kube_watch;

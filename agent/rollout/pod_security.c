@@ -137,6 +137,9 @@ struct search {
         unsigned minor;
         json_t *labeled;   /* the namespaces with a level of their own, as keys */
         json_t *workloads; /* {KEY: {"pod", "owner", "reasons", "count"}} */
+        json_t *owners;    /* the workloads that those pods stand for, as keys */
+        const char *kind;  /* of the workloads that are being listed */
+        json_t *findings;
 };
 
 static int on_namespace(void *userdata, const json_t *object, bool deleted) {
@@ -148,6 +151,28 @@ static int on_namespace(void *userdata, const json_t *object, bool deleted) {
         return json_object_set_new(s->labeled, json_text(metadata, "name"), json_true()) < 0 ? -ENOMEM : 0;
 }
 
+static bool is_enforced(const struct search *s, const char *namespace) {
+        return !has_word(EXEMPT, namespace) && !json_object_get(s->labeled, namespace);
+}
+
+/* Records the pod's workload. The name of a Deployment's ReplicaSet ends with the hash of the template. */
+static int note_owner(const struct search *s, const json_t *metadata, const json_t *owner) {
+        const char *name = json_text(owner, "name"), *dash = strrchr(name, '-');
+        bool deployed = dash && !strcmp(dash + 1,
+                                        json_text(json_object_get(metadata, "labels"), "pod-template-hash"));
+        char key[KUBE_SUBJECT_SIZE];
+
+        snprintf(key, sizeof key, "%s %s/%.*s", deployed ? "Deployment" : json_text(owner, "kind"),
+                 json_text(metadata, "namespace"), deployed ? (int)(dash - name) : (int)strlen(name), name);
+        return json_object_set_new(s->owners, key, json_true());
+}
+
+/* A finished pod matters only as the evidence of what a controller without a known template creates. */
+static bool is_past(const json_t *pod, const json_t *owner) {
+        return has_word("Succeeded Failed", kube_string(pod, "status", "phase", NULL)) &&
+               (!owner || has_word("v1 apps/v1 batch/v1", json_text(owner, "apiVersion")));
+}
+
 static int on_pod(void *userdata, const json_t *pod, bool deleted) {
         const json_t *metadata = json_object_get(pod, "metadata");
         const json_t *owner = json_array_get(json_object_get(metadata, "ownerReferences"), 0);
@@ -156,10 +181,11 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
         const struct search *s = userdata;
         json_t *count;
 
-        if (deleted || has_word(EXEMPT, namespace) || json_object_get(s->labeled, namespace) ||
-            has_word("Succeeded Failed", kube_string(pod, "status", "phase", NULL)) ||
+        if (deleted || !is_enforced(s, namespace) || is_past(pod, owner) ||
             !pod_security_rejects(pod, s->minor, reasons))
                 return 0;
+        if (note_owner(s, metadata, owner) < 0)
+                return -ENOMEM;
         snprintf(key, sizeof key, "%s/%s/%s/%s", namespace, json_text(owner, "kind"),
                  owner ? json_text(owner, "name") : name, reasons);
         if ((count = json_object_get(json_object_get(s->workloads, key), "count")))
@@ -185,9 +211,71 @@ static void report(const json_t *workload, json_t *findings) {
                     json_text(workload, "pod"), others, json_text(workload, "reasons"));
 }
 
+/* Skips finished Jobs, and the ReplicaSets and Jobs whose owner has the current template. */
+static bool creates_pods(const json_t *workload) {
+        const json_t *owner = json_array_get(at(workload, "metadata", "ownerReferences"), 0), *condition;
+        size_t i;
+
+        json_array_foreach(at(workload, "status", "conditions"), i, condition) {
+                if (has_word("Complete Failed", json_text(condition, "type")) &&
+                    !strcmp(json_text(condition, "status"), "True"))
+                        return false;
+        }
+        return !owner || !has_word("Deployment CronJob", json_text(owner, "kind"));
+}
+
+/* These provisioners meet the baseline themselves, but start a short-lived pod with a hostPath for each
+ * volume. */
+static bool starts_helper_pods(const json_t *template) {
+        const char *image = json_text(json_array_get(at(template, "spec", "containers"), 0), "image");
+
+        return strstr(image, "local-path-provisioner") || strstr(image, "provisioner-localpv");
+}
+
+static int on_workload(void *userdata, const json_t *workload, bool deleted) {
+        const json_t *metadata = json_object_get(workload, "metadata"),
+                     *job = at(workload, "spec", "jobTemplate");
+        const json_t *template = at(job ? job : workload, "spec", "template");
+        const char *namespace = json_text(metadata, "namespace");
+        char reasons[POD_SECURITY_TEXT], name[KUBE_SUBJECT_SIZE];
+        const struct search *s = userdata;
+
+        snprintf(name, sizeof name, "%s %s/%s", s->kind, namespace, json_text(metadata, "name"));
+        if (deleted || !is_enforced(s, namespace) || json_object_get(s->owners, name) ||
+            !creates_pods(workload))
+                return 0;
+        if (pod_security_rejects(template, s->minor, reasons))
+                finding_add(s->findings, FINDING_WARNING, "Pod Security would reject the pods of %s: %s",
+                            name, reasons);
+        else if (starts_helper_pods(template))
+                finding_add(
+                        s->findings, FINDING_WARNING,
+                        "Pod Security would reject the helper pods with which %s creates volumes: hostPath",
+                        name);
+        return 0;
+}
+
+static int check_templates(struct kube *k, struct search *s, struct error *e) {
+        static const char *const kinds[][2] = {
+                { "apps/v1", "Deployment" },       { "apps/v1", "StatefulSet" }, { "apps/v1", "DaemonSet" },
+                { "apps/v1", "ReplicaSet" },       { "batch/v1", "CronJob" },    { "batch/v1", "Job" },
+                { "v1", "ReplicationController" },
+        };
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(kinds) && r == 0; i++) {
+                s->kind = kinds[i][1];
+                r = kube_each(k, &(struct kube_ref){ .api_version = kinds[i][0], .kind = s->kind },
+                              on_workload, s, NULL, e);
+        }
+        return r;
+}
+
 int pod_security_survey(struct kube *k, unsigned minor, json_t *findings, struct error *e) {
-        CLEANUP(jread_decref) json_t *labeled = json_object(), *workloads = json_object();
-        struct search s = { minor, labeled, workloads };
+        CLEANUP(jread_decref)
+        json_t *labeled = json_object(), *workloads = json_object(), *owners = json_object();
+        struct search s = { minor, labeled, workloads, owners, NULL, findings };
+        const size_t before = json_array_size(findings);
         const json_t *workload;
         const char *key;
         int r;
@@ -200,9 +288,11 @@ int pod_security_survey(struct kube *k, unsigned minor, json_t *findings, struct
         json_object_foreach(workloads, key, workload) {
                 report(workload, findings);
         }
-        if (json_object_size(workloads) > 0)
+        if ((r = check_templates(k, &s, e)) < 0)
+                return r;
+        if (json_array_size(findings) > before)
                 finding_add(findings, FINDING_WARNING,
-                            "these pods keep running, but cannot be created again. To allow them, run "
+                            "existing pods keep running, but new ones cannot be created. To allow them, run "
                             "`kubectl label namespace NAME " ENFORCE_LABEL "=privileged`");
         return 0;
 }

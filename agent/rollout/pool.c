@@ -1,6 +1,7 @@
 #include "agent/rollout/pool.h"
 #include "agent/generation/document.h"
 #include "agent/generation/fields.h"
+#include "agent/rollout/pool_forecast.h"
 #include "agent/rollout/rendered.h"
 #include "agent/services/availability.h"
 
@@ -14,6 +15,15 @@ static bool is_same(const struct pool *a, const struct pool *b) {
         return a->n == b->n && !memcmp(a->v, b->v, a->n * sizeof *a->v);
 }
 
+static void forecast(const struct config *own, const struct config *to, json_t *findings) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error e;
+
+        if (to->pool.n > 0 && (rendered_kube(own, &k, &e) < 0 || pool_forecast(k, to, findings, &e) < 0))
+                finding_add(findings, FINDING_WARNING,
+                            "failed to check which addresses the Services will get: %s", e.message);
+}
+
 void pool_survey(const struct config *own, const struct config *from, const struct config *to,
                  json_t *findings) {
         const struct pool_findings report = { add_finding, findings };
@@ -21,8 +31,11 @@ void pool_survey(const struct config *own, const struct config *from, const stru
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
-        if (is_same(&from->pool, &to->pool))
+        if (is_same(&from->pool, &to->pool)) {
+                if (from->service_class_only != to->service_class_only)
+                        forecast(own, to, findings);
                 return;
+        }
         pool_check_vips(from, to, &report);
         if (vip && vip->interface)
                 pool_check_network(vip->interface, &from->pool, &to->pool, &report);
@@ -30,6 +43,8 @@ void pool_survey(const struct config *own, const struct config *from, const stru
                 finding_add(findings, FINDING_ERROR,
                             "serviceAddresses cannot be changed without checking the Nodes and Services: %s",
                             e.message);
+        else
+                forecast(own, to, findings);
 }
 
 static bool goal_has(const json_t *route, const char *field) {

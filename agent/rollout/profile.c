@@ -8,6 +8,7 @@
 #include "agent/config/profile.h"
 #include "agent/render/profile_files.h"
 #include "agent/rollout/pod_security.h"
+#include "agent/rollout/stale_tokens.h"
 #include "agent/rollout/workers.h"
 #include "agent/util/file.h"
 #include "pki/kubelet.h"
@@ -18,6 +19,21 @@ enum { HANDSHAKE_MS = 3000, UNIT_S = 30, NODES_NAMED = 10 };
 bool profile_needs_signed_hop(const struct config *from, const struct config *to) {
         return (profile_verifies_kubelets(to) && !profile_signs_kubelets(from)) ||
                (profile_verifies_kubelets(from) && !profile_signs_kubelets(to));
+}
+
+const char *profile_kubelet_stage(const json_t *from, const json_t *to, const struct config *own) {
+        CLEANUP(config_freep) struct config *before = NULL, *after = NULL;
+
+        if (generation_config(from, own, &before, NULL) < 0 || generation_config(to, own, &after, NULL) < 0 ||
+            profile_kubelet_certs(before) == profile_kubelet_certs(after))
+                return NULL;
+        if (profile_kubelet_certs(after) == KUBELET_CERTS_VERIFIED)
+                return "the API servers verify the kubelets' serving certificates";
+        if (!profile_signs_kubelets(after))
+                return "the kubelets stop requesting serving certificates";
+        return profile_signs_kubelets(before)
+                       ? "the API servers stop verifying the kubelets' serving certificates"
+                       : "the kubelets get serving certificates from the cluster's CA";
 }
 
 /* ---- before the change ---- */
@@ -46,10 +62,6 @@ static int check_addresses(struct kube *k, const struct config *to, json_t *find
         return r;
 }
 
-static void add_warning(void *findings, const char *text) {
-        finding_add(findings, FINDING_WARNING, "%s", text);
-}
-
 void profile_survey(const struct config *own, const struct config *from, const struct config *to,
                     json_t *findings) {
         bool baseline = profile_enforces_baseline(to) && !profile_enforces_baseline(from);
@@ -57,8 +69,7 @@ void profile_survey(const struct config *own, const struct config *from, const s
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
-        if (from->profile != to->profile || from->kubelet_certs != to->kubelet_certs)
-                profile_warnings(to, add_warning, findings);
+        stale_tokens_survey(own, from, to, findings);
         if (!baseline && !signs)
                 return;
         if (rendered_kube(own, &k, &e) < 0 ||

@@ -8,8 +8,11 @@
 
 /* Tells whether the route needs the intermediate generation. Pure. */
 bool profile_needs_signed_hop(const struct config *from, const struct config *to);
+/* Describes how the kubelets' serving certificates change between two generations, or returns NULL. Pure. */
+const char *profile_kubelet_stage(const json_t *from, const json_t *to, const struct config *own);
 
-/* Reports the pods that the new profile would reject, and the nodes whose addresses are not approved. */
+/* Reports the pods that the new profile would reject or lock out, and the nodes whose addresses are not
+ * approved. */
 void profile_survey(const struct config *own, const struct config *from, const struct config *to,
                     json_t *findings);
 

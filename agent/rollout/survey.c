@@ -244,6 +244,24 @@ static void check_storage(const struct config *from, const struct config *to, js
                             flag);
 }
 
+static void keep_warning(void *list, const char *text) {
+        json_array_append_new(list, finding_string(text));
+}
+
+/* Reports the warnings of `config validate` that the change introduces. */
+static void check_warnings(const struct config *from, const struct config *to, json_t *findings) {
+        CLEANUP(jread_decref) json_t *before = json_array(), *after = json_array();
+        const json_t *text;
+        size_t i;
+
+        config_warnings(from, keep_warning, before);
+        config_warnings(to, keep_warning, after);
+        json_array_foreach(after, i, text) {
+                if (!names_have(before, json_string_value(text)))
+                        finding_add(findings, FINDING_WARNING, "%s", json_string_value(text));
+        }
+}
+
 static int ask_cluster(const struct session *s, const struct preview_request *q, const struct config *from,
                        const struct config *to, struct survey *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
@@ -295,6 +313,8 @@ void survey_make(const struct session *s, const struct preview_request *q, struc
                 return;
         }
         check_addresses(from.config, to.config, ret->findings);
+        if (q->kind == DECLARED_CONFIG || q->kind == DECLARED_ADOPT)
+                check_warnings(from.config, to.config, ret->findings);
         pool_survey(s->own, from.config, to.config, ret->findings);
         profile_survey(s->own, from.config, to.config, ret->findings);
         check_storage(from.config, to.config, ret->findings);

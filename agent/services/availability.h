@@ -11,7 +11,8 @@ struct pool_findings {
         void *userdata;
 };
 
-/* Asks the network of `interface` for all addresses that are in `to` but not in `from`. Takes a second. */
+/* Asks the network of `interface` for all addresses that are in `to` but not in `from`. Takes a second. Also
+ * warns about addresses outside the interface's networks. */
 void pool_check_network(const char *interface, const struct pool *from, const struct pool *to,
                         const struct pool_findings *findings);
 /* Checks that this master has the library for the packet filter (filter.h). */

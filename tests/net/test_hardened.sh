@@ -36,7 +36,8 @@ must "$triarch" init --root "$dir/tree" --config "$dir/config.yaml" --profile ha
 	--apiserver-advertise-address 10.9.0.1 --ignore-preflight-errors all
 cp -a "$dir"/tree/etc/{kubernetes,triarch} /etc/
 start etcd --unsafe-no-fsync
-start kube-apiserver --disable-admission-plugins=ServiceAccount
+must openssl genrsa -out "$dir/tokens.key" 2048
+start kube-apiserver --disable-admission-plugins=ServiceAccount --service-account-key-file="$dir/tokens.key"
 must until_ok 300 serves
 start kube-controller-manager --controllers=csrsigning --leader-elect=false --use-service-account-credentials=false --kubeconfig="$KUBECONFIG"
 must "$triarch" init phase upload-config all
@@ -81,12 +82,45 @@ add_node() { # NAME ADDRESS
 add_node w1 10.9.0.21
 add_node w2 10.9.0.100
 
-# --- the preview of the switch, on a master whose configuration has the default profile
+template='template: {metadata: {labels: {a: b}}, spec: {hostPID: true, containers: [{name: c, image: c}]'
+must kubectl -n old create -f - <<-END
+	---
+	{apiVersion: batch/v1, kind: CronJob, metadata: {name: nightly}, spec: {suspend: true, schedule: '0 2 * * *', jobTemplate: {spec: {$template, restartPolicy: Never}}}}}}
+	---
+	{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: idle}, spec: {replicas: 0, selector: {matchLabels: {a: b}}, $template}}}}
+	---
+	{apiVersion: v1, kind: Service, metadata: {name: ingress}, spec: {type: LoadBalancer, externalTrafficPolicy: Local, ports: [{port: 80}]}}
+END
+must kubectl -n old create deployment controller --image registry.example/metallb/controller
+
+# Signs a token as a pod would have it that was started two hours ago.
+stale_token() {
+	local body
+	body=$(kubectl -n old create token reader | python3 -c 'import base64, json, sys
+text = sys.stdin.read().split(".")[1]
+claims = json.loads(base64.urlsafe_b64decode(text + "=="))
+claims["kubernetes.io"]["warnafter"] = claims["iat"] - 3600
+print(".".join(base64.urlsafe_b64encode(json.dumps(o).encode()).decode().rstrip("=") for o in ({"alg": "RS256"}, claims)))')
+	echo "$body.$(printf %s "$body" | openssl dgst -sha256 -sign "$dir/tokens.key" | basenc -w0 --base64url | tr -d =)"
+}
+must kubectl -n old create serviceaccount reader
+must kubectl --kubeconfig /dev/null --server https://10.9.0.1:6443 \
+	--certificate-authority /etc/kubernetes/pki/ca.crt --token "$(stale_token)" get --raw /api
+
+# --- the preview of the switch, on a master whose configuration has the default profile. The same change adds a pool.
 cp /etc/triarch/config.yaml "$dir/hardened.yaml"
-sed -i '/^profile:/d' /etc/triarch/config.yaml
-preview=$("$triarch" config diff -f - <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, profile: hardened}' 2>&1)
+sed -i 's|^profile:.*|vip: {address: 10.9.0.100/24, interface: eth0}|; /^controlPlaneEndpoint:/d' /etc/triarch/config.yaml
+preview=$("$triarch" config diff -f - <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, profile: hardened,
+  serviceAddresses: [198.51.100.7]}' 2>&1)
 out=$(sed -n 's|.*Pod Security would reject pod \([^:]*\):.*|\1|p' <<<"$preview" | sort | xargs)
 expect "config diff lists exactly these pods" "^$rejected\$"
+out=$(sed -n 's|.*would reject the pods of \([^:]*\):.*|\1|p' <<<"$preview" | xargs)
+expect "and the workloads that have no pod now" '^StatefulSet old/idle CronJob old/nightly$'
+for text in 'generation 1 -> 2: the kubelets get serving' 'tokens will expire after an hour' '198.51.100.7 is outside the VIP' \
+	'198.51.100.7 is in no network of' 'Service old/ingress will be dropped' 'another load balancer is installed: old/controller'; do
+	out=$(grep -F "$text" <<<"$preview")
+	expect "it reports: $text" .
+done
 out=$(grep 'To allow them' <<<"$preview")
 expect "and says how to allow them" 'kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged'
 out=$(grep 'serving certificate' <<<"$preview")

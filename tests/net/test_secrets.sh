@@ -44,6 +44,20 @@ until_ok 300 answered enable
 has "the preview lists the steps" 'rewrite the Secrets and compact etcd'
 has "and names the stages" '^generation 3 -> 4: the close stage'
 is "and creates no key" "$(find "$pki" -name 'ring*')" ''
+must kubectl create -f - <<-END
+	apiVersion: admissionregistration.k8s.io/v1
+	kind: ValidatingWebhookConfiguration
+	metadata: {name: down}
+	webhooks: [{name: down.example.com, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: default, name: absent}},
+	  rules: [{apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [secrets]}]}]
+END
+updatable() { kubectl annotate secrets --all --all-namespaces --dry-run=server a=b >/dev/null 2>&1; }
+must until_ok 60 eval '! updatable'
+run "$triarch" secrets-encrypt enable --yes --no-wait
+has "a webhook that would block the rewrite is named" '^error: .*must be rewritten.*down.example.com'
+has "before the rollout begins" 'nothing was changed'
+must kubectl delete validatingwebhookconfiguration down
+must until_ok 60 updatable
 add_flag --encryption-provider-config="$pki"/own.yaml
 for verb in enable rotate disable; do
 	run "$triarch" secrets-encrypt $verb --yes

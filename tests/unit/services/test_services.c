@@ -1,6 +1,7 @@
 /* The pure parts of serviceAddresses: the pool, the allocator's plan, the agent's table and the placement. */
 #include "agent/base/jread.h"
 #include "agent/rollout/pool.h"
+#include "agent/rollout/pool_forecast.h"
 #include "agent/services/availability.h"
 #include "agent/services/objects.h"
 #include "agent/services/placement.h"
@@ -363,8 +364,7 @@ static void test_sharing_waits_for_older_masters(void **state) {
         CLEANUP(jread_decref)
         json_t *members = json_of("[{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3', 'witness': true}]");
         CLEANUP(jread_decref)
-        json_t *before = json_of("{'data': {'sharing.n1': 'true'}}"),
-               *after = json_of("{'data': {}}");
+        json_t *before = json_of("{'data': {'sharing.n1': 'true'}}"), *after = json_of("{'data': {}}");
         CLEANUP(cluster_done) struct cluster c = { 0 };
 
         (void)state;
@@ -381,6 +381,30 @@ static void test_sharing_waits_for_older_masters(void **state) {
         expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=!sharing-release");
         c.claims.sharing_blocked = false;
         expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1*");
+}
+
+static void test_forecast_of_a_takeover(void **state) {
+        static const char *const expected[] = {
+                "ns/c will lose its address 10.0.0.1 and get 10.0.0.3",
+                "ns/d: the Service already has an address from another load balancer",
+                "ns/e is left to another load balancer",
+                "other/x will lose its address 10.0.0.1 and get none: cannot share",
+        };
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        CLEANUP(cluster_done) struct cluster c = { 0 };
+
+        (void)state;
+        assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.3"));
+        put(&c, "a", IPV4 PORT(53, TCP), KEY, FIRST);
+        put(&c, "b", IPV4 PORT(53, UDP), KEY, FIRST);
+        put(&c, "c", IPV4 PORT(80, TCP), "", FIRST);
+        put(&c, "d", IPV4, "", "{'ip': '10.0.0.9'}");
+        put(&c, "e", IPV4 ", 'loadBalancerClass': 'example.com/other'", "", "{'ip': '10.0.0.2'}");
+        put(&c, "x", IPV4 PORT(81, TCP), KEY, FIRST);
+        pool_forecast_plan(&c.pool, &c.all, findings);
+        assert_int_equal(json_array_size(findings), ARRAY_SIZE(expected));
+        for (size_t i = 0; i < ARRAY_SIZE(expected); i++)
+                assert_non_null(strstr(json_text(json_array_get(findings, i), "text"), expected[i]));
 }
 
 static void test_table(void **state) {
@@ -590,6 +614,7 @@ int main(void) {
                 cmocka_unit_test(test_conditions_of_sharing),
                 cmocka_unit_test(test_a_shared_address_stays),
                 cmocka_unit_test(test_sharing_waits_for_older_masters),
+                cmocka_unit_test(test_forecast_of_a_takeover),
                 cmocka_unit_test(test_table),
                 cmocka_unit_test(test_health),
                 cmocka_unit_test(test_syncs_of_kube_proxy),

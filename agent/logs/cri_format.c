@@ -93,10 +93,15 @@ int cri_parser_feed(struct cri_parser *p, const char *data, size_t size, bool fo
         return r;
 }
 
+bool cri_parser_has_part(const struct cri_parser *p) {
+        return p->streams[STDOUT].begun || p->streams[STDERR].begun;
+}
+
 int cri_parser_flush(struct cri_parser *p) {
         int r = 0;
 
         p->open = NULL;
+        p->timed = false;
         for (size_t i = 0; i < ARRAY_SIZE(p->streams) && r >= 0; i++)
                 if (p->streams[i].begun)
                         r = complete(p, &p->streams[i]);

@@ -33,7 +33,9 @@ struct cri_parser { /* set on_line and userdata, and zero the rest */
  * more bytes. With `force`, which is for a full buffer and for the end of the file, at least one byte is
  * used. */
 int cri_parser_feed(struct cri_parser *p, const char *data, size_t size, bool force, size_t *ret_used);
-/* Passes on the lines that are incomplete at the end of the file. */
+/* Tells whether a line waits for its next part. */
+bool cri_parser_has_part(const struct cri_parser *p);
+/* Passes on the incomplete lines. The parser can then read an unrelated file. */
 int cri_parser_flush(struct cri_parser *p);
 void cri_parser_done(struct cri_parser *p);
 

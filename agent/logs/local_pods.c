@@ -12,12 +12,14 @@ struct pod_reader {
         struct log_local *local;
         const struct log_component *component;
         struct pod_list list;
+        struct cri_parser parser;
         int64_t *first_ns; /* of each file in the list, or NO_TIME */
         bool copy;         /* the current file is a kept copy */
 };
 
 static void pod_reader_done(struct pod_reader *p) {
         pod_list_done(&p->list);
+        cri_parser_done(&p->parser);
         free(p->first_ns);
 }
 
@@ -91,12 +93,15 @@ static int read_file(struct pod_reader *p, size_t i, bool in_order) {
         const struct pod_log *log = &p->list.v[i];
         int r;
 
-        if (in_order && !q->scan && strstr(log->name, ".gz") && is_outside(p, i))
-                return 0;
+        if (in_order && !q->scan && strstr(log->name, ".gz") && is_outside(p, i) &&
+            !cri_parser_has_part(&p->parser))
+                return cri_parser_flush(&p->parser);
         p->copy = !*log->uid;
         if ((r = open_log(log, &f)) == 0)
-                r = q->scan ? pod_file_read(&f, 0, on_line, p)
-                            : pod_file_read_window(&f, q->since_ns, &q->until_ns, on_line, p);
+                r = q->scan ? pod_file_read(&f, 0, &p->parser)
+                            : pod_file_read_window(&f, q->since_ns, &q->until_ns, &p->parser);
+        if ((r < 0 || !pod_list_continues(&p->list, i)) && cri_parser_flush(&p->parser) < 0)
+                return -ENOMEM;
         return note_failure(p, log, r);
 }
 
@@ -120,7 +125,10 @@ static void note_gap(const struct pod_reader *p) {
 }
 
 static int read_pod(struct log_local *l, const char *logs_dir, const struct log_component *c) {
-        CLEANUP(pod_reader_done) struct pod_reader p = { .local = l, .component = c };
+        CLEANUP(pod_reader_done)
+        struct pod_reader p = { .local = l,
+                                .component = c,
+                                .parser = { .on_line = on_line, .userdata = &p } };
         int r = pod_list_load(l->root, logs_dir, c->name, &p.list, &l->notes);
         bool in_order;
 

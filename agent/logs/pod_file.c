@@ -200,6 +200,8 @@ static int parse_from(const struct pod_file *f, off_t from, const int64_t *until
 
         if (!buffer)
                 return -ENOMEM;
+        if (from > 0 && (r = cri_parser_flush(p)) < 0)
+                return r;
         do {
                 n = input_read(&in, buffer + have, BUFFER - have < MARGIN ? BUFFER - have : MARGIN);
                 have += n > 0 ? (size_t)n : 0;
@@ -213,28 +215,25 @@ static int parse_from(const struct pod_file *f, off_t from, const int64_t *until
                         until_ns = NULL;
                 }
         } while (n > 0);
-        r = cri_parser_flush(p);
+        r = n != 0 || p->open ? cri_parser_flush(p) : 0;
         return n < 0 ? (int)n : r;
 }
 
-int pod_file_read(const struct pod_file *f, off_t from, log_line_fn on_line, void *userdata) {
-        CLEANUP(cri_parser_done) struct cri_parser p = { .on_line = on_line, .userdata = userdata };
-
-        return parse_from(f, from, NULL, &p);
+int pod_file_read(const struct pod_file *f, off_t from, struct cri_parser *p) {
+        return parse_from(f, from, NULL, p);
 }
 
 int pod_file_read_window(const struct pod_file *f, int64_t since_ns, const int64_t *until_ns,
-                         log_line_fn on_line, void *userdata) {
-        CLEANUP(cri_parser_done) struct cri_parser p = { .on_line = on_line, .userdata = userdata };
+                         struct cri_parser *p) {
         struct sample start;
         off_t from;
 
         if (f->compressed || f->size <= SMALL_FILE)
-                return parse_from(f, 0, NULL, &p);
+                return parse_from(f, 0, NULL, p);
         if ((from = bisect(f, since_ns - LOG_TOLERANCE_NS)) <= MARGIN)
-                return parse_from(f, 0, until_ns, &p);
+                return parse_from(f, 0, until_ns, p);
         if (!sample_at(f, from - MARGIN, &start) || start.time_ns > since_ns ||
             !ordered_before(f, start.at, start.time_ns))
-                return parse_from(f, 0, NULL, &p);
-        return parse_from(f, start.at, until_ns, &p);
+                return parse_from(f, 0, NULL, p);
+        return parse_from(f, start.at, until_ns, p);
 }

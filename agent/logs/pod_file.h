@@ -31,10 +31,11 @@ void pod_file_close(struct pod_file *f);
 int pod_file_first(const struct pod_file *f, int64_t *ret_ns);
 /* Returns the offset of the first line in the last `bytes` bytes of a plain file. */
 off_t pod_file_tail(const struct pod_file *f, off_t bytes);
-/* Passes on all lines from an offset, which must be 0 for a compressed file. */
-int pod_file_read(const struct pod_file *f, off_t from, log_line_fn on_line, void *userdata);
-/* Passes on the lines of a window, and some lines around it. on_line may lower *until_ns. */
+/* Passes on all lines from an offset, which must be 0 for a compressed file. A partial line at the end
+ * stays in the parser: flush it, unless the container's next file is read with the same parser. */
+int pod_file_read(const struct pod_file *f, off_t from, struct cri_parser *p);
+/* Does the same for the lines of a window, and some lines around it. on_line may lower *until_ns. */
 int pod_file_read_window(const struct pod_file *f, int64_t since_ns, const int64_t *until_ns,
-                         log_line_fn on_line, void *userdata);
+                         struct cri_parser *p);
 
 #endif

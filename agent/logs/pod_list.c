@@ -138,6 +138,13 @@ int pod_list_load(const char *root, const char *logs_dir, const char *name, stru
         return r;
 }
 
+bool pod_list_continues(const struct pod_list *l, size_t i) {
+        const struct pod_log *log = &l->v[i];
+        size_t up_to_dot = (size_t)(log->name - log->path) + strspn(log->name, DIGITS) + 1;
+
+        return i + 1 < l->n && *log->uid && !strncmp(log->path, l->v[i + 1].path, up_to_dot);
+}
+
 void pod_list_done(struct pod_list *l) {
         for (size_t i = 0; i < l->n; i++)
                 free(l->v[i].path);

@@ -22,6 +22,8 @@ void pod_logs_dir(const char *root, char out[PATH_MAX]);
 /* Lists the files of the pod `name`. A directory that cannot be read gets a note. Returns 0 or -ENOMEM. */
 int pod_list_load(const char *root, const char *logs_dir, const char *name, struct pod_list *ret,
                   struct log_notes *notes);
+/* Tells whether the file after file i is of the same container, so that a line can span both. */
+bool pod_list_continues(const struct pod_list *l, size_t i);
 void pod_list_done(struct pod_list *l);
 
 #endif

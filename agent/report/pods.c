@@ -85,23 +85,36 @@ static int print_tail(FILE *out, const struct tail *t, size_t lines) {
         return 0;
 }
 
-static int read_tail(const char *path, unsigned lines, char **ret, size_t *ret_size) {
+/* A line that spans a rotation goes into the later file. Its second half alone could not be scrubbed. */
+static int read_tail(const struct pod_list *list, size_t i, unsigned lines, struct cri_parser *p) {
         CLEANUP(pod_file_close) struct pod_file f = POD_FILE_INIT;
+        off_t bytes = TAIL_LEAST + (off_t)lines * BYTES_PER_LINE;
+        int r = pod_file_open(list->v[i].path, &f);
+
+        if (r == 0)
+                r = pod_file_read(&f, pod_file_tail(&f, bytes < TAIL_MOST ? bytes : TAIL_MOST), p);
+        return (r < 0 || !pod_list_continues(list, i)) && cri_parser_flush(p) < 0 ? -ENOMEM : r;
+}
+
+static int tail_text(const struct pod_list *list, size_t i, unsigned lines, struct cri_parser *p, char **ret,
+                     size_t *ret_size) {
         CLEANUP(tail_done) struct tail t = { .in_object = true };
         CLEANUP(fclosep) FILE *out = open_memstream(ret, ret_size);
-        off_t bytes = TAIL_LEAST + (off_t)lines * BYTES_PER_LINE;
         int r;
 
         if (!out || !(t.stream = open_memstream(&t.texts, &t.size)))
                 return -ENOMEM;
-        if ((r = pod_file_open(path, &f)) < 0 ||
-            (r = pod_file_read(&f, pod_file_tail(&f, bytes < TAIL_MOST ? bytes : TAIL_MOST), on_line, &t)) <
-                    0)
+        p->userdata = &t;
+        r = read_tail(list, i, lines, p);
+        p->userdata = NULL;
+        if (r < 0)
                 return r;
         return fflush(t.stream) == 0 ? print_tail(out, &t, lines) : -ENOMEM;
 }
 
-static int add_log(struct report_writer *s, const char *pod, const struct pod_log *log, struct error *e) {
+static int add_log(struct report_writer *s, const char *pod, const struct pod_list *list, size_t i,
+                   struct cri_parser *p, struct error *e) {
+        const struct pod_log *log = &list->v[i];
         CLEANUP(freep) char *text = NULL;
         char name[400];
         size_t size = 0;
@@ -109,7 +122,7 @@ static int add_log(struct report_writer *s, const char *pod, const struct pod_lo
 
         snprintf(name, sizeof name, "pods/%s/%s/%.100s", pod, *log->uid ? log->uid : "rolled-back",
                  log->name);
-        if ((r = read_tail(log->path, s->journal_lines, &text, &size)) == 0)
+        if ((r = tail_text(list, i, s->journal_lines, p, &text, &size)) == 0)
                 return report_put(s, name, text, size, e);
         report_missing(s, name, "%s", strerror(-r));
         return 0;
@@ -118,6 +131,7 @@ static int add_log(struct report_writer *s, const char *pod, const struct pod_lo
 static int add_pod(struct report_writer *s, const char *logs_dir, const char *pod, struct error *e) {
         CLEANUP(log_notes_done) struct log_notes notes = { 0 };
         CLEANUP(pod_list_done) struct pod_list list = { 0 };
+        CLEANUP(cri_parser_done) struct cri_parser parser = { .on_line = on_line };
         char name[LOG_COMPONENT_SIZE + 8];
         int r = pod_list_load(s->root, logs_dir, pod, &list, &notes) < 0 ? error_memory(e) : 0;
 
@@ -126,7 +140,7 @@ static int add_pod(struct report_writer *s, const char *logs_dir, const char *po
                 report_missing(s, name, "%s", notes.n > 0 ? *notes.v : "this pod has no log on this machine");
         for (size_t i = 0; i < list.n && r == 0; i++)
                 if (!strstr(list.v[i].name, ".gz")) /* the newest rotated file is not compressed */
-                        r = add_log(s, pod, &list.v[i], e);
+                        r = add_log(s, pod, &list, i, &parser, e);
         return r;
 }
 

@@ -174,6 +174,9 @@ pod_line n3 kube-apiserver 43 '"Response Body" body=<'
 pod_line n3 kube-apiserver 43 $'\t{"data":{"a":"planted-data"}}'
 pod_line n3 kube-apiserver 44 'password: planted-password'
 pod_line n3 kube-apiserver 45 $'the \e[1mend'
+pod_line n1 etcd 46 'passw' P
+mv "$dir"/n1/var/log/pods/kube-system_etcd-n1_0abc/etcd/0.log{,.20261123-120046}
+pod_line n1 etcd 46 'ord: planted-across-a-rotation'
 mkdir -p "$dir/n2/var/lib/triarch/failed-logs"
 echo '2026-11-23T10:00:00Z stderr F kept by a rollback' >"$dir/n2/var/lib/triarch/failed-logs/etcd-1795428000000000000.log"
 report() { # NAME

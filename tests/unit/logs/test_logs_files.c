@@ -150,6 +150,17 @@ static void huge_lines_are_shortened(void **state) {
         assert_printed(*state, window(5, 10), "last|");
 }
 
+static void a_line_spans_rotations_but_not_restarts(void **state) {
+        put(*state, POD "1.log.20231114-221321.gz", T("20") " stderr P lease \n");
+        put(*state, POD "1.log.20231114-221324.gz", T("23") " stdout F other\n" T("23") " stderr P was l\n");
+        put(*state, POD "1.log.20231114-221325", "");
+        put(*state, POD "1.log", T("26") " stderr F ost\n" T("27") " stderr P killed\n");
+        put(*state, POD "10.log", T("28") " stderr F started\n");
+        assert_printed(*state, window(0, 9), "lease was lost|other|killed|started|");
+        assert_printed(*state, window(0, 1), "lease was lost|");
+        assert_printed(*state, window(3, 9), "other|killed|started|");
+}
+
 static void rotated_files_are_read_once(void **state) {
         put_file(*state, POD "9.log", 0, 100);
         put_file(*state, POD "10.log.20231114-221640.gz", 100, 200);
@@ -193,8 +204,9 @@ static void a_window_does_not_read_what_lies_before_it(void **state) {
         for (int from = -1000; from < 22000; from += 997) {
                 const struct log_query q = window(from, from + 60);
                 size_t n = 0;
+                CLEANUP(cri_parser_done) struct cri_parser p = { .on_line = count_line, .userdata = &n };
 
-                assert_int_equal(pod_file_read_window(&f, q.since_ns, &q.until_ns, count_line, &n), 0);
+                assert_int_equal(pod_file_read_window(&f, q.since_ns, &q.until_ns, &p), 0);
                 assert_true(n < 800); /* the window and its margins */
                 assert_int_equal(count(*state, q, LOG_BATCH_BYTES), from >= 0 && from < 20000 ? 60
                                                                     : from == -3              ? 57
@@ -287,6 +299,7 @@ int main(void) {
                 tmp_test(lines_are_joined_and_sorted_across_time_zones),
                 tmp_test(binary_bytes_and_escapes_are_printed_as_text),
                 tmp_test(huge_lines_are_shortened),
+                tmp_test(a_line_spans_rotations_but_not_restarts),
                 tmp_test(rotated_files_are_read_once),
                 tmp_test(a_damaged_file_matters_only_in_its_window),
                 tmp_test(a_window_does_not_read_what_lies_before_it),

@@ -4,6 +4,7 @@
  *   now, today, yesterday, 2026-11-23          a day stands for its beginning
  *   14:05, "yesterday 14:05:30"                local time, unless Z, UTC or an offset follows
  *   2026-11-23T14:05:00.5+01:00, @1795439100   RFC 3339, and seconds since 1970
+ *   "Mon 2026-11-23 14:05:00 CET", "Nov 23 14:05"   as systemctl, journalctl, date, kubectl and Go print them
  *
  * A time of day without a date is its most recent occurrence. In --until, it belongs to the day of --since if
  * --since is not a duration. A local time that occurs twice, when daylight saving time ends, selects the

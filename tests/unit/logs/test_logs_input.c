@@ -44,6 +44,9 @@ static void times_are_understood_as_people_type_them(void **state) {
                 { BERLIN, NOW, "1h30m", "0.5h", "2026-11-23T12:00:00Z", "2026-11-23T13:00:00Z" },
                 { BERLIN, NOW, " 2 Days  ago ", "1 hour 5 min ago", "2026-11-21T13:30:00Z",
                   "2026-11-23T12:25:00Z" },
+                { BERLIN, NOW, "Dec 31 12:10 am", "Jan  1 14:05-05:00", "2025-12-30T23:10:00Z",
+                  "2026-01-01T19:05:00Z" },
+                { BERLIN, NOW, "2026-10-25 02:30 CET", NULL, "2026-10-25T01:30:00Z", NULL },
                 { BERLIN, NOW, "5000w", NULL, "1970-01-01T00:00:00Z", NULL },
                 { BERLIN, NOW, "yesterday", "today", "2026-11-21T23:00:00Z", "2026-11-22T23:00:00Z" },
                 { SHANGHAI, "2026-11-23T17:00:00Z", "Yesterday", NULL, "2026-11-22T16:00:00Z", NULL },
@@ -84,6 +87,56 @@ static void times_are_understood_as_people_type_them(void **state) {
                         fail_msg("case %zu: %s to %s", i, log_stamp_utc(q.since_ns, from),
                                  log_stamp_utc(q.until_ns, to));
         }
+}
+
+static void pasted_times_are_understood_unless_ambiguous(void **state) {
+        static const char *const same[] = { "Mon 2026-11-23 14:05:07 CET",
+                                            "Mon 2026-11-23 14:05:07 CET; 24min ago",
+                                            "Nov 23 14:05:07",
+                                            "11月 23 14:05:07",
+                                            "2026年11月23日 14:05:07",
+                                            "Mon Nov 23 02:05:07 PM CET 2026",
+                                            "Mon 23 Nov 14:05:07 CET 2026",
+                                            "Mon Nov 23 21:05:07 +08 2026",
+                                            "[Mon Nov 23 14:05:07 2026]",
+                                            "Nov 23 13:05:07 2026 GMT",
+                                            "Mon, 23 Nov 2026 21:05:07 +0800",
+                                            "2026-11-23 21:05:07 +0800 CST m=+0.1",
+                                            "2026-11-23 21:05:07 +0800 +08",
+                                            "2026-11-23 03:05:07-10:00",
+                                            "23/Nov/2026:13:05:07 +0000",
+                                            "E1123 13:05:07.000000 UTC",
+                                            "1795439107",
+                                            "1795439107000",
+                                            "@1795439107000000",
+                                            "now-24m53s" };
+        static const char *const ambiguous[] = { "14:05-14:10",
+                                                 "2026-11-23 09:00-10:00",
+                                                 "23:00-01:00",
+                                                 "14:05-10",
+                                                 "14:05 -14:10",
+                                                 "2026-11-10-12",
+                                                 "2026-11-23 14:05 CST",
+                                                 "Tue 2026-11-23 14:05",
+                                                 "Mon 14:05",
+                                                 "03/04/2026",
+                                                 "2026112314",
+                                                 "E1123 13:05:07.000000",
+                                                 "1M",
+                                                 "14:05 PM",
+                                                 "Nov 14:05" };
+        struct log_query q;
+        struct error e;
+
+        (void)state;
+        setenv("TZ", BERLIN, 1);
+        for (size_t i = 0; i < ARRAY_SIZE(same); i++)
+                if (log_window_parse(same[i], NULL, at(NOW), &q, &e) < 0 ||
+                    q.since_ns != at("2026-11-23T13:05:07Z"))
+                        fail_msg("\"%s\" was not understood", same[i]);
+        for (size_t i = 0; i < ARRAY_SIZE(ambiguous); i++)
+                if (log_window_parse(ambiguous[i], NULL, at(NOW), &q, &e) != -EINVAL)
+                        fail_msg("\"%s\" was accepted", ambiguous[i]);
 }
 
 static void invalid_times_are_refused(void **state) {
@@ -186,6 +239,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(timestamps_agree_with_the_c_library),
                 cmocka_unit_test(times_are_understood_as_people_type_them),
+                cmocka_unit_test(pasted_times_are_understood_unless_ambiguous),
                 cmocka_unit_test(invalid_times_are_refused),
                 cmocka_unit_test(component_names_may_vary),
                 cmocka_unit_test(requests_work_across_releases),

@@ -18,6 +18,7 @@ struct log_master {
 struct log_masters {
         struct log_master v[LOG_MAX_MASTERS]; /* sorted by name */
         size_t n;
+        bool complete; /* no master can be missing from the list of all masters */
         char cert_dir[PATH_MAX];
 };
 

@@ -66,16 +66,29 @@ static int peer_of(int fd, struct vrrp_ip_text *ret, struct error *e) {
         return 0;
 }
 
+static int refuse(FILE *out, const char *peer, const char *why) {
+        printf("refused %s: %s\n", peer, why);
+        log_put_number(out, LOG_FRAME_HELLO, log_now_ns());
+        log_put_frame(out, LOG_FRAME_ERROR, "", 0, why, strlen(why));
+        return 0;
+}
+
 static int serve(const char *root, struct log_conn *c, const char *peer, log_report_fn report,
                  struct error *e) {
         CLEANUP(fclosep) FILE *out = log_conn_stream(c);
+        CLEANUP(log_notes_done) struct log_notes unused = { 0 };
+        struct log_masters masters;
         struct log_frame frame;
+        const char *why;
         int r;
 
         if (!out)
                 return error_memory(e);
-        if ((r = log_conn_recv(c, LOG_REQUEST_MAX, &frame, e)) < 0)
+        if ((r = log_conn_recv(c, LOG_REQUEST_MAX, &frame, e)) < 0 ||
+            (r = log_masters_find(root, NULL, NULL, &masters, &unused, e)) < 0)
                 return r;
+        if ((why = log_tls_refusal(c->tls.ssl, peer, &masters)))
+                return refuse(out, peer, why);
         printf("serving a request from %s\n", peer);
         c->timeout_ms = WRITE_MS;
         return respond(root, &frame, report, out, e);

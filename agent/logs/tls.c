@@ -69,6 +69,35 @@ int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct er
         return 0;
 }
 
+static bool has_expired(const X509 *cert) {
+        return X509_cmp_current_time(X509_get0_notAfter(cert)) <= 0;
+}
+
+/* Requires two of three matches. One is too few, because a new master may reuse a removed master's name or
+ * address. Three are too many, because a master may connect from another of its addresses, and an adopted
+ * etcd member need not have its node's name. */
+static bool belongs_to(X509 *cert, const char *peer, const struct log_master *m) {
+        const struct vrrp_ip_text address = vrrp_ip_text(&m->address);
+        bool has_name = X509_check_host(cert, m->name, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+        bool has_address = X509_check_ip_asc(cert, address.v, 0) == 1;
+
+        return has_name + has_address + !strcmp(peer, address.v) >= 2;
+}
+
+const char *log_tls_refusal(const SSL *ssl, const char *peer, const struct log_masters *masters) {
+        CLEANUP(X509_freep) X509 *cert = SSL_get_peer_certificate(ssl);
+
+        if (has_expired(cert) && !has_expired(SSL_get_certificate(ssl)))
+                return "the client's certificate has expired. Renew it with `triarch certs renew`, or read "
+                       "the logs from another master";
+        for (size_t i = 0; i < masters->n; i++)
+                if (belongs_to(cert, peer, &masters->v[i]))
+                        return NULL;
+        return masters->complete ? "the client's certificate does not belong to a current master. Read the "
+                                   "logs from another master"
+                                 : NULL;
+}
+
 static void restart_timeout(struct log_conn *c) {
         c->tls.deadline_us = monotonic_us() + (int64_t)c->timeout_ms * 1000;
 }

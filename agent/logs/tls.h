@@ -6,16 +6,20 @@
  * name. No kubeconfig qualifies, and the Kubernetes CSR API cannot issue such a certificate either: its only
  * signer for server authentication requires the name "system:node:...".
  *
- * Validity periods are ignored, because an expired certificate or a wrong clock is a reason to read the logs.
- */
+ * The handshake ignores validity periods, because an expired certificate or a wrong clock is a reason to read
+ * a master's logs. The server then applies log_tls_refusal() to the client. */
 #ifndef AGENT_LOGS_TLS_H
 #define AGENT_LOGS_TLS_H
 
 #include "agent/enroll/tls.h"
+#include "agent/logs/masters.h"
 #include "agent/logs/wire.h"
 
 /* Creates the context for either side. `cert_dir` is certificatesDir, below `root`. */
 int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct error *e);
+/* Returns why the client at the address `peer` may not read the logs, or NULL. Its certificate must be a
+ * current master's, if those are known, and may be expired only if the server's own has expired too. */
+const char *log_tls_refusal(const SSL *ssl, const char *peer, const struct log_masters *masters);
 
 struct log_conn {
         struct enroll_conn tls;

@@ -142,10 +142,10 @@ answers() { # CERTIFICATE KEY: of the client, or nothing
 refuses() {
 	! answers "$@"
 }
-issue() { # SUBJECT USAGE [DAYS]: creates $dir/client.crt with the cluster's CA
+issue() { # SUBJECT USAGE [DAYS [SANS]]: creates $dir/client.crt with the cluster's CA
 	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$dir/client.key" -subj "$1" 2>/dev/null |
-		openssl x509 -req -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -days "${3:-1}" -extfile <(echo "extendedKeyUsage=$2") \
-			-out "$dir/client.crt" 2>/dev/null || bad "certificate for $1"
+		openssl x509 -req -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -days "${3:-1}" -out "$dir/client.crt" \
+			-extfile <(printf '%s\n' "extendedKeyUsage=$2" "subjectAltName=${4:-DNS:n1,IP:10.9.0.1}") 2>/dev/null || bad "certificate for $1"
 }
 pki=$dir/n1/etc/kubernetes/pki out=
 check "a master's certificate is accepted" answers "$dir"/n1/etc/triarch/pki/enroll.{crt,key}
@@ -158,8 +158,19 @@ issue /O=system:nodes/CN=system:node:worker serverAuth,clientAuth
 check "a kubelet's certificate is refused" refuses "$dir"/client.{crt,key}
 issue /CN=triarch-enroll clientAuth
 check "a client certificate with the right name, as from the CSR API, is refused" refuses "$dir"/client.{crt,key}
+issue /CN=triarch-enroll serverAuth 1 DNS:removed,IP:10.9.0.1
+check "a removed master is refused, although its address is in use again" refuses "$dir"/client.{crt,key}
+issue /CN=kube-apiserver serverAuth 1 DNS:n1,IP:10.9.0.4
+check "or its name" refuses "$dir"/client.{crt,key}
 issue /CN=triarch-enroll serverAuth 0
-check "a master's expired certificate is accepted" answers "$dir"/client.{crt,key}
+for type in crt key; do cp -b "$dir/client.$type" "$dir/n1/etc/triarch/pki/enroll.$type"; done
+logs n1 --since yesterday --node n2 kubelet
+noted "a master's expired certificate is refused" 1 'n2 .*certificate has expired'
+logs n3 --since yesterday --node n1 etcd
+check "but that master's logs can be read" printed 0 '12:00:00.500Z n1 etcd: started'
+for type in crt key; do cp -b "$dir/client.$type" "$dir/n2/etc/triarch/pki/enroll.$type"; done
+check "it is accepted if the server's has expired too" answers "$dir"/client.{crt,key}
+for file in "$dir"/n[12]/etc/triarch/pki/enroll.{crt,key}; do mv "$file~" "$file"; done
 five_refusals() {
 	[ "$(grep -c "^refused 10.9.0.., which did not present a master's certificate" "$dir/n2.server")" = 5 ]
 }

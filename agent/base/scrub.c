@@ -172,9 +172,10 @@ static size_t plain_user(struct text t, struct text before, size_t *keep) {
 
 /* ---- applying the rules ---- */
 
-static const rule_fn rules[] = { scrub_pem_key,      scrub_base64_key, token,    web_token,
-                                 scrub_hex_key,      authorization,    url_user, scrub_named_value,
-                                 scrub_option_value, plain_user };
+static const rule_fn rules[] = { scrub_pem_key,     scrub_base64_key,   token,
+                                 web_token,         scrub_hex_key,      authorization,
+                                 url_user,          scrub_headers,      scrub_query,
+                                 scrub_named_value, scrub_option_value, plain_user };
 
 static size_t match(struct text rest, struct text before, size_t *keep) {
         size_t n;

@@ -5,6 +5,7 @@
  *  - bootstrap and enrollment tokens (abcdef.0123456789abcdef; the ID is kept), and JSON web tokens;
  *  - 64 hexadecimal digits (certificate keys and VIP keys), unless "sha256:" marks them as a digest;
  *  - the user and password in a URL or before a proxy's address, and the word after "Bearer" or "Basic";
+ *  - custom HTTP headers, whatever their names, and the signature or key in a URL's query;
  *  - any value whose name indicates a secret (password, secret, token, credential, auth, key-data, and
  *    "value", the field of an environment variable), on all of its lines: in quotes (also escaped ones),
  *    in a list, in the block below the name, or as the next word or list item.

@@ -30,7 +30,9 @@ bool scrub_names_secret(struct text name) {
                                              "token",    "credential",  "key-data",    "private-key",
                                              "apikey",   "private_key", "privatekey",  "api-key",
                                              "api_key",  "dockercfg",   "dockerconfig" };
-        static const char *const endings[] = { "auth", "pass", "pwd", "psk" };
+        static const char *const endings[] = { "auth",       "pass",       "pwd",      "psk",
+                                               "cookie",     "url-header", "_headers", "-authorization",
+                                               "access_key", "access-key", "accesskey" };
         /* Settings about secrets, such as the kubelet's configMapAndSecretChangeDetectionStrategy. */
         static const char *const settings[] = { "strategy", "policy", "webhook-version", "secretname" };
 

@@ -39,6 +39,8 @@ bool scrub_first_on_line(struct text before, struct text name);
  * stay in front of the mark. */
 size_t scrub_named_value(struct text t, struct text before, size_t *keep);  /* NAME: VALUE, NAME=VALUE */
 size_t scrub_option_value(struct text t, struct text before, size_t *keep); /* --NAME VALUE */
+size_t scrub_headers(struct text t, struct text before, size_t *keep);
+size_t scrub_query(struct text t, struct text before, size_t *keep);
 size_t scrub_pem_key(struct text t, struct text before, size_t *keep);
 size_t scrub_base64_key(struct text t, struct text before, size_t *keep);
 size_t scrub_hex_key(struct text t, struct text before, size_t *keep);

@@ -27,6 +27,36 @@ static void assert_all(const struct pair *cases, size_t n) {
                 assert_scrubbed(cases[i].text, cases[i].want);
 }
 
+static void test_http_headers(void **state) {
+        static const struct pair cases[] = {
+                { "[a.\"b\".registry.headers]\n  X-A = [\"s\"]\n\n  X-B = [\n\"s\"]\n[next]\n",
+                  "[a.\"b\".registry.headers]\n  [removed]\n[next]\n" },
+                { "[registry.headers]\n\n[next]\n", "[registry.headers]\n\n[next]\n" },
+                { "headers = { X-A = [\"s}\"] }\nb = 1", "headers = [removed]\nb = 1" },
+                { "registry.headers.\"X-A\" = [\n\"s\"]\nb = 1",
+                  "registry.headers.\"X-A\" = [removed]\nb = 1" },
+                { "staticPodURLHeader:\r\n  X-A:\r\n# c\n  - s\nport: 1",
+                  "staticPodURLHeader:\r\n  [removed]\nport: 1" },
+                { "staticPodURLHeader: {X-A: [s],\n X-B: [s]}\nport: 1",
+                  "staticPodURLHeader: [removed]\nport: 1" },
+                { "a config=\"{\\\"headers\\\":{\\\"X-A\\\":[\\\"s\\\"]},\\\"b\\\":1}\"",
+                  "a config=\"{\\\"headers\\\":[removed],\\\"b\\\":1}\"" },
+                { "{A:1 Headers:map[X-A:[s]] B:2}", "{A:1 Headers:map[removed] B:2}" },
+                { "--manifest-url-header=X-A:s --v=2", "--manifest-url-header=[removed] --v=2" },
+                { "- name: manifest-url-header\n  value: X-A:s\n",
+                  "- name: manifest-url-header\n  value: [removed]\n" },
+                { "OTEL_EXPORTER_OTLP_HEADERS=a=s", "OTEL_EXPORTER_OTLP_HEADERS=[removed]" },
+                { "https://a/b?v=1&sig=s&c=2", "https://a/b?v=1&sig=[removed]&c=2" },
+                { "- --requestheader-group-headers=X-Remote-Group\n",
+                  "- --requestheader-group-headers=X-Remote-Group\n" },
+                { "{\"header\":{\"revision\":\"7\"}}", "{\"header\":{\"revision\":\"7\"}}" },
+                { "timeout awaiting headers: EOF", "timeout awaiting headers: EOF" },
+        };
+
+        (void)state;
+        assert_all(cases, ARRAY_SIZE(cases));
+}
+
 static void test_removed(void **state) {
         static const struct pair cases[] = {
                 { "a\n-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\nb",
@@ -259,11 +289,17 @@ static void test_cut_anywhere(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_removed),       cmocka_unit_test(test_values_that_look_like_none),
-                cmocka_unit_test(test_escaped),       cmocka_unit_test(test_many_lines),
-                cmocka_unit_test(test_kept),          cmocka_unit_test(test_blanks_without_end),
-                cmocka_unit_test(test_cut_anywhere),  cmocka_unit_test(test_places),
-                cmocka_unit_test(test_users_of_urls), cmocka_unit_test(test_key_without_beginning),
+                cmocka_unit_test(test_http_headers),
+                cmocka_unit_test(test_removed),
+                cmocka_unit_test(test_values_that_look_like_none),
+                cmocka_unit_test(test_escaped),
+                cmocka_unit_test(test_many_lines),
+                cmocka_unit_test(test_kept),
+                cmocka_unit_test(test_blanks_without_end),
+                cmocka_unit_test(test_cut_anywhere),
+                cmocka_unit_test(test_places),
+                cmocka_unit_test(test_users_of_urls),
+                cmocka_unit_test(test_key_without_beginning),
                 cmocka_unit_test(test_mounts),
         };
 

@@ -6,6 +6,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
 #include "agent/clients/etcd_kv.h"
+#include "agent/generation/record.h"
 #include "agent/members/masters.h"
 #include <errno.h>
 
@@ -144,6 +145,7 @@ static int enter_standby(struct service *s, struct error *e) {
 /* Saves the configuration although no rollback follows a commit: a full disk must show while an abort is
  * still possible. */
 static int commit(struct service *s, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
         struct etcd_members now;
         int r = finish_node_key(&s->x, true, e); /* a single master has no key yet */
 
@@ -152,6 +154,11 @@ static int commit(struct service *s, struct error *e) {
                 return r;
         if (now.n != s->record.list.n)
                 return error_set(e, EXIT_FAILED, "a master joined or left during the switch");
+        if ((r = declared_load(&s->x.client, &d, e)) < 0)
+                return r;
+        if (declared_wanted(&d)) /* its configuration has plain VRRP */
+                return error_set(e, EXIT_FAILED,
+                                 "a configuration change or an upgrade began during the switch");
         s->record.phase = FINISH_COMMIT;
         return store(s, e);
 }

@@ -115,17 +115,13 @@ static bool may_enter_standby(const struct agent_group *g, struct control_page *
         return false;
 }
 
-/* Automatic maintenance only ends a standby that it started itself. */
+/* Automatic maintenance only ends a standby that it started itself, in this process. `adopt --finish` relies
+ * on that: its standby, from the configuration file or a request, keeps VRRP and the lease apart. */
 static void set_standby(struct agent_group *g, const struct agent_request *w) {
-        bool on = w->on || (w->upkeep && g->standby_before);
+        bool other_reason = g->standby && !g->standby_for_step;
 
-        if (!w->on)
-                g->in_maintenance = g->standby_before = false;
-        else if (w->upkeep && !g->in_maintenance) {
-                g->in_maintenance = true;
-                g->standby_before = g->standby;
-        }
-        agent_group_standby(g, on);
+        g->standby_for_step = w->upkeep && w->on && !other_reason;
+        agent_group_standby(g, w->on || (w->upkeep && other_reason));
 }
 
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret) {

@@ -51,11 +51,11 @@ struct agent_transport {
 struct agent_group {
         struct agent *agent;
         struct vip_config *vip;
-        uint8_t family;                      /* ip: its address family; sealed: AF_UNSPEC for all addresses */
-        struct vrrp_router *router;          /* NULL: not started yet, see `problem` */
-        struct agent_transport *transport;   /* only with the sealed transport */
-        bool link_up, standby;               /* standby: configured or requested */
-        bool in_maintenance, standby_before; /* maintenance requested standby; it was already in standby */
+        uint8_t family;                    /* ip: its address family; sealed: AF_UNSPEC for all addresses */
+        struct vrrp_router *router;        /* NULL: not started yet, see `problem` */
+        struct agent_transport *transport; /* only with the sealed transport */
+        bool link_up, standby;             /* standby: configured or requested */
+        bool standby_for_step;             /* only a maintenance step wants the standby */
         char problem[AGENT_PROBLEM];
         uint64_t became_active, lost_active;
         char released[INFO_REASON]; /* why this node last gave up the VIP */

@@ -1,19 +1,24 @@
 /* Access to the current generation for a joining master. The generation is read from etcd, because the
  * bundle has a fixed list of entries that masters of older releases share. */
 #include "agent/base/progress.h"
+#include "agent/clients/etcd_kv.h"
 #include "agent/clients/etcd_own.h"
 #include "agent/generation/keys.h"
 #include "agent/join/etcd.h"
 #include "agent/keys/rotation.h"
 #include "agent/keys/rules.h"
+#include "agent/members/vip_record.h"
 #include "agent/render/live_config.h"
 #include <errno.h>
 #include <sys/stat.h>
 #include <time.h>
 
-static int load_declared(struct join *j, struct declared *ret, struct error *e) {
+typedef int read_fn(const struct etcd_client *client, void *ret, struct error *e);
+
+/* Retries until a member of the cluster's etcd responds. */
+static int read_etcd(struct join *j, const char *what, read_fn *read_once, void *ret, struct error *e) {
         struct join_etcd x;
-        int r = join_etcd_begin(&x, j, "for the cluster's generation", j->config->timeouts.etcd_call_us, e);
+        int r = join_etcd_begin(&x, j, what, j->config->timeouts.etcd_call_us, e);
 
         if (r == 0 && join_etcd_is_external(j))
                 r = etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x.files, &x.client, e);
@@ -21,12 +26,45 @@ static int load_declared(struct join *j, struct declared *ret, struct error *e) 
                 if (join_etcd_is_external(j))
                         etcd_own_pick(j->config, &x.client);
                 if ((join_etcd_is_external(j) || join_etcd_list(&x)) &&
-                    declared_load(&x.client, ret, &x.why) == 0)
+                    read_once(&x.client, ret, &x.why) >= 0)
                         break;
                 r = join_etcd_pause(&x, e);
         }
         progress_clear();
         return r;
+}
+
+static int read_declared(const struct etcd_client *client, void *ret, struct error *e) {
+        return declared_load(client, ret, e);
+}
+
+static int load_declared(struct join *j, struct declared *ret, struct error *e) {
+        return read_etcd(j, "for the cluster's generation", read_declared, ret, e);
+}
+
+static int read_has_lease(const struct etcd_client *client, void *ret, struct error *e) {
+        int r = etcd_any(client, VIP_ETCD_MEMBERS, e);
+
+        *(bool *)ret = r > 0;
+        return r;
+}
+
+/* An adopted cluster may have no generation, so the lease's member list is the evidence. `adopt --finish`
+ * stores it before it commits, and does not commit if etcd has a member that has not switched. */
+int join_check_election(struct join *j, struct error *e) {
+        const struct vip_config *v = config_vip(j->config);
+        bool has_lease = false;
+        int r;
+
+        if (!v || v->transport != VIP_TRANSPORT_IP)
+                return 0;
+        if ((r = read_etcd(j, "for the VIP member list", read_has_lease, &has_lease, e)) < 0 || !has_lease)
+                return r;
+        return error_file(e, -ESTALE, NULL,
+                          "this machine enrolled with plain VRRP, but the cluster has switched to the lease "
+                          "(etcd has the key " VIP_ETCD_MEMBERS
+                          "), so the VIP would have two owners. Run `triarch join --undo` here, then join "
+                          "with a new token");
 }
 
 /* Returns true if the generation is newer than JOIN_CONFIG. Enrollment wrote that file and compared the

@@ -111,6 +111,8 @@ int join_check_generation(struct join *j, struct error *e);
 /* Checks only the encryption keys, once this machine is an etcd member. From then on a rollout waits for it.
  */
 int join_check_keys(struct join *j, struct error *e);
+/* Returns -ESTALE if this machine would run plain VRRP in a cluster that uses the lease. */
+int join_check_election(struct join *j, struct error *e);
 /* Writes the patches of the current generation to this machine, and adds them to its configuration. */
 int join_patches(struct join *j, struct error *e);
 /* Stores the shared files of the bundle, and checks the files that flags name. */

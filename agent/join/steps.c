@@ -43,7 +43,8 @@ static int step_etcd_add(struct join *j, struct error *e) {
         int r;
 
         if ((!external || join_has(j->root, JOIN_REPLACES)) &&
-            ((r = join_check_generation(j, e)) < 0 || (r = join_patches_checked(j, e)) < 0))
+            ((r = join_check_election(j, e)) < 0 || (r = join_check_generation(j, e)) < 0 ||
+             (r = join_patches_checked(j, e)) < 0))
                 return r;
         if ((r = join_replace_and_add(j, e)) < 0)
                 return r;
@@ -64,8 +65,11 @@ static int step_kubelet(struct join *j, struct error *e) {
         return phase_kubelet_start(&j->ctx, NULL, e);
 }
 
+/* Checks the election again, because a resumed join skips the step that added the member. */
 static int step_agent(struct join *j, struct error *e) {
-        return phase_agent(&j->ctx, NULL, e);
+        int r = join_check_election(j, e);
+
+        return r < 0 ? r : phase_agent(&j->ctx, NULL, e);
 }
 
 static int step_api_server(struct join *j, struct error *e) {

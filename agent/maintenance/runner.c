@@ -135,9 +135,27 @@ static enum lock_result put(const struct runner *r, const struct lock_action *a,
         return k > 0 ? LOCK_OK : k == 0 ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
 
-static enum lock_result standby(const struct runner *r, bool on, struct error *e) {
+/* A standby that the agent keeps after the request to end it belongs to the operator or to `adopt --finish`.
+ * The step must not wait for its end. */
+static enum lock_result disown_standby(struct runner *r, struct error *e) {
+        CLEANUP(standby_done) struct standby_state now;
+        struct lock_journal j = r->lock_state.journal;
+        enum lock_result result;
+
+        standby_read(r->config, &now);
+        if (!now.report || !now.standby)
+                return LOCK_OK;
+        j.standby = false;
+        if ((result = write_journal(&j, e)) == LOCK_OK)
+                r->lock_state.journal = j;
+        return result;
+}
+
+static enum lock_result standby(struct runner *r, bool on, struct error *e) {
         int k = on ? standby_enter(r->config, r->facts.full, e) : standby_leave(r->config, e);
 
+        if (!on && k >= 0)
+                return disown_standby(r, e);
         if (on && k == 0 && r->facts.full)
                 error_set(e, EXIT_FAILED, "no other master can take over the VIP; freeing space anyway");
         return k < 0 || (on && k == 0) ? LOCK_ERROR : LOCK_OK;

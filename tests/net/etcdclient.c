@@ -4,8 +4,8 @@
  * etcdclient certs DIR NODE ADDRESS
  * etcdclient reconcile ROOT once | fetch | enter | leave | return | rotate
  *     with ROOT/etc/triarch/config.yaml
- * etcdclient join ROOT ADDRESS add | started | promote ENDPOINT...
- *     one step of a join, with the same file
+ * etcdclient join ROOT ADDRESS add | started | promote | WORD ENDPOINT...
+ *     one step of a join, also by its word in the journal, with the same file
  * etcdclient enrol ROOT NAME ADDRESS master | worker MASTER TOKEN CA-HASH
  *     a whole join below ROOT, until it needs what runs on no tree
  * etcdclient reset ROOT
@@ -180,6 +180,9 @@ static int run_join(char **args, int n, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
                 if (!strcmp(steps[i].verb, args[2]))
                         r = steps[i].run(&j, e);
+        for (const struct join_step *step = join_steps(ENROLL_MASTER); step->word; step++)
+                if (!strcmp(step->word, args[2]))
+                        r = step->run(&j, e);
         if (r == 0)
                 puts(*j.state.initial_cluster ? j.state.initial_cluster : "done");
         join_done(&j);

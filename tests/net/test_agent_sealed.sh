@@ -99,6 +99,15 @@ for on in true true false; do
 done
 wait_for 5 field_is 1 '[v["virtualRouterID"] for v in s["vips"] if v["standby"]]' '[105]' && wait_for 15 has_all 1 $mine fd77::101 &&
 	ok "upkeep ends its own standby, and not that of before" || bad "standby for upkeep" "$(where)"
+upkeep_standby() { # ON GROUP
+	curl -sf --unix-socket "$dir/a1/agent.sock" -d "{\"on\": $1, \"upkeep\": true, \"force\": true, \"group\": $2}" http://localhost/v1/vip/standby >/dev/null
+}
+in_standby() { field_is 1 '[v["virtualRouterID"] for v in s["vips"] if v["standby"]]' "$1"; }
+upkeep_standby false 105 && in_standby '[105]' &&
+	ok "a step that began before the agent's start keeps standby: true" || bad "configured standby" "$(where)"
+upkeep_standby true 102 && ctl 1 vip standby on --group 102 >/dev/null && upkeep_standby false 102 && in_standby '[102, 105]' &&
+	ok "a standby that was requested during a step outlasts it" || bad "standby during a step" "$(where)"
+ctl 1 vip standby off --group 102 >/dev/null
 ctl 1 vip standby off --group 105 >/dev/null && wait_for 5 owner_is 1 10.77.0.105 && ok "standby off for one group: it takes that" || bad "standby --group" "$(where)"
 refused "which group?" "26 groups match.*: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move
 refused "a group that there is not" "group 7 does not exist. Configured groups: 100 (10.77.0.100), 101 (fd77::101)" 1 vip move --group 7

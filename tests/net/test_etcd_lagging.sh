@@ -77,6 +77,19 @@ expect "join: an etcd older than all of the cluster's is not even added" \
 ask 2 list
 [[ $out != *10.77.0.4* ]] && ok "and left nothing" || { expect "host4 is a member" '^$'; }
 sed -i '/^etcd:/d' "$dir/4/etc/triarch/config.yaml"
+
+# The machine enrolled with plain VRRP, and `adopt --finish` has switched the cluster since.
+sed -i.lease 's/interface: eth0/&, transport: ip, election: priority/' "$dir/4/etc/triarch/config.yaml"
+ask 2 put /triarch/vip/members 0 '{}'
+for step in etcd-add agent; do
+	out=$(in_ns 4 "$client" join "$dir/4" 10.77.0.4 $step https://10.77.0.2:2379 2>&1)
+	expect "join: $step refuses plain VRRP beside the lease" '^ESTALE: .*plain VRRP'
+done
+ask 2 list
+[[ $out != *10.77.0.4* ]] && ok "and adds no member" || { expect "host4 is a member" '^$'; }
+ask 2 delete /triarch/vip/members
+mv "$dir/4/etc/triarch/config.yaml"{.lease,}
+
 join add
 expect "join: host4 is added by those who can" '^(.*,)?host4=https://10.77.0.4:2380'
 ask 1 list-local

@@ -196,6 +196,7 @@ static int recover(struct recover *x, struct error *e) {
         if ((r = recover_run(x, e)) < 0)
                 return r;
         print_next_steps(x->config);
+        recover_warn_missing_pods(x);
         if (recover_in_standby(x))
                 clean_line(stderr, "triarch: warning: this master is in standby, so no node holds the VIP. "
                                    "Run `triarch vip standby off`");

@@ -49,5 +49,7 @@ int recover_run(struct recover *x, struct error *e);
 
 /* Tells whether the operator has put this master in standby, so that no node holds the VIP. */
 bool recover_in_standby(const struct recover *x);
+/* Warns about each component that stays down after the recovery, because it has no manifest. */
+void recover_warn_missing_pods(const struct recover *x);
 
 #endif

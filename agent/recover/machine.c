@@ -5,6 +5,7 @@
 #include "agent/config/key_state.h"
 #include "agent/init/phase.h"
 #include "agent/recover/priv.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/snapshot/files.h"
 #include "pki/kubelet.h"
 #include <libgen.h>
@@ -45,7 +46,8 @@ int recover_pod(const struct recover *x, const char *name, struct static_pod *re
         char path[PATH_MAX];
         int r;
 
-        snprintf(path, sizeof path, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if (!hidden_manifest_find(x->root, name, path))
+                snprintf(path, sizeof path, KUBE_MANIFESTS_DIR "/%s.yaml", name);
         if ((r = recover_check_readable(x, path, e)) < 0)
                 return r;
         if (!(text = recover_file(x, path)))

@@ -1,5 +1,6 @@
 /* Stopping and starting the static pods. They are stopped while the data is replaced. All of them must
  * restart, because their caches may hold state that is newer than the restored data. */
+#include "agent/base/clean.h"
 #include "agent/base/ports.h"
 #include "agent/base/progress.h"
 #include "agent/base/wait.h"
@@ -8,6 +9,7 @@
 #include "agent/init/phase.h"
 #include "agent/preflight/checks.h"
 #include "agent/recover/priv.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/runtime/cri_container.h"
 #include <sys/stat.h>
 
@@ -34,15 +36,21 @@ bool recover_pod_is_stopped(const char *file) {
 }
 
 /* Moves a manifest by copying it, because /etc and /var may be different file systems. A manifest that the
- * operator has put back in the meantime is not overwritten. */
+ * operator has put back in the meantime is not overwritten. A hidden one is moved directly, so that the
+ * kubelet does not start its pod. */
 static int move(const struct recover *x, const struct pod *p, bool back, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
-        char from[PATH_MAX], dir[PATH_MAX], to[PATH_MAX];
+        char from[PATH_MAX], dir[PATH_MAX], to[PATH_MAX], hidden[PATH_MAX];
+        bool is_hidden = !back && hidden_manifest_find(x->root, p->name, hidden);
         struct stat st;
         size_t size;
         int r;
 
-        if (root_path_below(from, x->root, back ? PARKED : KUBE_MANIFESTS_DIR, p->file) < 0 ||
+        /* Deletes an outdated hidden copy, which a repeated run would mistake for the manifest. */
+        if (!back && !is_hidden && (r = hidden_manifest_restore(x->root, p->name, e)) < 0)
+                return r;
+        if ((is_hidden ? root_path(from, x->root, hidden)
+                       : root_path_below(from, x->root, back ? PARKED : KUBE_MANIFESTS_DIR, p->file)) < 0 ||
             root_path(dir, x->root, back ? KUBE_MANIFESTS_DIR : PARKED) < 0 ||
             root_path_below(to, "", dir, p->file) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
@@ -149,6 +157,16 @@ int recover_etcd_start(struct recover *x, struct error *e) {
             (r = unit_restart(b, UNIT_KUBELET, KUBELET_S, e)) < 0)
                 return r;
         return verify_etcd(x, e);
+}
+
+void recover_warn_missing_pods(const struct recover *x) {
+        for (size_t i = APISERVER; i < PODS && !x->config->witness; i++)
+                if (!root_has_below(x->root, KUBE_MANIFESTS_DIR, pods[i].file))
+                        clean_line(stderr,
+                                   "triarch: warning: %s is not running, because " KUBE_MANIFESTS_DIR
+                                   "/%s is missing. Put the file back, or run `triarch init phase "
+                                   "control-plane %s --config " TRIARCH_CONFIG_FILE "`",
+                                   pods[i].name, pods[i].file, pods[i].name + strlen("kube-"));
 }
 
 int recover_pods_start(struct recover *x, struct error *e) {

@@ -2,6 +2,7 @@
 #include "agent/base/decimal.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/util/file.h"
 #include <errno.h>
 
@@ -46,7 +47,8 @@ int static_pod_load(const char *root, const char *name, struct static_pod *ret, 
         int r;
 
         *ret = (struct static_pod){ 0 };
-        snprintf(file, sizeof file, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if (!hidden_manifest_find(root, name, file))
+                snprintf(file, sizeof file, KUBE_MANIFESTS_DIR "/%s.yaml", name);
         if ((r = root_path(path, root, file)) == 0)
                 r = file_read(path, YAML_MAX_SIZE, &text, &size);
         if (r == -ENOENT)

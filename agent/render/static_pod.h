@@ -14,8 +14,9 @@ struct static_pod {
  * dot. */
 #define STATIC_POD_HIDDEN_FORMAT KUBE_MANIFESTS_DIR "/.%s.yaml.restarting"
 
-/* Loads the manifest of a pod such as "kube-apiserver". Returns -ENOENT, without setting *e, if there is
- * no such manifest. Returns another errno with *e if it is unreadable or not a pod. */
+/* Loads the manifest of a pod such as "kube-apiserver", also while it is hidden. Returns -ENOENT, without
+ * setting *e, if there is no such manifest. Returns another errno with *e if it is unreadable or not a pod.
+ */
 int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e);
 /* Does the same for a manifest in memory. `file` identifies it in messages. */
 int static_pod_parse(const char *text, size_t size, const char *file, struct static_pod *ret,

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/keys/cluster_id.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/snapshot/store.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -12,13 +13,17 @@ enum { PREFIX = 264 };
 
 /* Returns the reason why this machine takes no daily snapshot, or NULL if it takes one. */
 static const char *skip_reason(const char *root, const struct config *c) {
+        char hidden[PATH_MAX];
+
         if (!c->cluster)
                 return "this machine runs only the agent";
         if (c->etcd_external.endpoints.n)
                 return "etcd is external, so it must be backed up with its own tools";
         if (c->witness)
                 return "this machine is a witness, and only masters take daily snapshots";
-        return root_has(root, KUBE_ETCD_MANIFEST) ? NULL : "etcd does not run on this machine";
+        return root_has(root, KUBE_ETCD_MANIFEST) || hidden_manifest_find(root, "etcd", hidden)
+                       ? NULL
+                       : "etcd does not run on this machine";
 }
 
 /* Creates and locks the directory. Only one snapshot is written at a time, because a second one would use

@@ -2,6 +2,7 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/render/encryption.h"
+#include "agent/render/hidden_manifest.h"
 #include "agent/render/named_files.h"
 #include "agent/render/references.h"
 #include "agent/render/resolver.h"
@@ -149,12 +150,11 @@ static int add_named(struct find *x, const struct named_file *f, struct error *e
         return r;
 }
 
-/* A snapshot without a pod's manifest would also lack the files that the manifest names. */
+/* A snapshot has no hidden manifests, so a machine restored from it would lack the pod. */
 static int check_not_restarting(const char *root, const char *name, struct error *e) {
         char path[PATH_MAX];
 
-        snprintf(path, sizeof path, STATIC_POD_HIDDEN_FORMAT, name);
-        return !root_has(root, path)
+        return !hidden_manifest_find(root, name, path)
                        ? 0
                        : error_file(e, -EAGAIN, path,
                                     "a rollout is restarting %s. Try again in a few seconds", name);
@@ -168,12 +168,14 @@ static int add_control_plane(struct find *x, const struct config *c, struct erro
         int r = 0;
 
         for (size_t i = 0; r >= 0 && (name = tmpl_pod(i)); i++) {
-                CLEANUP(static_pod_done) struct static_pod pod;
+                CLEANUP(static_pod_done) struct static_pod pod = { 0 };
 
+                if ((r = check_not_restarting(x->root, name, e)) < 0)
+                        break;
                 if ((r = static_pod_load(x->root, name, &pod, e)) == 0)
                         named_files_add_pod(&list, name, &pod);
                 else if (r == -ENOENT)
-                        r = check_not_restarting(x->root, name, e);
+                        r = check_not_restarting(x->root, name, e); /* it may have been hidden just now */
         }
         named_files_add_host(&list);
         for (size_t i = 0; i < list.n && r >= 0; i++)

@@ -134,6 +134,7 @@ start_agent 1
 
 start_service 3
 must "n3 finds itself in the others' etcd" grep -qs 'retired: the cluster was recovered without it' "$dir/a3/service"
+mv "$dir/a3/etc/kubernetes/manifests/"{etcd.yaml,.etcd.yaml.restarting} || exit 1 # as an interrupted rollout leaves it
 must "it does not confirm while its etcd runs" says 'port 2380 is still in use' reconcile 3 --retire
 must "its manifests are set aside" says '^manifests/mine.yaml:mine.retired/etcd.yaml:etcd.retired/kube-apiserver.yaml:kube-apiserver$' \
 	env -C "$dir/a3/etc/kubernetes" sh -c 'grep . manifests/* retired/*'

@@ -3,6 +3,7 @@
 #include "agent/members/gone.h"
 #include "agent/recover/database_priv.h"
 #include "agent/recover/job.h"
+#include "agent/render/static_pod.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/tmpdir.h"
 #include <glob.h>
@@ -158,11 +159,35 @@ static void test_each_lost_master_is_named(void **state) {
         assert_recovered(*state);
 }
 
+static void test_hidden_manifests_come_back(void **state) {
+        static const char *const pods[] = { "etcd", "kube-apiserver", "kube-scheduler" };
+        char shown[PATH_MAX], hidden[PATH_MAX];
+        struct static_pod pod;
+        struct error e;
+
+        make_master(*state);
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++) {
+                snprintf(shown, sizeof shown, "%s" KUBE_MANIFESTS_DIR "/%s.yaml", (char *)*state, pods[i]);
+                snprintf(hidden, sizeof hidden, "%s" STATIC_POD_HIDDEN_FORMAT, (char *)*state, pods[i]);
+                assert_int_equal(rename(shown, hidden), 0);
+                assert_int_equal(static_pod_load(*state, pods[i], &pod, &e), 0);
+                static_pod_done(&pod);
+        }
+        tmp_path(*state, KUBE_MANIFESTS_DIR "/.kube-controller-manager.yaml.restarting", hidden);
+        assert_int_equal(file_write(hidden, 0600, (gid_t)-1, "outdated", 8, 0), 0);
+        assert_int_equal(recover(*state, "b,c", 0, false), EXIT_DONE);
+        assert_recovered(*state);
+        assert_int_equal(count(*state, KUBE_MANIFESTS_DIR "/.*.restarting", hidden), 0);
+        assert_int_equal(static_pod_load(*state, "kube-controller-manager", &pod, &e), 0);
+        static_pod_done(&pod);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_killed),
                 cmocka_unit_test(test_disk_full),
                 tmp_test(test_each_lost_master_is_named),
+                tmp_test(test_hidden_manifests_come_back),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,7 @@ struct drill_plan {
         char owner[256];                  /* the VIP owner before the drill */
         char to[CONFIG_MAX_MEMBERS][256]; /* in order; the last is the original owner */
         size_t n;
+        bool transient; /* the drill is blocked, but only by problems that often clear within seconds */
 };
 enum { DRILL_FRESH_MS = 1000 }; /* by default, members report ten times within this period */
 

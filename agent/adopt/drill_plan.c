@@ -3,10 +3,13 @@
 #include <errno.h>
 #include <stdarg.h>
 
+enum { DOWN_MS = 3 * DRILL_FRESH_MS }; /* a member that is silent this long is not just slow */
+
 /* Collects all problems into one message, so that a single run reports them all. */
 struct faults {
         char text[900];
         size_t used;
+        bool lasting; /* one of them needs the operator */
 };
 
 static void fault(struct faults *f, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -44,7 +47,10 @@ static const json_t *find_group(const json_t *report, unsigned vrid, size_t *ret
 }
 
 static void check_group(const json_t *vip, struct faults *f) {
-        if (strcmp(json_text(vip, "transport"), "sealed") != 0)
+        bool plain_vrrp = strcmp(json_text(vip, "transport"), "sealed") != 0;
+
+        f->lasting |= plain_vrrp;
+        if (plain_vrrp)
                 fault(f, "with transport ip, the next VIP owner cannot be chosen because the highest "
                          "priority wins");
         if (*json_text(vip, "problem"))
@@ -58,6 +64,8 @@ static void check_member(const json_t *m, struct faults *f) {
         const json_t *age = json_object_get(m, "ageMs");
         const char *name = json_text(m, "name");
 
+        f->lasting |= yes(m, "standby") || json_integer_value(age) >= DOWN_MS ||
+                      (!yes(m, "self") && !yes(m, "session"));
         if (!yes(m, "self") &&
             (!yes(m, "session") || !json_is_integer(age) || json_integer_value(age) >= DRILL_FRESH_MS))
                 fault(f, "%s is unreachable", name);
@@ -118,6 +126,7 @@ static void check_members(const json_t *report, const json_t *vip, struct drill_
                         add_step(p, json_text(m, "name"));
         }
         check_generations(members, json_text(vip, "interface"), f);
+        f->lasting |= p->n == 0;
         if (p->n == 0)
                 fault(f, "there is no other master to move the VIP to");
 }
@@ -148,6 +157,7 @@ int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned v
         add_step(ret, ret->owner);
         if (!f.used)
                 return 0;
+        ret->transient = !f.lasting;
         error_set(e, EXIT_PREFLIGHT, "the cluster is not healthy enough for a drill: %s", f.text);
         return -EPERM;
 }

@@ -19,6 +19,8 @@ enum {
         RESPOND_S = 10,
         CHECK_S = 30,
         EXPIRE_S = 60, /* a command that is interrupted during the checks leaves nothing behind */
+        HEALTH_S = 60,
+        ASK_AGAIN_MS = 2000,
         FOLLOW_S = 90,
         OWNER_S = 10,
         WATCH_MS = 500,
@@ -110,7 +112,7 @@ static int store(struct finish *c, struct error *e) {
 }
 
 /* Publishes a new record, and waits until every master has answered or one does not respond. */
-static int ask(struct finish *c, struct error *e) {
+static int ask(struct finish *c, bool first, struct error *e) {
         struct waiting respond = wait_for(RESPOND_S), whole = wait_for(CHECK_S);
         struct finish_record *f = &c->record;
         int r;
@@ -122,11 +124,25 @@ static int ask(struct finish *c, struct error *e) {
         if ((r = first_list(c, &f->list, e)) < 0 ||
             (r = etcd_lease_grant(&c->x.client, EXPIRE_S, &f->lease, e)) < 0 || (r = store(c, e)) < 0)
                 return r;
-        printf("[adopt] checking %zu master%s\n", f->list.n, f->list.n == 1 ? "" : "s");
+        if (first)
+                printf("[adopt] checking %zu master%s\n", f->list.n, f->list.n == 1 ? "" : "s");
         do
                 r = reload(c, e);
         while (r == 0 && finish_behind(f, FINISH_READY) > 0 &&
                !wait_is_over(finish_behind(f, FINISH_PROBING) > 0 ? &respond : &whole));
+        return r;
+}
+
+/* On a busy machine, a few slow responses make a master unhealthy for some seconds. */
+static int ask_until_healthy(struct finish *c, struct error *e) {
+        struct waiting w = wait_begin(HEALTH_S * UINT64_C(1000000), ASK_AGAIN_MS);
+        int r = ask(c, true, e);
+
+        if (r == 0 && finish_only_unhealthy(&c->record))
+                printf("[adopt] waiting up to %d s for all masters to become healthy\n", HEALTH_S);
+        while (r == 0 && finish_only_unhealthy(&c->record) && wait_more(&w))
+                if ((r = reload(c, e)) == 0)
+                        r = ask(c, false, e);
         return r;
 }
 
@@ -245,7 +261,7 @@ static int start(struct finish *c, bool dry_run, struct error *e) {
         size_t blocking;
         int r;
 
-        if ((r = check_cluster(c, e)) < 0 || (r = ask(c, e)) < 0)
+        if ((r = check_cluster(c, e)) < 0 || (r = ask_until_healthy(c, e)) < 0)
                 return r;
         if ((blocking = print_answers(f)) == 0 && !dry_run) {
                 f->phase = FINISH_SWITCH;

@@ -1,5 +1,6 @@
 /* The actions of one master during the switch from VRRP to the lease. */
 #include "agent/adopt/finish.h"
+#include "agent/adopt/finish_record.h"
 #include "agent/adopt/master.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
@@ -147,7 +148,7 @@ static int check_agent(const struct config *c, bool *ret_owner, struct error *e)
         if (r < 0)
                 return r;
         if (!c->witness && !strcmp(json_text(report, "class"), "failed"))
-                return error_set(e, EXIT_FAILED, "it is unhealthy: %s", json_text(report, "reason"));
+                return error_set(e, EXIT_FAILED, FINISH_UNHEALTHY "%s", json_text(report, "reason"));
         json_array_foreach(json_object_get(report, "vips"), i, vip) {
                 if (json_is_true(json_object_get(vip, "standby")))
                         return error_set(e, EXIT_FAILED,

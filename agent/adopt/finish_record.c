@@ -16,6 +16,18 @@ size_t finish_behind(const struct finish_record *f, enum finish_state state) {
         return n;
 }
 
+bool finish_only_unhealthy(const struct finish_record *f) {
+        bool any = false;
+
+        for (const struct finish_master *m = f->masters; m < f->masters + f->list.n; m++) {
+                if (m->state != FINISH_READY ||
+                    (*m->problem && strncmp(m->problem, FINISH_UNHEALTHY, strlen(FINISH_UNHEALTHY)) != 0))
+                        return false;
+                any |= *m->problem != '\0';
+        }
+        return any;
+}
+
 static enum finish_action next_in_switch(const struct finish_record *f, size_t self) {
         enum finish_state own = f->masters[self].state;
 

@@ -30,6 +30,7 @@ enum finish_state {
         FINISH_DONE,     /* has completed the commit or the rollback, or was removed from the cluster */
 };
 enum { FINISH_PROBLEM = 400 };
+#define FINISH_UNHEALTHY "it is unhealthy: " /* begins a problem; older releases store the same text */
 
 struct finish_master {
         enum finish_state state;
@@ -62,6 +63,8 @@ enum finish_action {
 enum finish_action finish_next(const struct finish_record *f, size_t self);
 /* Counts the masters that have not reached `state`. Pure. */
 size_t finish_behind(const struct finish_record *f, enum finish_state state);
+/* Returns true if all masters have answered, and only their health blocks the switch. Pure. */
+bool finish_only_unhealthy(const struct finish_record *f);
 
 /* Convert the stored form. Parsing returns -EBADMSG or -EPROTO; rendering returns NULL on failure. Pure. */
 int finish_parse(const char *text, size_t size, struct finish_record *ret);

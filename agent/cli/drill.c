@@ -20,6 +20,7 @@ enum {
         MOVE_MS = 5000,
         POLL_MS = 20,
         HEALTH_MS = 20000,
+        FIRST_HEALTH_MS = 60000,
         ETCD_MS = 3000,
         MAX_ROUNDS = 1000
 };
@@ -106,6 +107,21 @@ static int wait_until_healthy(struct drill *d, struct error *e) {
 
         while ((r = plan(d, &now, e)) < 0 && wait_more(&w))
                 ;
+        return r;
+}
+
+/* Makes the first plan. A master is degraded for some seconds after one slow response, which is no reason to
+ * refuse. */
+static int plan_when_healthy(struct drill *d, struct error *e) {
+        struct waiting w = wait_begin(FIRST_HEALTH_MS * UINT64_C(1000), 5 * POLL_MS);
+        int r = plan(d, &d->plan, e);
+
+        if (r == -EPERM && d->plan.transient && !d->common.json) {
+                printf("waiting up to %d s for the cluster to become healthy\n", FIRST_HEALTH_MS / 1000);
+                fflush(stdout);
+        }
+        while (r == -EPERM && d->plan.transient && wait_more(&w))
+                r = plan(d, &d->plan, e);
         return r;
 }
 
@@ -254,7 +270,7 @@ static int print_end(const struct drill *d, struct error *e) {
 static int drill(struct drill *d, struct error *e) {
         int r;
 
-        if ((r = config_load(d->config_file, NULL, &d->config, e)) < 0 || (r = plan(d, &d->plan, e)) < 0 ||
+        if ((r = config_load(d->config_file, NULL, &d->config, e)) < 0 || (r = plan_when_healthy(d, e)) < 0 ||
             (r = choose_url(d, e)) < 0)
                 return r;
         snprintf(d->owner, sizeof d->owner, "%s", d->plan.owner);

@@ -34,20 +34,9 @@ sys.exit(vip["election"] != sys.argv[1] or vip["standby"])' "$1" || return 1
         done
 }
 
-# --finish and drill rightly refuse while a master is degraded, as it is for some seconds after one slow response.
+# A measurement must start with healthy masters.
 wait_healthy() {
         state 90 healthy || fail "a master stays unhealthy"
-}
-
-starts_when_healthy() { # MACHINE WORD...
-        wait_healthy
-        shown=12 run "$@"
-        [ "$status" != 2 ]
-}
-
-# Repeats a command only if it refused to start, and this machine kept the API servers waiting meanwhile.
-run_healthy() { # MACHINE WORD...
-        judged busy starts_when_healthy "$@" || true # the caller checks the result
 }
 
 machines_fresh "${machines[@]}" "$worker"
@@ -93,12 +82,12 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
 fi
 before=$(configurations) processes=$(control_plane)
 mark
-run_healthy host3 adopt --finish --dry-run
+shown=12 run host3 adopt --finish --dry-run
 expect "a dry run finds all masters ready" exited 0 'host1 is ready' 'host2 is ready' 'host3 is ready' 'Nothing was changed'
 expect "and writes no member list" on host1 test ! -e /etc/triarch/members.json
 
 on host3 mkdir /var/lib/triarch/adopt-vrrp.yaml # host3 fails after the others have switched
-run_healthy host2 adopt --finish
+shown=12 run host2 adopt --finish
 expect "a failure on one master rolls all of them back" exited 1 'host3 aborted the switch: .*adopt-vrrp.yaml' 'rolled back'
 expect "the configurations are unchanged" [ "$(configurations)" = "$before" ]
 expect "all agents run VRRP" all_elect_by priority
@@ -112,7 +101,7 @@ if [ "${TEST_LONG:-0}" = 1 ]; then
         shown=12 run host1 adopt --finish
         expect "a second run follows the interrupted switch" exited 0 'The adoption is finished|nothing to do'
 else
-        run_healthy host2 adopt --finish
+        shown=12 run host2 adopt --finish
         expect "--finish switches to the lease" exited 0 'The adoption is finished'
 fi
 expect "all agents run the lease, and none is in standby" all_elect_by majority
@@ -122,7 +111,7 @@ run host1 adopt --finish
 expect "a second run has nothing to do" exited 0 'nothing to do'
 run host1 adopt --undo
 expect "--undo is refused" exited 2 'cannot be undone'
-run_healthy host3 drill
+shown=12 run host3 drill
 expect "a drill moves the VIP to each master by name" exited 0 '^3 moves'
 shown=20 run host1 status
 expect "status lists the other masters" exited 0 '^host2 +172' '^host3 +172'

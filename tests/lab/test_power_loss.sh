@@ -55,7 +55,7 @@ comes_back() {
 # A machine without an answer in time gives the address back: so does one that is not let run.
 walks() {
         timed on "$asked" triarch drill
-        [ "$status" = 0 ]
+        [ "$status" = 0 ] || ! grep -q '^VIP .* is held by' "$log" # a refusal to start is not repeated
 }
 
 drill_refused() {

@@ -33,7 +33,8 @@ all_there() { has vm4-ff-186a1 10.1.0.3 && has eth0 10.1.0.4 && has eth0 fe80::9
 until_ok 10 all_there || bad "the start" "$(cat "$dir/log")"
 out=$(ip -o link show type macvlan)
 expect "VRID 255 on interface 100001: its macvlan has a name" 'vm4-ff-186a1.* 00:00:5e:00:01:ff'
-expect "one link-local address on two links" .
+out=$(ip -o addr show to fe80::9 | cut -d' ' -f2 | sort | xargs)
+expect "one link-local address on two links" '^eth0 eth1$'
 out=$(cat "$dir/log")
 expect "another macvlan has the virtual MAC: named" "another macvlan interface already has the virtual MAC"
 ip link del vrrp.8
@@ -41,11 +42,11 @@ freed() { has vmac4-8-100002 10.1.1.5 || has vm4-8-186a2 10.1.1.5 || has vm4-08-
 until_ok 20 freed && ok "it is gone: the group begins" || bad "it is gone" "$(ip -o link show type macvlan); $(tail -n 3 "$dir/log")"
 changes=$(count "state: ")
 
-stays() { # WHAT [PATTERN]
+stays() { # WHAT PATTERN
 	until_ok 5 all_there || bad "$1" "$(ip -o addr); $(tail -n 5 "$dir/log")"
 	[ "$(count "state: ")" = $changes ] || bad "$1" "it moved: $(grep "state: " "$dir/log" | tail -n 3)"
 	out=$(tail -n 8 "$dir/log")
-	expect "$1" "${2:-.}"
+	expect "$1" "$2"
 }
 ip link set vm4-ff-186a1 down
 stays "the macvlan is set down: up again" "vm4-ff-186a1 was set down outside of triarch; it is up again"

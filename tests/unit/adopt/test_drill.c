@@ -125,6 +125,26 @@ static void test_unhealthy_members(void **state) {
         assert_refused(r, NULL, "n1 is degraded");
 }
 
+static bool is_transient(const char *key, json_t *value) {
+        json_t *r = report();
+        struct drill_plan p;
+        struct error e;
+
+        json_object_set_new(at(r, "members", 2), key, value);
+        assert_int_equal(drill_plan(r, NULL, 0, &p, &e), -EPERM);
+        json_decref(r);
+        return p.transient;
+}
+
+static void test_only_transient_problems_are_waited_for(void **state) {
+        (void)state;
+        assert_true(is_transient("class", json_string("degraded")));
+        assert_true(is_transient("ageMs", json_integer(DRILL_FRESH_MS)));
+        assert_false(is_transient("ageMs", json_integer(10000)));
+        assert_false(is_transient("session", json_false()));
+        assert_false(is_transient("standby", json_true()));
+}
+
 static void test_group_not_ready(void **state) {
         json_t *r = report();
 
@@ -170,6 +190,7 @@ int main(void) {
                 cmocka_unit_test(test_a_witness_is_no_station),
                 cmocka_unit_test(test_which_group),
                 cmocka_unit_test(test_unhealthy_members),
+                cmocka_unit_test(test_only_transient_problems_are_waited_for),
                 cmocka_unit_test(test_group_not_ready),
                 cmocka_unit_test(test_etcd),
                 cmocka_unit_test(test_all_faults_in_one_message),

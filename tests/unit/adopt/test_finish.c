@@ -186,8 +186,23 @@ static void only_members_of_the_same_attempt_are_reached(void **state) {
                 finish_probe_done(&p[i]);
 }
 
+static void test_only_health_is_waited_for(void **state) {
+        struct finish_record f = { .list.n = 2,
+                                   .masters = { { .state = FINISH_READY }, { .state = FINISH_READY } } };
+
+        (void)state;
+        assert_false(finish_only_unhealthy(&f));
+        f.masters[0] = (struct finish_master){ FINISH_READY, "it is unhealthy: timeout" };
+        assert_true(finish_only_unhealthy(&f));
+        f.masters[1] = (struct finish_master){ FINISH_READY, "it is in standby" };
+        assert_false(finish_only_unhealthy(&f));
+        f.masters[1] = (struct finish_master){ FINISH_ASKED, "" };
+        assert_false(finish_only_unhealthy(&f));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_only_health_is_waited_for),
                 cmocka_unit_test(vrrp_and_the_lease_never_compete),
                 cmocka_unit_test(the_record_survives_a_round_trip),
                 cmocka_unit_test(a_converted_configuration_equals_that_of_init),

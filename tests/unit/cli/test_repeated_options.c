@@ -23,13 +23,11 @@ static void test_no_value_is_dropped_silently(void **state) {
 }
 
 static void test_an_unused_option_is_named(void **state) {
-        const char *words[] = {
-                "triarch", "config", "images", "list", "--root", *state, "--auth-file=auth.json", NULL
-        };
+        const char *words[] = { "triarch", "config", "validate", "--root", *state, "/dev/null", NULL };
         char out[8192];
 
-        assert_int_equal(program_run(words, out, sizeof out), 0);
-        assert_non_null(strstr(out, "--auth-file has no effect on `config images list`"));
+        assert_int_equal(program_run(words, out, sizeof out), 3);
+        assert_non_null(strstr(out, "--root has no effect on `config validate`"));
 }
 
 int main(void) {

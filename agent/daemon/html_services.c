@@ -13,6 +13,9 @@ static void address(FILE *f, const struct report_services *s, const struct repor
                 html(f, "<b>%s</b> %s", a->service, a->policy);
         else
                 html(f, "%s", s->table ? "unassigned" : "Service unknown");
+        for (size_t i = 0; s->table && i < s->table->n_shared; i++)
+                if (vrrp_ip_equal(&s->table->shared[i].ip, &a->ip))
+                        html(f, "<br><b>%s</b>", s->table->shared[i].service);
         html(f, "</span><span>%s</span><span class=\"reason %s\">%s</span></li>\n",
              *a->owner ? a->owner : "no owner", html_tone(tone_of(a)), placement_reason_text(a->reason));
 }

@@ -84,6 +84,7 @@ END
 expect "a Service with the same sharing key answers on the same address" answers $c pod2 81
 expect "so does the first one" answers $c pod1
 expect "triarch services shows both" says "shared with default/second" ctl 2 services
+expect "so does the page" says "$c.*default/legacy.*default/second" in_ns 2 curl -s http://127.0.0.1:7645/
 k delete service legacy >/dev/null
 expect "the address stays with the remaining Service" has second $c
 

@@ -335,7 +335,7 @@ const struct command tree_operate[] = {
           .summary = "keep CoreDNS available when a node fails",
           .usage = "",
           .description = "Keeps ready CoreDNS pods on at least two nodes, and removes the pods of a failed "
-                         "node from the kube-dns Service. It does nothing if `dns.disabled` is set. "
+                         "node from their Services. It does nothing if `dns.disabled` is set. "
                          "triarch-dns.service runs it on every master.",
           .examples = "# Run the CoreDNS failover in the foreground\ntriarch upkeep dns" },
         { .path = "upkeep approver",

@@ -19,8 +19,9 @@ struct reset {
         struct config *config; /* /etc/triarch/config.yaml, or the join journal's copy; may be NULL */
         char cert_dir[PATH_MAX], etcd_dir[PATH_MAX], wal_dir[PATH_MAX], etcd_manifest[PATH_MAX];
         bool keep_kubernetes; /* another tool set up the static pods, the keys and the kubelet */
-        bool own_etcd;        /* etcd's manifest and certificates belong to triarch */
-        bool own_data;        /* so does the data in etcd_dir and wal_dir */
+        bool keep_certs; /* no node was set up here, so the operator has provided the files in cert_dir */
+        bool own_etcd;   /* etcd's manifest and certificates belong to triarch */
+        bool own_data;   /* so does the data in etcd_dir and wal_dir */
 
         bool worker, join_began, join_added_member; /* according to the join journal */
         bool last_master;                           /* all other members are witnesses */

@@ -173,10 +173,11 @@ static int remove_ring(struct reset *r, struct error *e) {
 }
 
 /* kubeadm's guide for an external etcd puts its files at the paths that triarch uses for a local one. */
-static bool is_of_external_etcd(const struct reset *r, const char *path) {
+static bool cert_stays(const struct reset *r, const char *path) {
         size_t n = strlen(r->cert_dir);
 
-        return !r->own_etcd && !strncmp(path, r->cert_dir, n) && strstr(path + n, "etcd");
+        return !strncmp(path, r->cert_dir, n) &&
+               (r->keep_certs || (!r->own_etcd && strstr(path + n, "etcd")));
 }
 
 static int remove_pki(struct reset *r, struct error *e) {
@@ -184,7 +185,7 @@ static int remove_pki(struct reset *r, struct error *e) {
         int k;
 
         for (size_t i = 0; pki_path(r->cert_dir, KUBE_DIR, i, path); i++)
-                if (!is_of_external_etcd(r, path) && (k = reset_remove_file(r, path, e)) < 0)
+                if (!cert_stays(r, path) && (k = reset_remove_file(r, path, e)) < 0)
                         return k;
         if ((k = remove_ring(r, e)) < 0)
                 return k;

@@ -102,6 +102,9 @@ void reset_find_scope(struct reset *r) {
                 read_cert_dir(r, &api);
         r->keep_kubernetes =
                 !was_set_up(r) && (has_api || *r->etcd_manifest || (r->config && !r->config->cluster));
+        r->keep_certs = !was_set_up(r) && !root_has(r->root, MANAGED_JOURNAL) &&
+                        !root_has(r->root, KUBE_KUBELET_CONF) &&
+                        !root_has(r->root, KUBE_DIR "/bootstrap-kubelet.conf");
         r->own_etcd = !r->keep_kubernetes && !r->worker && etcd_is_local(r, &api);
         r->own_data = r->own_etcd && (*r->etcd_manifest || r->join_added_member ||
                                       (was_set_up(r) && root_has(r->root, TRIARCH_CONFIG_FILE)));

@@ -112,10 +112,10 @@ void preflight_etcd_dir(struct preflight *p, const struct preflight_check *c) {
         preflight_path_name(name, c->name, dir);
         if (!p->ctx->config->etcd_external.endpoints.n && !p->rerun && phase_path(p->ctx, dir, real) &&
             !dir_is_empty(real))
-                preflight_add(
-                        p, c->level, name,
-                        "%s is not empty and may contain etcd data. Move it away, or run `triarch reset`",
-                        dir);
+                preflight_add(p, c->level, name,
+                              "%s is not empty and may contain etcd data. Move its contents away. If triarch "
+                              "created them, `triarch reset` deletes them",
+                              dir);
 }
 
 /* /proc/swaps has a header line, followed by one line per swap area. */

@@ -182,12 +182,25 @@ static void test_hidden_manifests_come_back(void **state) {
         static_pod_done(&pod);
 }
 
+static void test_data_directory_may_be_a_link(void **state) {
+        char link[PATH_MAX], disk[PATH_MAX];
+
+        make_master(*state);
+        assert_int_equal(rename(tmp_path(*state, KUBE_ETCD_DIR, link), tmp_path(*state, "/disk", disk)), 0);
+        assert_int_equal(symlink("../../disk", link), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/disk/lost+found", disk), 0700), 0);
+        assert_int_equal(recover(*state, "b,c", 0, false), EXIT_DONE);
+        assert_recovered(*state);
+        assert_int_equal(count(*state, "/disk/*", disk), 3);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_killed),
                 cmocka_unit_test(test_disk_full),
                 tmp_test(test_each_lost_master_is_named),
                 tmp_test(test_hidden_manifests_come_back),
+                tmp_test(test_data_directory_may_be_a_link),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

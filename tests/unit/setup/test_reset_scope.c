@@ -78,12 +78,13 @@ static void test_data_that_made_init_refuse_is_kept(void **state) {
         struct tree *t = *state;
 
         tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
+        tree_put(t->dir, KUBE_PKI_DIR "/ca.key", "x");
         reset(t);
         expect_output(t, "Nothing to reset");
         expect_output(t, "kept /var/lib/etcd/member");
         tree_put(t->dir, TRIARCH_CONFIG_FILE, CLUSTER);
         reset(t);
-        assert_true(root_has(t->dir, KUBE_ETCD_DIR DB));
+        expect_all(t, true, PATHS(KUBE_ETCD_DIR DB, KUBE_PKI_DIR "/ca.key"));
 }
 
 static void test_control_plane_of_kubeadm_is_kept(void **state) {

@@ -20,6 +20,7 @@ struct phase_ctx {
         unsigned gets;                      /* a mask of PHASE_GETS_* */
         const char *root; /* "" or DIR; with DIR, no service is started and the network is not used */
         const char *initial_cluster; /* NULL on init; the etcd member list on join */
+        const char *checkpoint;      /* keeps the old files (agent/host/checkpoint.h); may be NULL */
         bool join;                   /* no super-admin.conf; etcd.yaml is for an existing cluster */
         bool worker;                 /* with join: no control plane components */
         bool skip_token;             /* show-join-command creates no token */

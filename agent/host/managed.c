@@ -2,6 +2,7 @@
 #include "agent/base/diff.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
+#include "agent/host/checkpoint.h"
 #include "agent/host/managed_priv.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -224,7 +225,8 @@ static int put(const struct change *c, struct error *e) {
                 report_change(c, &s, true);
                 return s.there ? MANAGED_CHANGED : MANAGED_MADE;
         }
-        if ((r = record_change(c, &s, e)) < 0)
+        if ((r = checkpoint_add(c->ctx->root, c->ctx->checkpoint, c->path, e)) < 0 ||
+            (r = record_change(c, &s, e)) < 0)
                 return r;
         if ((r = write_file(c, &s, mode)) < 0)
                 return error_errno(e, r, c->path, "failed to write");
@@ -305,6 +307,8 @@ int managed_drop(struct phase_ctx *ctx, const char *phase, const char *path, str
                 printf("[%s] would have restored %s\n", phase, path);
                 return 1;
         }
+        if (!strcmp(x->kind, MANAGED_FILE) && (r = checkpoint_add(ctx->root, ctx->checkpoint, path, e)) < 0)
+                return r;
         if ((r = managed_undo_path(ctx->root, x, e)) == -ESTALE)
                 return error_file(e, r, path,
                                   "triarch no longer needs its change to this file, but the file has been "
@@ -327,7 +331,8 @@ int managed_revert(struct phase_ctx *ctx, const char *phase, const char *path, s
                 return r;
         if (!managed_journal_find(&j, MANAGED_THEIRS, path))
                 return managed_drop(ctx, phase, path, e);
-        if ((r = managed_undo_ours(ctx->root, &j, path, e)) == 1)
+        if ((r = checkpoint_add(ctx->root, ctx->checkpoint, path, e)) == 0 &&
+            (r = managed_undo_ours(ctx->root, &j, path, e)) == 1)
                 printf("[%s] restored %s\n", phase, path);
         return r;
 }

@@ -97,7 +97,7 @@ static int entries_read(const json_t *list, struct managed_journal *ret) {
         return r;
 }
 
-int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e) {
+int managed_journal_read(const char *root, const char *file, struct managed_journal *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
@@ -105,7 +105,7 @@ int managed_journal_load(const char *root, struct managed_journal *ret, struct e
         const struct jread_field fields[] = { { "changes", JREAD_ARRAY, &list, MANAGED_MAX, 0, 0 }, { 0 } };
         char path[PATH_MAX];
         size_t size;
-        int r = root_path(path, root, MANAGED_JOURNAL);
+        int r = root_path(path, root, file);
 
         *ret = (struct managed_journal){ 0 };
         if (r == 0)
@@ -113,16 +113,16 @@ int managed_journal_load(const char *root, struct managed_journal *ret, struct e
         if (r == -ENOENT)
                 return 0;
         if (r < 0)
-                return error_errno(e, r, MANAGED_JOURNAL, "failed to read");
+                return error_errno(e, r, file, "failed to read");
         r = (o = jread_parse(text, size)) ? jread_object(o, fields, NULL) : -EBADMSG;
         if (r == 0)
                 r = entries_read(list, &j);
         if (r == -EPROTO)
                 return error_file(
-                        e, r, MANAGED_JOURNAL,
+                        e, r, file,
                         "the journal of host changes was written by a newer triarch. Use that version");
         if (r < 0)
-                return error_file(e, -EBADMSG, MANAGED_JOURNAL,
+                return error_file(e, -EBADMSG, file,
                                   "the journal of host changes is corrupt. Restore it from a backup, or undo "
                                   "the changes manually using the copies in the same directory and then "
                                   "remove the journal");
@@ -146,7 +146,8 @@ static int entries_write(const struct managed_journal *j, json_t *list) {
         return r;
 }
 
-int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e) {
+int managed_journal_write(const char *root, const char *file, const struct managed_journal *j,
+                          struct error *e) {
         CLEANUP(jread_decref) json_t *o = json_pack("{s:[]}", "changes");
         CLEANUP(freep) char *text = NULL;
         char path[PATH_MAX];
@@ -156,9 +157,16 @@ int managed_journal_save(const char *root, const struct managed_journal *j, stru
                 text = json_dumps(o, JSON_INDENT(1));
         if (text && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0 &&
             (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_DIR)) == 0 &&
-            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_JOURNAL)) == 0)
+            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, file)) == 0)
                 r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, MANAGED_JOURNAL,
-                                   "failed to write the journal, so the next change was not made")
+        return r < 0 ? error_errno(e, r, file, "failed to write the journal, so the next change was not made")
                      : 0;
+}
+
+int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e) {
+        return managed_journal_read(root, MANAGED_JOURNAL, ret, e);
+}
+
+int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e) {
+        return managed_journal_write(root, MANAGED_JOURNAL, j, e);
 }

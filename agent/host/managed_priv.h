@@ -1,4 +1,4 @@
-/* The journal behind managed.h. Private to managed*.c. */
+/* The journal behind managed.h. Private to managed*.c and checkpoint.c. */
 #ifndef AGENT_HOST_MANAGED_PRIV_H
 #define AGENT_HOST_MANAGED_PRIV_H
 
@@ -46,6 +46,10 @@ void managed_digest(const void *data, size_t size, char ret[MANAGED_DIGEST]);
 /* Loads the journal. A missing file gives an empty journal. */
 int managed_journal_load(const char *root, struct managed_journal *ret, struct error *e);
 int managed_journal_save(const char *root, const struct managed_journal *j, struct error *e);
+/* Do the same for another file of that format. */
+int managed_journal_read(const char *root, const char *file, struct managed_journal *ret, struct error *e);
+int managed_journal_write(const char *root, const char *file, const struct managed_journal *j,
+                          struct error *e);
 void managed_journal_done(struct managed_journal *j);
 struct managed_entry *managed_journal_find(const struct managed_journal *j, const char *kind,
                                            const char *key);

@@ -1,4 +1,5 @@
 #include "agent/clients/unit.h"
+#include "agent/host/checkpoint.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 
@@ -51,5 +52,6 @@ int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *use
         };
         struct undoing u = { b, on_warning, userdata };
 
+        checkpoint_discard_all(root);
         return managed_undo(root, undoers, &u, warn, ret, e);
 }

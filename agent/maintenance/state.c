@@ -1,4 +1,5 @@
 #include "agent/maintenance/state.h"
+#include "agent/base/disk_reserve.h"
 #include "agent/base/jread.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -27,6 +28,7 @@ int upkeep_lock(int *ret_fd, struct error *e) {
 static int store(const char *file, const char *text, struct error *e) {
         int r = file_mkdir_p(UPKEEP_DIR, 0700);
 
+        disk_reserve_draw("");
         if (r == 0)
                 r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, file, "failed to write") : 0;

@@ -1,14 +1,16 @@
 /* The change of a worker's files, and its rollback. */
 #include "agent/base/clean.h"
+#include "agent/base/disk_reserve.h"
 #include "agent/base/progress.h"
 #include "agent/base/text_file.h"
 #include "agent/bundle/install.h"
 #include "agent/bundle/installed.h"
+#include "agent/host/checkpoint.h"
 #include "agent/host/parts.h"
+#include "agent/node/host_change.h"
 #include "agent/node/sync_priv.h"
 #include "agent/render/kubeconfig_server.h"
 #include "agent/render/profile_files.h"
-#include "agent/runtime/containerd_config.h"
 #include "agent/util/file.h"
 #include <errno.h>
 
@@ -20,9 +22,13 @@ static const struct program {
         { BUNDLE_KUBECTL, INSTALLED_BIN_DIR "/kubectl", INSTALLED_BIN_DIR "/.kubectl.previous" },
 };
 
-static void forget_programs(const struct sync *s) {
+void sync_discard_undo(const struct sync *s) {
+        char path[PATH_MAX];
+
         for (size_t i = 0; !*s->root && i < ARRAY_SIZE(programs); i++)
                 (void)file_remove(programs[i].previous);
+        (void)file_remove(sync_path(s, SYNC_SPARE, path));
+        checkpoint_discard_all(s->root);
 }
 
 static int replace_programs(const char *version, struct error *e) {
@@ -44,23 +50,21 @@ static int restore_programs(struct error *e) {
 
 /* ---- both directions ---- */
 
-static int put_host(const struct sync *s, unsigned changes, const struct node_spec *from,
-                    const struct node_spec *to, struct error *e) {
+static int put_host(const struct sync *s, bool back, struct error *e) {
+        const struct sync_undo *u = &s->journal.undo;
         CLEANUP(sync_config_done) struct sync_config old, new;
-        struct phase_ctx ctx = { .config = &new.c, .root = s->root, .join = true, .worker = true };
-        int r = 0;
+        const bool names = !s->joined || host_will_do(&(struct phase_ctx){ .config = s->joined }, "names");
+        const struct host_change c = {
+                .ctx = { .config = back ? &old.c : &new.c, .root = s->root, .join = true, .worker = true },
+                .other = back ? &new.c : &old.c,
+                .parts = { [HOST_NAMES] = names && u->changes & NODE_CHANGE_VIP,
+                           [HOST_TIME] = u->changes & NODE_CHANGE_TIME,
+                           [HOST_RUNTIME] = u->changes & (NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX) },
+        };
 
-        sync_config_make(s, from, &old);
-        sync_config_make(s, to, &new);
-        if (changes & NODE_CHANGE_VIP &&
-            (!s->joined || host_will_do(&(struct phase_ctx){ .config = s->joined }, "names")))
-                r = host_names(&ctx, e);
-        if (r >= 0 && changes & NODE_CHANGE_TIME)
-                r = new.c.time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);
-        if (r >= 0 && changes & (NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX) &&
-            (r = runtime_forget_hosts(&ctx, &old.c, e)) >= 0)
-                r = phase_runtime(&ctx, NULL, e);
-        return r < 0 ? r : 0;
+        sync_config_make(s, &s->journal.applied, &old);
+        sync_config_make(s, &u->spec, &new);
+        return back ? host_change_roll_back(&c, e) : host_change_apply(&c, e);
 }
 
 /* A full disk must not stop the rollback of a file that was never changed. */
@@ -86,14 +90,68 @@ static int put_endpoint(const struct sync *s, unsigned changes, const struct nod
 
 /* ---- rollback ---- */
 
-static void note_incomplete(struct sync_journal *j, const struct error *e) {
-        size_t n = strlen(j->failure.why);
+void sync_note_failure(struct sync_journal *j, const char *spec, int64_t attempt, const char *why) {
+        memcpy(j->failure.spec, spec, sizeof j->failure.spec);
+        j->failure.attempt = attempt;
+        snprintf(j->failure.why, sizeof j->failure.why, "%s", why);
+}
+
+/* A long reason is cut, so that the report has room for both. */
+void sync_note_incomplete(struct sync_journal *j, const struct error *e) {
+        size_t n = strnlen(j->failure.why, NODE_WHY / 2);
         char why[NODE_WHY];
 
         progress_print("[sync] warning: %s", sync_why(e, why));
         if (!strcmp(j->failure.spec, j->undo.spec.id) &&
-            snprintf(j->failure.why + n, NODE_WHY - n, ". The rollback is incomplete: %s", why) > 0)
+            snprintf(j->failure.why + n, NODE_WHY - n, ". The rollback is incomplete: %.220s", why) > 0)
                 clean_blank(j->failure.why);
+}
+
+/* Writes a file's old text. An edit may contain the failed settings, so it is only kept beside the file. */
+static int put_back(const struct sync *s, const char *file, const char *text, bool edited, struct error *e) {
+        CLEANUP(freep) char *now = NULL;
+        char path[PATH_MAX], copy[PATH_MAX + 16];
+        int r;
+
+        if (text && edited && text_file_read(sync_path(s, file, path), &now, e) == 0 && now &&
+            strcmp(now, text) != 0) {
+                snprintf(copy, sizeof copy, "%s.edited", path);
+                if ((r = text_file_replace(copy, 0600, now, e)) < 0)
+                        return r;
+                progress_print("[sync] warning: the kubelet's files were edited during the change. %s is "
+                               "saved as %s.edited",
+                               file, file);
+        }
+        return sync_put_file(s, file, text, e);
+}
+
+static int restore_kubelet(const struct sync *s, struct error *e) {
+        const struct sync_undo *u = &s->journal.undo;
+        int r = checkpoint_restore(s->root, CHECKPOINT_KUBELET, e);
+        bool edited = r == CHECKPOINT_EDITED;
+
+        if (!edited && r != CHECKPOINT_MISSING)
+                return r;
+        disk_reserve_draw(s->root);
+        if ((r = put_back(s, KUBELET_CONFIG_FILE, u->config, edited, e)) < 0 ||
+            (r = put_back(s, KUBELET_FLAGS_FILE, u->flags, edited, e)) < 0)
+                return r;
+        return put_endpoint(s, u->changes, &u->spec, &s->journal.applied, e);
+}
+
+static int end_rollback(struct sync *s, struct error *e) {
+        struct sync_journal next = s->journal; /* a shallow copy */
+        int r;
+
+        next.unverified |= next.undo.changes;
+        next.undo = (struct sync_undo){ 0 };
+        disk_reserve_draw(s->root);
+        if ((r = sync_journal_store(s->root, &next, e)) < 0 && !sync_journal_use_spare(s->root))
+                return r;
+        sync_undo_done(&s->journal.undo);
+        s->journal = next;
+        sync_discard_undo(s);
+        return 0;
 }
 
 /* The programs come first, because restoring them frees disk space.
@@ -101,22 +159,16 @@ static void note_incomplete(struct sync_journal *j, const struct error *e) {
  * A host setting that cannot be restored must not keep the kubelet down, or be retried forever: the cause is
  * usually the one that made the change fail. */
 int sync_roll_back(struct sync *s, struct error *e) {
-        struct sync_journal *j = &s->journal;
-        const struct sync_undo *u = &j->undo;
         int r;
 
         progress_print("[sync] restoring the previous files");
-        if ((!*s->root && (r = restore_programs(e)) < 0) ||
-            (r = sync_put_file(s, KUBELET_CONFIG_FILE, u->config, e)) < 0 ||
-            (r = sync_put_file(s, KUBELET_FLAGS_FILE, u->flags, e)) < 0 ||
-            (r = put_endpoint(s, u->changes, &u->spec, &j->applied, e)) < 0)
+        if ((!*s->root && (r = restore_programs(e)) < 0) || (r = restore_kubelet(s, e)) < 0)
                 return r;
-        if (put_host(s, u->changes, &u->spec, &j->applied, e) < 0)
-                note_incomplete(j, e);
+        if (put_host(s, true, e) < 0)
+                sync_note_incomplete(&s->journal, e);
         if (sync_restart_kubelet(s, e) < 0)
-                note_incomplete(j, e);
-        sync_undo_done(&j->undo);
-        return sync_journal_store(s->root, j, e);
+                sync_note_incomplete(&s->journal, e);
+        return end_rollback(s, e);
 }
 
 /* ---- the change ---- */
@@ -128,23 +180,41 @@ static int copy_spec(const struct node_spec *from, struct node_spec *ret, struct
         return node_spec_read(o, ret, e);
 }
 
+/* Reports are made from the journal in memory, so that journal changes only after the one on disk. */
 int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e) {
-        struct sync_journal *j = &s->journal;
-        int r = copy_spec(&s->desired.spec, &j->applied, e);
+        struct sync_journal *j = &s->journal, next = { .generation = s->desired.generation };
+        int r;
 
-        j->generation = s->desired.generation;
-        memcpy(j->kept, p->kept, sizeof j->kept);
-        memset(&j->failure, 0, sizeof j->failure);
-        sync_undo_done(&j->undo);
-        if (r < 0 || (r = sync_journal_store(s->root, j, e)) < 0)
+        if (s->desired.spec.config->profile == PROFILE_HARDENED &&
+            (r = profile_restrict_kubelet(s->root, e)) < 0)
                 return r;
-        forget_programs(s);
+        memcpy(next.kept, p->kept, sizeof next.kept);
+        disk_reserve_draw(s->root);
+        if ((r = copy_spec(&s->desired.spec, &next.applied, e)) < 0 ||
+            (r = sync_journal_store(s->root, &next, e)) < 0) {
+                sync_journal_done(&next);
+                return r;
+        }
+        sync_journal_done(j);
+        *j = next;
         sync_clean_up(s);
-        if (j->applied.config->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet(s->root, e)) < 0)
-                return r;
         progress_print("[sync] this worker has generation %lld%s%s", (long long)j->generation,
                        *j->kept ? ", and " : "", j->kept);
         return 0;
+}
+
+static int prepare_rollback(const struct sync *s, const struct sync_plan *p, struct error *e) {
+        struct sync_journal spare = s->journal; /* a shallow copy */
+        int r;
+
+        spare.unverified |= p->changes;
+        sync_note_failure(&spare, s->desired.spec.id, s->node.signal_attempt,
+                          "the disk with " SYNC_DIR " became full during the change. Free some space");
+        sync_discard_undo(s); /* left by a run that was killed after its commit */
+        if ((r = disk_reserve_make(s->root, e)) < 0 || (r = host_change_begin(s->root, e)) < 0 ||
+            (r = checkpoint_begin(s->root, CHECKPOINT_KUBELET, e)) < 0)
+                return r;
+        return sync_journal_store_spare(s->root, &spare, e);
 }
 
 static int record_undo(struct sync *s, struct sync_plan *p, struct error *e) {
@@ -155,44 +225,69 @@ static int record_undo(struct sync *s, struct sync_plan *p, struct error *e) {
         u->config = p->new_config ? TAKE_PTR(p->old_config) : NULL;
         /* A package stays at its new version, which rejects the old flags. */
         u->flags = p->new_flags && p->owns_kubelet ? TAKE_PTR(p->old_flags) : NULL;
-        forget_programs(s); /* left by a run that was killed after its commit */
-        return r < 0 ? r : sync_journal_store(s->root, &s->journal, e);
+        if (r < 0 || (r = sync_journal_store(s->root, &s->journal, e)) < 0)
+                sync_undo_done(u);
+        return r;
 }
 
-static int change(struct sync *s, const struct sync_plan *p, struct error *e) {
-        const struct node_spec *from = &s->journal.applied, *to = &s->desired.spec;
-        time_t began;
+int sync_begin(struct sync *s, struct sync_plan *p, struct error *e) {
         int r;
 
-        if ((p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0) ||
-            (r = put_host(s, p->changes, from, to, e)) < 0 ||
-            (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
-             (r = replace_programs(to->config->kubernetes_version, e)) < 0) ||
-            (r = sync_put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||
+        if ((r = prepare_rollback(s, p, e)) < 0 || (r = record_undo(s, p, e)) < 0)
+                sync_discard_undo(s);
+        return r;
+}
+
+static int put_kubelet(const struct sync *s, const struct sync_plan *p, struct error *e) {
+        const struct sync_undo *u = &s->journal.undo;
+        const char *const files[] = { u->config ? KUBELET_CONFIG_FILE : NULL,
+                                      u->flags ? KUBELET_FLAGS_FILE : NULL,
+                                      u->changes & NODE_CHANGE_ENDPOINT ? KUBE_KUBELET_CONF : NULL };
+        int r;
+
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+                if (files[i] && (r = checkpoint_add(s->root, CHECKPOINT_KUBELET, files[i], e)) < 0)
+                        return r;
+        if ((r = sync_put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||
             (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0 ||
-            (r = put_endpoint(s, p->changes, from, to, e)) < 0)
+            (r = put_endpoint(s, u->changes, &s->journal.applied, &u->spec, e)) < 0)
                 return r;
-        began = time(NULL);
-        return (r = sync_restart_kubelet(s, e)) < 0 ? r : sync_verify(s, began, e);
+        return checkpoint_complete(s->root, CHECKPOINT_KUBELET, e);
+}
+
+/* The CAs come first, so that the checkpoint's kubelet.conf has them too. */
+int sync_change(struct sync *s, const struct sync_plan *p, struct error *e) {
+        int r;
+
+        if ((p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0) || (r = put_host(s, false, e)) < 0 ||
+            (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
+             (r = replace_programs(s->desired.spec.config->kubernetes_version, e)) < 0))
+                return r;
+        return put_kubelet(s, p, e);
+}
+
+static int restart_and_verify(struct sync *s, struct error *e) {
+        const time_t began = time(NULL);
+        int r = sync_restart_kubelet(s, e);
+
+        return r < 0 ? r : sync_verify(s, began, e);
 }
 
 int sync_apply(struct sync *s, struct sync_plan *p, struct error *e) {
         const int64_t attempt = s->node.signal_attempt;
-        struct sync_journal *j = &s->journal;
+        char text[NODE_CHANGES_TEXT], why[NODE_WHY];
         CLEANUP(closep) int lock = -1;
-        char text[NODE_CHANGES_TEXT];
         int r;
 
         if ((r = phase_lock(s->root, &lock, e)) < 0 || (r = sync_report(s, SYNC_APPLYING, NULL, e)) < 0 ||
-            (r = record_undo(s, p, e)) < 0)
+            (r = sync_begin(s, p, e)) < 0)
                 return r;
         progress_print("[sync] applying generation %lld: %s", (long long)s->desired.generation,
                        node_changes_text(p->changes, text));
-        if (change(s, p, e) == 0)
-                return sync_commit(s, p, e);
-        memcpy(j->failure.spec, s->desired.spec.id, sizeof j->failure.spec);
-        j->failure.attempt = attempt;
-        progress_print("[sync] the change failed: %s", sync_why(e, j->failure.why));
-        (void)sync_journal_store(s->root, j, e); /* a full disk must not prevent the rollback */
+        if (sync_change(s, p, e) == 0 && restart_and_verify(s, e) == 0 && sync_commit(s, p, e) == 0)
+                return 0;
+        progress_print("[sync] the change failed: %s", sync_why(e, why));
+        sync_note_failure(&s->journal, s->desired.spec.id, attempt, why);
+        (void)sync_journal_store(s->root, &s->journal, e); /* a full disk must not prevent the rollback */
         return sync_roll_back(s, e);
 }

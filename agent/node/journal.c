@@ -36,6 +36,7 @@ static bool read_journal(const json_t *o, struct sync_journal *j) {
         snprintf(j->failure.spec, sizeof j->failure.spec, "%s", json_text(failure, "spec"));
         snprintf(j->failure.why, sizeof j->failure.why, "%s", json_text(failure, "why"));
         j->failure.attempt = json_integer_value(json_object_get(failure, "attempt"));
+        j->unverified = (unsigned)json_integer_value(json_object_get(o, "unverified"));
         j->undo.changes = (unsigned)json_integer_value(json_object_get(undo, "changes"));
         return !undo ||
                (node_spec_read(json_object_get(undo, "spec"), &j->undo.spec, &unused) == 0 &&
@@ -72,10 +73,11 @@ static json_t *clean_string(const char text[NODE_WHY]) {
 static char *render(const struct sync_journal *j) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:i, s:o, s:I, s:o, s:{s:s, s:I, s:o}}", "format", 1, "applied",
+        o = json_pack("{s:i, s:o, s:I, s:o, s:i, s:{s:s, s:I, s:o}}", "format", 1, "applied",
                       node_spec_json(&j->applied), "generation", (json_int_t)j->generation, "kept",
-                      clean_string(j->kept), "failure", "spec", j->failure.spec, "attempt",
-                      (json_int_t)j->failure.attempt, "why", clean_string(j->failure.why));
+                      clean_string(j->kept), "unverified", (int)j->unverified, "failure", "spec",
+                      j->failure.spec, "attempt", (json_int_t)j->failure.attempt, "why",
+                      clean_string(j->failure.why));
         if (j->undo.spec.config &&
             json_object_set_new(o, "undo",
                                 json_pack("{s:o, s:i, s:s?, s:s?}", "spec", node_spec_json(&j->undo.spec),
@@ -85,12 +87,27 @@ static char *render(const struct sync_journal *j) {
         return o ? json_dumps(o, JSON_INDENT(1)) : NULL;
 }
 
-int sync_journal_store(const char *root, const struct sync_journal *j, struct error *e) {
+static int store(const char *root, const char *file, const struct sync_journal *j, struct error *e) {
         CLEANUP(freep) char *text = render(j);
         char path[PATH_MAX];
-        int r = text ? root_path(path, root, SYNC_JOURNAL) : -EINVAL;
+        int r = text ? root_path(path, root, file) : -EINVAL;
 
         if (r == 0)
                 r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
-        return r < 0 ? error_errno(e, r, SYNC_JOURNAL, "failed to write") : 0;
+        return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
+}
+
+int sync_journal_store(const char *root, const struct sync_journal *j, struct error *e) {
+        return store(root, SYNC_JOURNAL, j, e);
+}
+
+int sync_journal_store_spare(const char *root, const struct sync_journal *j, struct error *e) {
+        return store(root, SYNC_SPARE, j, e);
+}
+
+bool sync_journal_use_spare(const char *root) {
+        char spare[PATH_MAX], path[PATH_MAX];
+
+        return root_path(spare, root, SYNC_SPARE) == 0 && root_path(path, root, SYNC_JOURNAL) == 0 &&
+               rename(spare, path) == 0;
 }

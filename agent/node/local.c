@@ -150,7 +150,8 @@ int sync_report(struct sync *s, enum sync_state state, const char *why, struct e
         memcpy(report.spec, s->desired.spec.id, sizeof report.spec);
         snprintf(report.why, sizeof report.why, "%s", why ? why : "");
         if (rotation_same(&s->journal.applied.ca, &s->desired.spec.ca) && state != SYNC_APPLYING &&
-            !sync_has_failed(s) && sync_ca_is_current(s, report.why))
+            !sync_has_failed(s) && !(s->journal.unverified & NODE_CHANGE_CA) &&
+            sync_ca_is_current(s, report.why))
                 report.ca = s->desired.spec.ca;
         if (state == SYNC_PACKAGE)
                 report.packaging = kubelet_packaging(s->root);

@@ -60,6 +60,12 @@ bool sync_has_failed(const struct sync *s) {
         return !strcmp(s->journal.failure.spec, s->desired.spec.id);
 }
 
+/* Tests whether an attempt at this change failed or was interrupted, even for another spec. Files that look
+ * right then prove nothing. Older releases recorded only the failure. */
+static bool is_unverified(const struct sync *s, enum node_change change) {
+        return s->journal.unverified ? s->journal.unverified & change : *s->journal.failure.spec != '\0';
+}
+
 /* The operator may have upgraded the kubelet already. But the Node also shows the new version after a
  * rollback: for a moment if the old program was restored, and permanently if a package owns it. */
 static bool runs_version(const struct sync *s, const struct sync_plan *p) {
@@ -67,7 +73,7 @@ static bool runs_version(const struct sync *s, const struct sync_plan *p) {
                    *to = s->desired.spec.config->kubernetes_version;
         char running[TMPL_VERSION_SIZE], goal[TMPL_VERSION_SIZE], installed[KUBELET_VERSION];
 
-        if (sync_has_failed(s))
+        if (is_unverified(s, NODE_CHANGE_VERSION))
                 return false;
         if (!p->owns_kubelet)
                 return kubelet_will_do(s->node.kubelet, from, to);
@@ -94,7 +100,7 @@ static int plan_kubelet(const struct sync *s, struct sync_plan *p, struct error 
                 return error_errno(e, -ENOENT, path, "failed to read");
         if ((r = kubelet_config_merge(&m, &p->new_config, e)) < 0)
                 return r;
-        if (!p->new_config)
+        if (!p->new_config && !is_unverified(s, NODE_CHANGE_KUBELET))
                 p->changes &= ~(unsigned)NODE_CHANGE_KUBELET;
         if (*m.kept)
                 note_kept(p, m.kept);
@@ -133,11 +139,12 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
 
         *ret = (struct sync_plan){ .changes = node_spec_changes(&s->journal.applied, &s->desired.spec),
                                    .owns_kubelet = !*s->root && bundle_owns("", BUNDLE_KUBELET) };
-        if (ret->changes & NODE_CHANGE_VERSION && runs_version(s, ret))
+        ret->upgraded = ret->changes & NODE_CHANGE_VERSION && runs_version(s, ret);
+        if (ret->upgraded)
                 ret->changes &= ~(unsigned)NODE_CHANGE_VERSION;
-        if (!sync_has_failed(s)) /* a failed change leaves the new files, but has not verified the kubelet */
+        if (!is_unverified(s, NODE_CHANGE_CA)) /* a rollback leaves the new files */
                 ret->changes &= ~(unsigned)NODE_CHANGE_CA;
-        if (sync_ca_is_due(s))
+        if (sync_ca_is_due(s) || s->journal.unverified & NODE_CHANGE_CA)
                 ret->changes |= NODE_CHANGE_CA;
         if ((r = sync_ca_check(s, e)) < 0 || (r = plan_kubelet(s, ret, e)) < 0)
                 return r;

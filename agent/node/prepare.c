@@ -18,6 +18,7 @@ struct missing {
 void sync_clean_up(const struct sync *s) {
         static const char *const nothing[] = { NULL };
 
+        sync_discard_undo(s);
         if (!*s->root)
                 store_prune(&store, nothing);
 }

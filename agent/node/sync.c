@@ -43,10 +43,41 @@ static int report_result(struct sync *s, struct error *e) {
                                   : sync_report(s, SYNC_DONE, s->journal.kept, e);
 }
 
+/* Tells the masters about an error that ends the run, which would otherwise leave "applying" or an old
+ * "synced" on the Node. A rollback that cannot finish halts the rollout. */
+static int report_error(struct sync *s, int r, struct error *e) {
+        struct sync_journal *j = &s->journal;
+        struct error unused;
+
+        if (r == -EAGAIN || sync_connect(s, &unused) < 0 || sync_read_node(s, &unused) < 0 ||
+            s->node.role != NODE_WORKER)
+                return r;
+        if (!j->undo.spec.config)
+                return report_blocked(s, r, e);
+        memcpy(s->desired.spec.id, j->undo.spec.id, NODE_SPEC_ID);
+        if (!sync_has_failed(s))
+                sync_note_failure(j, j->undo.spec.id, 0, "the change did not complete");
+        j->failure.attempt = s->node.signal_attempt;
+        sync_note_incomplete(j, e);
+        (void)report_result(s, &unused);
+        return r;
+}
+
+/* Records a spec that needs no change. A kubelet also reports its version if it exits a moment later. */
+static int confirm(struct sync *s, const struct sync_plan *p, struct error *e) {
+        int r;
+
+        if ((p->upgraded && (r = sync_verify(s, time(NULL), e)) < 0) || (r = sync_commit(s, p, e)) < 0)
+                return report_error(s, r, e);
+        return report_result(s, e);
+}
+
 static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
         int r;
 
-        if ((r = sync_apply(s, p, e)) < 0 || (r = sync_connect(s, e)) < 0)
+        if ((r = sync_apply(s, p, e)) < 0)
+                return report_error(s, r, e);
+        if ((r = sync_connect(s, e)) < 0)
                 return r;
         kube_limits(s->kube, 0, REPORT_MS);
         r = report_result(s, e);
@@ -63,13 +94,14 @@ static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
         if ((r = sync_assume(s, e)) < 0 || (r = sync_plan_make(s, &p, e)) < 0)
                 return report_blocked(s, r, e);
         if (mode == SYNC_REPORT || s->desired.paused)
-                state = p.changes || !json_equal(s->journal.applied.images, s->desired.spec.images)
+                state = p.changes || p.upgraded ||
+                                        !json_equal(s->journal.applied.images, s->desired.spec.images)
                                 ? SYNC_IDLE
                                 : SYNC_PREPARED;
         else if ((state = sync_prepare(s, &p, e)) < 0)
                 return report_blocked(s, state, e);
         if (state == SYNC_PREPARED && !p.changes)
-                return (r = sync_commit(s, &p, e)) < 0 ? r : report_result(s, e);
+                return confirm(s, &p, e);
         if (state == SYNC_PREPARED && is_signaled(s))
                 return apply(s, &p, e);
         r = state == SYNC_PREPARED && sync_has_failed(s) ? report_result(s, e)
@@ -88,7 +120,11 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
                 return r == -EAGAIN ? r : report_blocked(s, r, e);
         if (!s->desired.spec.config)
                 return sync_report(s, SYNC_IDLE, NULL, e);
-        if (!strcmp(s->journal.applied.id, s->desired.spec.id) && sync_ca_is_due(s))
+        if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&
+            s->node.report.attempt == s->journal.failure.attempt)
+                return report_result(s, e); /* the run that failed could not report it */
+        if (!strcmp(s->journal.applied.id, s->desired.spec.id) &&
+            (sync_ca_is_due(s) || s->journal.unverified & NODE_CHANGE_CA))
                 *s->journal.applied.id = '\0'; /* its files no longer match the spec */
         if (strcmp(s->journal.applied.id, s->desired.spec.id) != 0)
                 return advance(s, mode, e);
@@ -128,8 +164,9 @@ int node_sync(const char *root, enum sync_mode mode, struct error *e) {
         int r;
 
         if ((r = sync_open(root, &s, e)) < 0 ||
-            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0) ||
-            (r = sync_connect(&s, e)) < 0)
+            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0))
+                return r == -EBUSY || mode == SYNC_REPORT || !*s.name ? r : report_error(&s, r, e);
+        if ((r = sync_connect(&s, e)) < 0)
                 return r;
         /* API servers restart during a rollout, so a run that is waiting outlasts a failed request. */
         for (r = run_once(&s, mode, e);

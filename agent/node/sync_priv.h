@@ -22,8 +22,9 @@ void sync_done(struct sync *s);
 
 /* What the desired spec changes on this worker. All pointers are owned. */
 struct sync_plan {
-        unsigned changes;              /* enum node_change */
-        bool owns_kubelet;             /* triarch installed it */
+        unsigned changes;  /* enum node_change */
+        bool owns_kubelet; /* triarch installed it */
+        bool upgraded;     /* the operator has started the new kubelet, which is not verified yet */
         char *old_config, *new_config; /* `new` is NULL if the file stays */
         char *old_flags, *new_flags;
         char kept[NODE_WHY]; /* describes the worker's own values that override a change */
@@ -81,19 +82,28 @@ int sync_ca_put(struct sync *s, struct error *e);
 /* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or
  * SYNC_PACKAGE, or a negative errno with *e. */
 int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e);
-/* Deletes the bundle. */
+/* Deletes the bundle, and the files that were kept for a rollback. */
 void sync_clean_up(const struct sync *s);
 
 /* ---- apply.c ---- */
 
 /* Replaces a file of the kubelet, unless `text` is NULL or the file has that content. */
 int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e);
+/* Sets journal.undo, and stores all that a rollback needs. It takes the old texts from *p. */
+int sync_begin(struct sync *s, struct sync_plan *p, struct error *e);
+/* Changes the files, after sync_begin(). */
+int sync_change(struct sync *s, const struct sync_plan *p, struct error *e);
 /* Applies the plan and verifies it, or rolls it back. The result is in the journal. */
 int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
 /* Records that the worker has the desired spec. */
 int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e);
-/* Rolls back the change in journal.undo. */
+/* Rolls back the change in journal.undo, which stays set after an error. */
 int sync_roll_back(struct sync *s, struct error *e);
+/* Deletes the files that were kept for a rollback. */
+void sync_discard_undo(const struct sync *s);
+/* Set the failure in memory, and add an error of the rollback to it. `spec` is a spec's ID. */
+void sync_note_failure(struct sync_journal *j, const char *spec, int64_t attempt, const char *why);
+void sync_note_incomplete(struct sync_journal *j, const struct error *e);
 
 /* ---- verify.c ---- */
 

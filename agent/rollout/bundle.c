@@ -1,6 +1,8 @@
 #include "agent/rollout/bundle.h"
 #include "agent/bundle/install.h"
+#include "agent/bundle/installed.h"
 #include "agent/bundle/node_fetch.h"
+#include "agent/host/checkpoint.h"
 #include "agent/rollout/kubelet.h"
 #include "agent/runtime/containerd_config.h"
 #include <errno.h>
@@ -117,11 +119,24 @@ bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w) 
         return plan->kubelet[w] && bundle_owns("", BUNDLE_KUBELET) && has_bundle(plan->kubelet[w]);
 }
 
+/* A rollback could copy the programs from the previous bundle, but not on a full disk. */
+static int keep_programs(struct error *e) {
+        int r = 0;
+
+        if (bundle_owns("", BUNDLE_KUBELET))
+                r = checkpoint_add("", CHECKPOINT_KUBELET, INSTALLED_BIN_DIR "/kubelet", e);
+        if (r == 0 && bundle_owns("", BUNDLE_KUBECTL))
+                r = checkpoint_add("", CHECKPOINT_KUBELET, INSTALLED_BIN_DIR "/kubectl", e);
+        return r;
+}
+
 int rollout_bundle_put(const struct plan *plan, enum plan_direction w, struct error *e) {
         const char *const keep[] = { plan->kubelet[PLAN_OLD], plan->kubelet[PLAN_NEW], NULL };
+        int r;
 
         if (!plan->kubelet[w])
                 return 0;
         store_prune(&store, keep);
-        return bundle_switch("", plan->kubelet[w], e);
+        r = w == PLAN_NEW ? keep_programs(e) : checkpoint_restore("", CHECKPOINT_KUBELET, e);
+        return r < 0 ? r : bundle_switch("", plan->kubelet[w], e);
 }

@@ -3,6 +3,7 @@
 #include "agent/generation/fields.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
+#include "agent/node/host_change.h"
 #include "agent/render/values.h"
 #include "agent/runtime/containerd_config.h"
 #include <sys/mman.h>
@@ -62,21 +63,19 @@ void host_plan(const struct hop *l, const struct rendered *before, const struct 
 static int run(const struct plan *plan, enum plan_direction w, bool dry, struct error *e) {
         CLEANUP(rendered_done) struct rendered goal = { 0 }, other = { 0 };
         const struct plan_work *part = &plan->parts[PLAN_HOST];
-        struct phase_ctx ctx = { .root = "" };
+        struct host_change c = { .ctx.root = "",
+                                 .parts = { [HOST_NAMES] = part->names,
+                                            [HOST_TIME] = part->time,
+                                            [HOST_RUNTIME] = part->runtime } };
         int r;
 
         if ((r = plan_rendered(plan, w, &goal, e)) < 0 ||
             (r = plan_rendered(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         goal.config->dry_run = dry;
-        ctx.config = goal.config;
-        if (part->names)
-                r = host_names(&ctx, e);
-        if (r >= 0 && part->time)
-                r = goal.config->time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);
-        if (r >= 0 && part->runtime && (r = runtime_forget_hosts(&ctx, other.config, e)) >= 0)
-                r = phase_runtime(&ctx, NULL, e);
-        return r < 0 ? r : 0;
+        c.ctx.config = goal.config;
+        c.other = other.config;
+        return w == PLAN_NEW ? host_change_apply(&c, e) : host_change_roll_back(&c, e);
 }
 
 /* The phases print a dry run to standard output, so that output is captured. */

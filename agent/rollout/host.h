@@ -9,7 +9,8 @@
 void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
                struct plan *plan);
 void host_print(const struct plan *plan, FILE *f);
-/* Applies the changes. Returns -EBUSY if another triarch process is changing these files. */
+/* Applies the changes, or restores the old files. Returns -EBUSY if another triarch process is changing these
+ * files. */
 int host_put(const struct plan *plan, enum plan_direction w, struct error *e);
 /* Returns true if the changes are verified. Otherwise *e gives the reason. */
 bool host_verified(const struct plan *plan, enum plan_direction w, struct error *e);

@@ -1,5 +1,6 @@
 /* The plan in memory, and access to its files. plan_make.c creates the plan, and plan_file.c stores it. */
 #include "agent/rollout/plan.h"
+#include "agent/base/disk_reserve.h"
 #include "agent/base/yaml.h"
 #include "agent/util/file.h"
 #include <assert.h>
@@ -79,6 +80,7 @@ bool plan_is_of(const struct plan *plan, const struct declared *d) {
 
 int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error *e) {
         plan->parts[p].at = at;
+        disk_reserve_draw("");
         return plan_store(plan, e);
 }
 
@@ -142,6 +144,7 @@ static int put_file(const struct plan *plan, const struct plan_file *file, enum 
 
         if (file_is_at(file, w))
                 return 0;
+        disk_reserve_draw("");
         if ((r = plan_keep_drifted(plan, file, w, e)) < 0)
                 return r;
         if (text)

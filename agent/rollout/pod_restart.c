@@ -1,4 +1,5 @@
 #include "agent/rollout/pod_restart.h"
+#include "agent/base/disk_reserve.h"
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
 #include "agent/maintenance/facts.h"
@@ -75,6 +76,7 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
         if (!file->text[x->way] || lstat(paths.shown, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid ||
             st.st_gid)
                 return plan_put_files(x->plan, p, x->way, e);
+        disk_reserve_draw("");
         if ((r = plan_keep_drifted(x->plan, file, x->way, e)) < 0 ||
             (r = text_file_replace(paths.hidden, st.st_mode, file->text[x->way], e)) < 0)
                 return r;

@@ -1,5 +1,6 @@
 #include "agent/rollout/stage.h"
 #include "agent/base/clean.h"
+#include "agent/base/disk_reserve.h"
 #include "agent/base/paths.h"
 #include "agent/maintenance/defrag.h"
 #include "agent/maintenance/standby.h"
@@ -81,7 +82,7 @@ static int get_ready(struct stage *x, const struct hop *l, const struct plan *st
             (r = profile_prepare(x->etcd, d, l->own, &x->why)) < 0 ||
             (r = encryption_prepare(x->etcd, plan, &x->why)) < 0 ||
             (r = rotation_prepare(x->etcd, plan, &x->why)) < 0 ||
-            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
+            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0 || (r = disk_reserve_make("", &x->why)) < 0)
                 return r;
         plan->id = d->id;
         plan->round = d->round;

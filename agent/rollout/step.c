@@ -1,9 +1,12 @@
 /* Performing a step and rolling it back. step_verify.c verifies the result. */
+#include "agent/base/disk_reserve.h"
 #include "agent/clients/unit.h"
 #include "agent/generation/progress.h"
+#include "agent/host/checkpoint.h"
 #include "agent/logs/keep.h"
 #include "agent/maintenance/facts.h"
 #include "agent/maintenance/restart.h"
+#include "agent/node/host_change.h"
 #include "agent/rollout/bundle.h"
 #include "agent/rollout/credentials.h"
 #include "agent/rollout/host.h"
@@ -97,8 +100,10 @@ int step_store(const struct step *s, struct error *e) {
                 (json_int_t)s->unit_us, "failures", s->failures, "risen", s->all_upgraded, "baseline",
                 (int)s->baseline, "why", finding_string(s->why), "parts", names_of(s->parts), "settle",
                 settle_words[s->settle], "observed", s->observed, "healthyUs", (json_int_t)s->healthy_us);
-        int r = state_file_store("", STEP_FILE, o);
+        int r;
 
+        disk_reserve_draw("");
+        r = state_file_store("", STEP_FILE, o);
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" STEP_FILE, "failed to write") : 0;
 }
 
@@ -179,6 +184,15 @@ static int put_contents(const struct plan *plan, enum plan_part p, enum plan_dir
         return credentials_put(plan, p, w, e);
 }
 
+/* Begins the checkpoints for the files that the plan does not contain, unless the part has begun already. */
+static int begin_checkpoints(const struct plan *plan, enum plan_part p, struct error *e) {
+        if (!plan_is_at(plan, p, PLAN_OLD))
+                return 0;
+        if (p == PLAN_HOST)
+                return host_change_begin("", e);
+        return p == PLAN_KUBELET ? checkpoint_begin("", CHECKPOINT_KUBELET, e) : 0;
+}
+
 /* Applies a part other than a pod. A process that is killed midway leaves it marked as neither old nor new,
  * so that both directions apply it again. */
 static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool hide_pods, struct step *s,
@@ -186,8 +200,9 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool 
         const char *unit = unit_of(plan, p);
         int r;
 
-        if ((r = plan_mark(plan, p, PLAN_AT_BETWEEN, e)) < 0 || (r = put_contents(plan, p, w, e)) < 0 ||
-            (unit && (r = restart(unit, hide_pods, s, e)) < 0))
+        disk_reserve_draw("");
+        if ((r = begin_checkpoints(plan, p, e)) < 0 || (r = plan_mark(plan, p, PLAN_AT_BETWEEN, e)) < 0 ||
+            (r = put_contents(plan, p, w, e)) < 0 || (unit && (r = restart(unit, hide_pods, s, e)) < 0))
                 return r;
         return plan_mark(plan, p, (enum plan_at)w, e);
 }
@@ -226,8 +241,10 @@ static bool in_time(enum plan_part p, uint64_t until_us, struct error *e) {
 /* New RSA keys can take longer than the probe is valid. The next attempt then finds them in place. */
 static int restart_pods(const struct config *c, struct plan *plan, unsigned parts, enum plan_direction w,
                         uint64_t until_us, struct error *e) {
-        int r = rotation_put_for_pods(plan, w, e);
+        int r;
 
+        disk_reserve_draw("");
+        r = rotation_put_for_pods(plan, w, e);
         if (r > 0 && !in_time(parts & PACE_PART(PLAN_ETCD) ? PLAN_ETCD : PLAN_APISERVER, until_us, e))
                 return -EAGAIN;
         return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);

@@ -1,4 +1,5 @@
 #include "agent/rollout/steps.h"
+#include "agent/host/checkpoint.h"
 #include "agent/rollout/observe.h"
 #include "agent/rollout/pod_restart.h"
 #include "agent/rollout/stage.h"
@@ -136,6 +137,8 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                 if (result == STAGE_RECORD && !store(g, etcd, &x))
                         result = STAGE_WAIT;
         }
+        if (!declared_wanted(&d) && result == STAGE_NOTHING && !is_ours(j))
+                checkpoint_discard_all("");
         if (is_our_defragmentation(j)) { /* etcd runs unchanged, so it cannot fail late */
                 f->settle = LOCK_SETTLE_BRIEF;
                 f->settle_us = (uint64_t)d.options.settle_us;

@@ -154,8 +154,10 @@ static bool gives_up(const struct workers_record *r, const struct workers_facts 
         if (!n || !n->ready || !may_change(r, f) || strcmp(r->batch_spec, r->spec) != 0)
                 return true;
         if (m->step == WORKERS_WAIT && waited_s > WORKERS_ANSWER_S)
-                snprintf(m->why, sizeof m->why,
-                         "it did not begin the change. Check `journalctl -u triarch-node-sync` there");
+                snprintf(m->why, sizeof m->why, "%.*s", (int)sizeof m->why - 1,
+                         n->report.state == SYNC_BLOCKED ? n->report.why
+                                                         : "it did not begin the change. Check `journalctl "
+                                                           "-u triarch-node-sync` there");
         else if (m->step == WORKERS_WAIT || waited_s <= WORKERS_DRAIN_S)
                 return false;
         m->defers = true;

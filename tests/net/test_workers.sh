@@ -66,6 +66,15 @@ first=$!
 until_ok 60 grep -q 'maxPods: 60' "$dir/w1/var/lib/kubelet/config.yaml"
 kill -KILL $first $coordinator
 wait $first $coordinator 2>/dev/null
+report_of() { kubectl get node "$1" -o jsonpath='{.metadata.annotations.triarch\.dev/sync}'; }
+applying=$(report_of w1)
+mount --bind -o ro "$dir/w1/var/lib/kubelet" "$dir/w1/var/lib/kubelet"
+sync_now w1
+out=$(report_of w1)
+expect "a rollback that cannot finish is reported" '"state":"failed".*The rollback is incomplete: .*Read-only file system'
+umount "$dir/w1/var/lib/kubelet"
+kubectl annotate node w1 --overwrite "triarch.dev/sync=$applying" >/dev/null
+: >"$dir/w1.log"
 coordinate
 sync_now w2 --wait &
 sync_now w1 --wait
@@ -92,6 +101,9 @@ await "and catches up" '^w3 +worker +Ready +.* 3 +synced$'
 begin 4 's/v1.33.4/v1.34.1/' $'maxPods: 60\npodPidsLimit: 100'
 for name in w1 w2 w3; do sync_now $name; done
 await "a package is waited for" "^w1 \(and 2 more.*: waiting for kubelet package v1.34.1 .* then run: dnf install 'kubelet-1.34.1-\*'$"
+echo garbage >"$dir/w3/var/lib/triarch/node/sync.json"
+sync_now w3
+await "a worker that cannot start its run says why" '^w3: .*sync.json: the file is corrupt'
 kubectl create serviceaccount default >/dev/null
 kubectl run bare --image web --overrides '{"spec": {"nodeName": "w4"}}' >/dev/null
 run node remove w4 --timeout 1s

@@ -202,6 +202,7 @@ static void test_failed_package_upgrade(void **state) {
                          0);
         assert_int_equal(sync_plan_make(&s, &p, &e), 0);
         assert_false(p.changes & NODE_CHANGE_VERSION);
+        assert_true(p.upgraded);
         memcpy(s.journal.failure.spec, s.desired.spec.id, NODE_SPEC_ID);
         assert_int_equal(sync_plan_make(&s, &retry, &e), 0);
         assert_true(retry.changes & NODE_CHANGE_VERSION); /* so it needs a signal and a verification */

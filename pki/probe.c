@@ -47,8 +47,7 @@ bool pki_probe_bundle_has(const char *base64, const struct pki_authority *ca) {
         return found;
 }
 
-/* Decodes up to `size` bytes of unpadded base64url, and returns their number. Stops at any other letter. */
-static size_t decode_url(const char *text, unsigned char *out, size_t size) {
+size_t pki_probe_decode_url(const char *text, unsigned char *out, size_t size) {
         static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         unsigned bits = 0, have = 0;
         size_t n = 0;
@@ -65,7 +64,7 @@ static size_t decode_url(const char *text, unsigned char *out, size_t size) {
 bool pki_probe_key_id(const char *kid, struct pki_id *ret) {
         unsigned char hash[PKI_ID_DIGITS / 2];
 
-        if (decode_url(kid, hash, sizeof hash) != sizeof hash)
+        if (pki_probe_decode_url(kid, hash, sizeof hash) != sizeof hash)
                 return false;
         for (size_t i = 0; i < sizeof hash; i++)
                 snprintf(ret->v + 2 * i, 3, "%02x", hash[i]);
@@ -80,7 +79,7 @@ bool pki_probe_token_signer(const char *base64, struct pki_id *ret) {
 
         if (pki_base64_decode(base64, &token) < 0)
                 return false;
-        header[decode_url(token, (unsigned char *)header, HEADER_MAX)] = '\0';
+        header[pki_probe_decode_url(token, (unsigned char *)header, HEADER_MAX)] = '\0';
         return (kid = strstr(header, field)) && pki_probe_key_id(kid + strlen(field), ret);
 }
 

@@ -12,6 +12,8 @@ int pki_probe_client(const struct pki_authority *ca, bool bridged, time_t now, c
 /* Returns true if a bundle of certificates in base64, as in a `caBundle` field, has this CA's key. */
 bool pki_probe_bundle_has(const char *base64, const struct pki_authority *ca);
 
+/* Decodes up to `size` bytes of unpadded base64url, and returns their number. Stops at any other letter. */
+size_t pki_probe_decode_url(const char *text, unsigned char *out, size_t size);
 /* Converts the "kid" of a token or of a published key to the ID of a service account key. */
 bool pki_probe_key_id(const char *kid, struct pki_id *ret);
 /* Finds the key that has signed a token, which is in base64 as in a Secret. It does not verify the token. */

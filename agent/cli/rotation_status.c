@@ -28,6 +28,14 @@ static const char *const headings[USER_TYPES] = {
                 "each to get a new token, and give that to its user:",
         [USER_CA_BUNDLE] = "These objects have the other cluster CA in a caBundle field. Give their servers "
                            "new certificates, and replace the field:",
+        [USER_TOKEN_FILE] = "These files of CNI plugins hold tokens of the other service account key, and "
+                            "new pods would get no network. Restart each plugin with `kubectl rollout "
+                            "restart daemonset`, or delete the file if its plugin was removed:",
+        [USER_TOKEN_POD] =
+                "These pods may keep a token of the other service account key for hours or longer, for "
+                "example in a CNI plugin's file on their node. Replace them with `kubectl rollout restart`:",
+        [USER_TOKEN_COPY] = "These Secrets contain a copy of a token of the other service account key. Put a "
+                            "new token into each:",
 };
 
 void rotation_users_print(const struct users *u, FILE *f) {

@@ -15,16 +15,26 @@ const char *sync_state_word(enum sync_state s) {
 
 /* ---- writing ---- */
 
+static json_t *tokens_json(const struct token_files *t) {
+        json_t *files = json_array();
+
+        for (size_t i = 0; i < t->n; i++)
+                json_array_append_new(
+                        files, json_pack("{s:s, s:s}", "path", t->v[i].path, "signer", t->v[i].signer.v));
+        return json_pack("{s:b, s:o}", "complete", t->complete, "files", files);
+}
+
 static char *render(const struct node_report *r) {
         CLEANUP(jread_decref) json_t *o = NULL;
         char why[NODE_WHY], ca[ROTATION_TEXT];
 
         memcpy(why, r->why, sizeof why);
         clean_blank(why);
-        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s*}", "release", r->release, "applied",
+        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s*, s:o}", "release", r->release, "applied",
                       r->applied, "generation", (json_int_t)r->generation, "spec", r->spec, "state",
                       states[r->state], "attempt", (json_int_t)r->attempt, "packaging",
-                      packagings[r->packaging], "why", why, "ca", *rotation_format(&r->ca, ca) ? ca : NULL);
+                      packagings[r->packaging], "why", why, "ca", *rotation_format(&r->ca, ca) ? ca : NULL,
+                      "tokens", tokens_json(&r->tokens));
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
@@ -71,6 +81,19 @@ static int64_t read_count(const json_t *o, const char *key) {
         return n < 0 ? 0 : n;
 }
 
+static void read_tokens(const json_t *o, struct token_files *ret) {
+        const json_t *files = json_object_get(o, "files");
+
+        ret->complete = json_is_true(json_object_get(o, "complete"));
+        for (ret->n = 0; ret->n < json_array_size(files) && ret->n < TOKEN_FILES_MAX; ret->n++) {
+                const json_t *file = json_array_get(files, ret->n);
+                struct token_file *f = &ret->v[ret->n];
+
+                copy_clean(f->path, sizeof f->path, json_text(file, "path"));
+                copy_word(f->signer.v, sizeof f->signer.v, json_text(file, "signer"));
+        }
+}
+
 static void read_report(const char *text, struct node_report *ret) {
         CLEANUP(jread_decref) json_t *o = strlen(text) <= REPORT_MAX ? jread_parse(text, strlen(text)) : NULL;
 
@@ -79,6 +102,7 @@ static void read_report(const char *text, struct node_report *ret) {
         copy_word(ret->spec, sizeof ret->spec, json_text(o, "spec"));
         copy_clean(ret->why, sizeof ret->why, json_text(o, "why"));
         (void)rotation_parse(json_text(o, "ca"), &ret->ca);
+        read_tokens(json_object_get(o, "tokens"), &ret->tokens);
         ret->generation = read_count(o, "generation");
         ret->attempt = read_count(o, "attempt");
         ret->state = (enum sync_state)find_word(states, SYNC_STATES, json_text(o, "state"));

@@ -1,7 +1,8 @@
 /* The messages on a worker's Node: the worker's report, and the masters' signal to apply a spec.
  *
  *      NODE_REPORT   {"release": "0.2.0", "applied": ID, "generation": 3, "spec": ID, "state": "prepared",
- *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD}
+ *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD,
+ *                     "tokens": {"complete": true, "files": [{"path": PATH, "signer": KEY ID}]}}
  *      NODE_SIGNAL   ID/ATTEMPT
  *
  * A kubelet can write anything on its own Node. The reader therefore accepts any input, bounds and cleans
@@ -10,6 +11,7 @@
 #define AGENT_NODE_REPORT_H
 
 #include "agent/base/node_name.h"
+#include "agent/keys/token_files.h"
 #include "agent/node/package.h"
 #include "agent/node/spec.h"
 
@@ -43,6 +45,7 @@ struct node_report {
         enum kubelet_packaging packaging;
         char why[NODE_WHY]; /* for SYNC_DONE, the values that the worker keeps */
         struct rotation ca; /* the spec's record, once the worker's files match it completely */
+        struct token_files tokens;
 };
 const char *sync_state_word(enum sync_state s);
 /* Returns the merge patch that puts the report on a Node, or removes it if `r` is NULL. */

@@ -7,6 +7,7 @@
 #include "agent/generation/keys.h"
 #include "agent/node/report.h"
 #include "agent/rollout/rotation_route.h"
+#include "agent/rollout/rotation_tokens.h"
 #include "pki/probe.h"
 #include <errno.h>
 #include <sys/stat.h>
@@ -14,12 +15,12 @@
 #define STALE_METRIC "\nserviceaccount_stale_tokens_total "
 #define ADMISSION    "admissionregistration.k8s.io/v1"
 
-/* A kubelet replaces a pod's token after 48 minutes, and client libraries read it again within a minute. */
-enum { TOKENS_S = 3600, METRICS_MS = 10000 };
+enum { METRICS_MS = 10000 };
 
 const char *user_type_word(enum user_type type) {
         static const char *const words[USER_TYPES] = { "worker",      "pod",         "freshTokens",
-                                                       "staleTokens", "tokenSecret", "caBundle" };
+                                                       "staleTokens", "tokenSecret", "caBundle",
+                                                       "tokenFile",   "tokenPod",    "tokenCopy" };
 
         return words[type];
 }
@@ -44,10 +45,12 @@ struct search {
         const char *kind;             /* of the objects that are being listed */
         struct pki_authority dropped; /* the cluster CA, for the search in caBundle fields */
         bool workers, counters;       /* what the Nodes are listed for */
+        json_t *searched;             /* the set of the nodes whose token files are known */
 };
 
 static void search_done(struct search *s) {
         pki_authority_done(&s->dropped);
+        json_decref(s->searched);
 }
 
 static int add(const struct search *s, enum user_type type, const char *name) {
@@ -98,12 +101,29 @@ static bool has_stale_tokens(const struct config *own, const char *address) {
                (line = strstr(metrics, STALE_METRIC)) && strtod(line + strlen(STALE_METRIC), NULL) > 0;
 }
 
+static struct pki_id dropped_signer(const struct search *s) {
+        return rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).other;
+}
+
+static int add_token_files(const struct search *s, const char *node, const struct token_files *files) {
+        char name[NODE_NAME_SIZE + TOKEN_FILE_PATH];
+
+        for (const struct token_file *f = files->v; f < files->v + files->n; f++) {
+                snprintf(name, sizeof name, "%.*s:%s", NODE_NAME_SIZE - 1, node, f->path);
+                if (pki_id_same(f->signer, dropped_signer(s)) && add(s, USER_TOKEN_FILE, name) < 0)
+                        return -ENOMEM;
+        }
+        return files->complete && json_object_set_new(s->searched, node, json_true()) < 0 ? -ENOMEM : 0;
+}
+
 static int on_node(void *userdata, const json_t *node, bool deleted) {
         const struct search *s = userdata;
         struct node_view n;
 
         (void)deleted;
         node_view_read(node, &n);
+        if (s->counters && add_token_files(s, n.name, &n.report.tokens) < 0)
+                return -ENOMEM;
         if (n.role == NODE_WORKER && s->workers &&
             !rotation_same(&n.report.ca, &s->q->now.v[PKI_KIND_CLUSTER]))
                 return add(s, USER_WORKER, n.name);
@@ -155,21 +175,39 @@ static int on_secret(void *userdata, const json_t *secret, bool deleted) {
         struct pki_id signer;
 
         (void)deleted;
-        if (!token || strcmp(json_text(secret, "type"), "kubernetes.io/service-account-token") != 0 ||
-            (pki_probe_token_signer(token, &signer) &&
-             pki_id_same(signer, rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).issuer)))
+        if (strcmp(json_text(secret, "type"), "kubernetes.io/service-account-token") != 0)
+                return rotation_secret_has_token(secret, dropped_signer(s), time(NULL))
+                               ? add_object(s, USER_TOKEN_COPY, secret)
+                               : 0;
+        if (!token || (pki_probe_token_signer(token, &signer) &&
+                       pki_id_same(signer, rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).issuer)))
                 return 0;
         return add_object(s, USER_TOKEN_SECRET, secret);
 }
 
+static int on_token_pod(void *userdata, const json_t *pod, bool deleted) {
+        const struct search *s = userdata;
+        bool searched = json_object_get(s->searched, json_text(json_object_get(pod, "spec"), "nodeName"));
+
+        (void)deleted;
+        return rotation_pod_keeps_token(pod, searched, s->q->times.issued, time(NULL))
+                       ? add_object(s, USER_TOKEN_POD, pod)
+                       : 0;
+}
+
 static int find_tokens(struct search *s, struct error *e) {
-        const time_t ready = s->q->times.issued + TOKENS_S;
+        const time_t ready = s->q->times.issued + ROTATION_TOKENS_S;
         char text[TIME_TEXT_SIZE];
+        struct token_files own;
+        int r;
 
         if (time(NULL) < ready &&
             add(s, USER_FRESH_TOKENS, time_text((struct timespec){ .tv_sec = ready }, text)) < 0)
                 return error_memory(e);
-        return each(s, "v1", "Secret", on_secret, e);
+        token_files_find(s->q->root, time(NULL), &own);
+        if (add_token_files(s, s->q->own->node_name, &own) < 0)
+                return error_memory(e);
+        return (r = each(s, "v1", "Pod", on_token_pod, e)) < 0 ? r : each(s, "v1", "Secret", on_secret, e);
 }
 
 /* ---- webhooks and aggregated API servers ---- */
@@ -215,7 +253,7 @@ int users_find(const struct users_question *q, struct users *ret, struct error *
         const enum rotation_method method =
                 rotation_is_open(from) ? rotation_method_of(q->root, q->own, PKI_KIND_CLUSTER, from)
                                        : ROTATION_BRIDGED;
-        CLEANUP(search_done) struct search s = { .q = q, .found = ret };
+        CLEANUP(search_done) struct search s = { .q = q, .found = ret, .searched = json_object() };
         int r = 0;
 
         s.workers = !rotation_same(from, to) && rotation_needs_workers(from, to, method);

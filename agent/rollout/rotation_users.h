@@ -1,5 +1,5 @@
 /* What still depends on the keys that a stage of a rotation would drop or stop using. Kubeconfigs outside
- * the masters, and tokens that were requested with a long lifetime, cannot be found. */
+ * the masters cannot be found, and neither can tokens outside pods, Secrets and the files of CNI plugins. */
 #ifndef AGENT_ROLLOUT_ROTATION_USERS_H
 #define AGENT_ROLLOUT_ROTATION_USERS_H
 
@@ -14,6 +14,9 @@ enum user_type {
         USER_STALE_TOKENS, /* an API server gets tokens that their pods have not reloaded */
         USER_TOKEN_SECRET,
         USER_CA_BUNDLE,
+        USER_TOKEN_FILE, /* "NODE:PATH" */
+        USER_TOKEN_POD,  /* see rotation_tokens.h */
+        USER_TOKEN_COPY, /* a Secret that Kubernetes does not fill */
         USER_TYPES,
 };
 const char *user_type_word(enum user_type type);

@@ -10,6 +10,7 @@ static void read_as_worker(const char *text, size_t size) {
         struct kubelet_merge m = { .old = "{a: 1, m: {b: 1}}", .new = text, .live = "{a: 1, m: {b: 2}}" };
         CLEANUP(freep) char *rendered = NULL, *config = NULL, *flags = NULL;
         char socket[KUBELET_SOCKET];
+        struct pki_id signer;
         struct error e;
 
         if (node_desired_parse(text, size, &d, &e) == 0) {
@@ -21,6 +22,8 @@ static void read_as_worker(const char *text, size_t size) {
         (void)kubelet_config_merge(&m, &config, &e);
         (void)kubelet_flags_upgrade(text, "v1.35.0", &flags);
         kubelet_cri_socket(text, text, socket);
+        while (token_next_signer(&text, 1000, &signer))
+                ;
 }
 
 static void check_clean(const char *text) {
@@ -46,6 +49,8 @@ static void read_as_master(const json_t *node) {
         check_clean(n.kubelet);
         check_clean(n.report.release);
         check_clean(n.report.why);
+        for (size_t i = 0; i < n.report.tokens.n; i++)
+                check_clean(n.report.tokens.v[i].path);
         if (workers_record_parse(NULL, 0, &r) < 0)
                 return;
         for (int64_t now_s = 1; now_s < 3000; now_s += 1000) {

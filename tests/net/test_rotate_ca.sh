@@ -111,6 +111,8 @@ stop enroll
 for id in $(ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must ctl member remove "$id"; done
 
 # ---- finish ----
+mkdir -p "$worker/etc/cni/net.d"
+echo "token: $(kubectl get secret legacy -o jsonpath='{.data.token}' | base64 -d)" >"$worker/etc/cni/net.d/kubeconfig"
 rotate finish --yes
 has "finish names the worker" '^    w1$'
 has "the legacy token" '^    default/legacy$'
@@ -123,6 +125,10 @@ is "the worker has a certificate of the new CA" "$(issuer "$worker/var/lib/kubel
 kubectl patch secret legacy --type json -p '[{"op": "remove", "path": "/data/token"}]' >/dev/null
 kubectl delete validatingwebhookconfiguration hook >/dev/null
 until_ok 120 legacy_token
+rotate finish --yes
+has "finish names a CNI plugin's token on the worker" '^    w1:/etc/cni/net.d/kubeconfig$'
+echo "token: $(kubectl get secret legacy -o jsonpath='{.data.token}' | base64 -d)" >"$worker/etc/cni/net.d/kubeconfig"
+must "$triarch" node sync --root "$worker"
 rotate status -o json
 is "only the wait for the tokens is left" "$(python3 -c 'import json, sys; print(*(d["type"] for d in json.load(sys.stdin)["dependents"]))' <<<"$out")" freshTokens
 begin finish --force

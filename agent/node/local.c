@@ -153,6 +153,7 @@ int sync_report(struct sync *s, enum sync_state state, const char *why, struct e
             !sync_has_failed(s) && !(s->journal.unverified & NODE_CHANGE_CA) &&
             sync_ca_is_current(s, report.why))
                 report.ca = s->desired.spec.ca;
+        report.cgroups = sync_cgroups(s, NULL);
         token_files_find(s->root, time(NULL), &report.tokens);
         if (state == SYNC_PACKAGE)
                 report.packaging = kubelet_packaging(s->root);

@@ -1,11 +1,14 @@
 /* The downloads before a change. They do not affect the running pods, and can be repeated. */
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
+#include "agent/base/text_file.h"
 #include "agent/bundle/node_fetch.h"
 #include "agent/generation/progress.h"
 #include "agent/node/sync_priv.h"
+#include "agent/preflight/checks.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/images.h"
+#include "templates/versions.h"
 #include <sys/random.h>
 
 static const struct store store = { BUNDLE_STORE };
@@ -151,13 +154,60 @@ static int check_chrony(const struct sync *s, const struct config *c, struct err
                 "timeSync.servers is set, but chrony is not installed. Install chrony on the worker");
 }
 
+/* A drop-in directory may set failCgroupV1 too. The verification of the kubelet then decides. */
+static bool flags_allow_cgroup_v1(const struct sync *s) {
+        static const char *const files[] = { KUBELET_FLAGS_FILE, "/etc/default/kubelet",
+                                             "/etc/sysconfig/kubelet" };
+        char path[PATH_MAX];
+        struct error unused;
+
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+                CLEANUP(freep) char *flags = NULL;
+
+                if (text_file_read(sync_path(s, files[i], path), &flags, &unused) == 0 && flags &&
+                    (strstr(flags, "--fail-cgroupv1=false") || strstr(flags, "--config-dir")))
+                        return true;
+        }
+        return false;
+}
+
+enum node_cgroups sync_cgroups(const struct sync *s, const char *config) {
+        CLEANUP(freep) char *current = NULL;
+        char path[PATH_MAX];
+        struct error unused;
+
+        if (!root_has(s->root, "/sys/fs/cgroup"))
+                return CGROUPS_UNKNOWN;
+        if (root_has(s->root, "/sys/fs/cgroup/cgroup.controllers"))
+                return CGROUPS_V2;
+        if (!config && text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &current, &unused) == 0)
+                config = current;
+        return preflight_takes_cgroup_v1(config) || flags_allow_cgroup_v1(s) ? CGROUPS_V1_ALLOWED
+                                                                             : CGROUPS_V1;
+}
+
+/* It runs before the operator is asked for a package, which no rollback could remove. */
+static int check_cgroups(const struct sync *s, const struct sync_plan *p, struct error *e) {
+        const char *version = s->desired.spec.config->kubernetes_version;
+
+        if (!tmpl_version_has(version, NULL, 0, TMPL_CGROUP_V2) ||
+            sync_cgroups(s, p->new_config) != CGROUPS_V1)
+                return 0;
+        return error_set(e, EXIT_FAILED,
+                         "this machine uses cgroup v1, on which kubelet %s does not start. Boot it with "
+                         "systemd.unified_cgroup_hierarchy=1, or apply a KubeletConfiguration with "
+                         "failCgroupV1: false",
+                         version);
+}
+
 int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
         CLEANUP(sync_config_done) struct sync_config c;
         char installed[KUBELET_VERSION];
         int r;
 
         sync_config_make(s, &s->desired.spec, &c);
-        if ((p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
+        if ((p->changes & NODE_CHANGE_VERSION && (r = check_cgroups(s, p, e)) < 0) ||
+            (p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
             (p->changes & NODE_CHANGE_TIME && (r = check_chrony(s, &c.c, e)) < 0) ||
             (!*s->root && (r = download(s, p, &c.c, e)) < 0))
                 return r;

@@ -8,6 +8,7 @@ enum { REPORT_MAX = 4096 };
 static const char *const states[SYNC_STATES] = { "idle",     "preparing", "blocked", "package",
                                                  "prepared", "applying",  "failed",  "synced" };
 static const char *const packagings[PACKAGINGS] = { "apt", "apt-held", "dnf", "dnf-excluded", "dnf-locked" };
+static const char *const cgroups[CGROUPS_KINDS] = { "", "v1", "v1-allowed", "v2" };
 
 const char *sync_state_word(enum sync_state s) {
         return states[s];
@@ -30,11 +31,11 @@ static char *render(const struct node_report *r) {
 
         memcpy(why, r->why, sizeof why);
         clean_blank(why);
-        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s*, s:o}", "release", r->release, "applied",
-                      r->applied, "generation", (json_int_t)r->generation, "spec", r->spec, "state",
-                      states[r->state], "attempt", (json_int_t)r->attempt, "packaging",
+        o = json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s*, s:o, s:s}", "release", r->release,
+                      "applied", r->applied, "generation", (json_int_t)r->generation, "spec", r->spec,
+                      "state", states[r->state], "attempt", (json_int_t)r->attempt, "packaging",
                       packagings[r->packaging], "why", why, "ca", *rotation_format(&r->ca, ca) ? ca : NULL,
-                      "tokens", tokens_json(&r->tokens));
+                      "tokens", tokens_json(&r->tokens), "cgroups", cgroups[r->cgroups]);
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
@@ -106,6 +107,7 @@ static void read_report(const char *text, struct node_report *ret) {
         ret->generation = read_count(o, "generation");
         ret->attempt = read_count(o, "attempt");
         ret->state = (enum sync_state)find_word(states, SYNC_STATES, json_text(o, "state"));
+        ret->cgroups = (enum node_cgroups)find_word(cgroups, CGROUPS_KINDS, json_text(o, "cgroups"));
         ret->packaging = (enum kubelet_packaging)find_word(packagings, PACKAGINGS, json_text(o, "packaging"));
 }
 

@@ -1,7 +1,7 @@
 /* The messages on a worker's Node: the worker's report, and the masters' signal to apply a spec.
  *
  *      NODE_REPORT   {"release": "0.2.0", "applied": ID, "generation": 3, "spec": ID, "state": "prepared",
- *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD,
+ *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD, "cgroups": "v2",
  *                     "tokens": {"complete": true, "files": [{"path": PATH, "signer": KEY ID}]}}
  *      NODE_SIGNAL   ID/ATTEMPT
  *
@@ -35,6 +35,8 @@ enum sync_state {
         SYNC_DONE,
         SYNC_STATES,
 };
+/* With CGROUPS_V1_ALLOWED, the worker's own files let any kubelet start on cgroup v1. */
+enum node_cgroups { CGROUPS_UNKNOWN, CGROUPS_V1, CGROUPS_V1_ALLOWED, CGROUPS_V2, CGROUPS_KINDS };
 struct node_report {
         char release[48];
         char applied[NODE_SPEC_ID]; /* the spec that the worker has, or "" */
@@ -46,6 +48,7 @@ struct node_report {
         char why[NODE_WHY]; /* for SYNC_DONE, the values that the worker keeps */
         struct rotation ca; /* the spec's record, once the worker's files match it completely */
         struct token_files tokens;
+        enum node_cgroups cgroups;
 };
 const char *sync_state_word(enum sync_state s);
 /* Returns the merge patch that puts the report on a Node, or removes it if `r` is NULL. */

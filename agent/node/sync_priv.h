@@ -79,6 +79,8 @@ int sync_ca_put(struct sync *s, struct error *e);
 
 /* ---- prepare.c ---- */
 
+/* Finds the cgroup version. `config` is the kubelet's next configuration, or NULL for its current one. */
+enum node_cgroups sync_cgroups(const struct sync *s, const char *config);
 /* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or
  * SYNC_PACKAGE, or a negative errno with *e. */
 int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e);

@@ -283,6 +283,8 @@ static int ask_cluster(const struct session *s, const struct preview_request *q,
                 return error_memory(e);
         r = addons_change(k, from, to, f, ret->findings, e);
         fclose(f);
+        if (q->kind == DECLARED_UPGRADE)
+                survey_cgroups(k, nodes, to, ret->findings);
         return r;
 }
 

@@ -29,6 +29,10 @@ json_t *survey_workers(const json_t *nodes, const struct config *from, const str
 size_t survey_count_synced(const json_t *workers);
 /* Tests whether the rollout changes one of them. Pure. */
 bool survey_changes_synced(const json_t *workers);
+/* Warns about workers whose cgroup version the new kubelet rejects. If a worker does not report it, its
+ * kubelet is asked through `k`, which may be NULL, and whose timeouts change. */
+struct kube;
+void survey_cgroups(struct kube *k, const json_t *nodes, const struct config *to, json_t *findings);
 /* Checks a list of Validating- or MutatingWebhookConfigurations. Pure. */
 void survey_webhooks(const json_t *list, const char *kind, json_t *findings);
 

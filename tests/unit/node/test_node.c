@@ -270,6 +270,35 @@ static void test_report_is_not_trusted(void **state) {
         assert_string_equal(n.signal_spec, "");
 }
 
+static void test_cgroup_v1(void **state) {
+        CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
+        CLEANUP(sync_done) struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1 };
+        CLEANUP(jread_decref) json_t *findings = json_array(), *nodes = NULL;
+        const struct sync_plan p = { .changes = NODE_CHANGE_VERSION };
+        struct node_report v1 = { 0 }, v2 = { 0 };
+        char path[PATH_MAX];
+        struct error e;
+
+        (void)state;
+        make_worker(&s, AGENT "vip: {address: 192.0.2.100/24}\n" CLUSTER "kubernetesVersion: v1.35.1\n");
+        assert_int_equal(file_mkdir_p(sync_path(&s, "/sys/fs/cgroup/memory", path), 0700), 0);
+        assert_true(sync_prepare(&s, &p, &e) < 0);
+        assert_has(e.message, "cgroup v1");
+        assert_int_equal(sync_cgroups(&s, "failCgroupV1: false\n"), CGROUPS_V1_ALLOWED);
+        v1.cgroups = sync_cgroups(&s, NULL);
+        assert_int_equal(sync_put_file(&s, "/sys/fs/cgroup/cgroup.controllers", "cpu\n", &e), 0);
+        assert_true(sync_prepare(&s, &p, &e) >= 0);
+        v2.cgroups = sync_cgroups(&s, NULL);
+
+        nodes = json_pack("[o, o, o, o]", node_with("a", "v1.34.3", &v1), node_with("b", "v1.34.3", &v2),
+                          node_with("c", "v1.34.3", NULL), node_with("d", "v1.35.0", NULL));
+        survey_cgroups(NULL, nodes, s.journal.applied.config, findings);
+        assert_int_equal(json_array_size(findings), 0);
+        survey_cgroups(NULL, nodes, s.desired.spec.config, findings);
+        assert_has(json_text(json_array_get(findings, 0), "text"), "cannot be upgraded: a. ");
+        assert_has(json_text(json_array_get(findings, 1), "text"), "could not be checked: c. ");
+}
+
 static void test_preview(void **state) {
         CLEANUP(config_freep)
         struct config *old = config_of(BASE),
@@ -588,6 +617,7 @@ int main(void) {
                 cmocka_unit_test(test_failed_package_upgrade),
                 cmocka_unit_test(test_missing_chrony),
                 cmocka_unit_test(test_report_is_not_trusted),
+                cmocka_unit_test(test_cgroup_v1),
                 cmocka_unit_test(test_preview),
                 cmocka_unit_test(test_preview_of_a_downgrade_after_a_failed_worker),
                 cmocka_unit_test(test_one_alone_then_batches),

@@ -1,3 +1,4 @@
+#include "agent/host/firewall.h"
 #include "agent/base/ports.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
@@ -68,6 +69,25 @@ size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST
         if (c->time_servers.n > 0)
                 add_port(out, &n, 123, "udp", "NTP between the masters");
         add_vips(c, out, &n);
+        return n;
+}
+
+static bool needs_port(const struct config *c, bool worker, const struct host_port *p) {
+        struct host_port ports[HOST_MAX_PORTS];
+
+        for (size_t i = host_ports(c, worker, ports); i-- > 0;)
+                if (!strcmp(ports[i].port, p->port) && !strcmp(ports[i].protocol, p->protocol))
+                        return true;
+        return false;
+}
+
+size_t host_ports_added(const struct config *from, const struct config *to,
+                        struct host_port out[HOST_MAX_PORTS]) {
+        size_t all = host_ports(to, false, out), n = 0;
+
+        for (size_t i = 0; i < all; i++)
+                if (!needs_port(from, false, &out[i]))
+                        out[n++] = out[i];
         return n;
 }
 
@@ -181,6 +201,16 @@ static int call(struct fw *f, bool permanent, const char *verb, const char *zone
         return r < 0 ? failed(e, r, &be, method) : yes;
 }
 
+static struct rule rule_of(const struct host_port *p) {
+        return *p->port ? (struct rule){ "Port", p->port, p->protocol, p->what }
+                        : (struct rule){ "Protocol", p->protocol, NULL, p->what };
+}
+
+static void journal_key(bool permanent, const char *zone, const struct rule *x, char out[256]) {
+        snprintf(out, 256, "%s %s %s %s %s", permanent ? "permanent" : "runtime", zone, x->kind, x->a,
+                 x->b ? x->b : "-");
+}
+
 static int ensure(struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone, const struct rule *x,
                   struct error *e) {
         char key[256];
@@ -188,8 +218,7 @@ static int ensure(struct phase_ctx *ctx, struct fw *f, bool permanent, const cha
 
         if (r != 0)
                 return r < 0 ? r : 0;
-        snprintf(key, sizeof key, "%s %s %s %s %s", permanent ? "permanent" : "runtime", zone, x->kind, x->a,
-                 x->b ? x->b : "-");
+        journal_key(permanent, zone, x, key);
         if ((r = managed_note(ctx, "firewalld", key, "", e)) < 0 ||
             (r = call(f, permanent, "add", zone, x, e)) < 0)
                 return r;
@@ -238,9 +267,7 @@ static int allow_traffic(struct phase_ctx *ctx, struct fw *f, const char *zone, 
         int r = 0;
 
         for (size_t i = 0; i < n && r == 0; i++) {
-                const struct host_port *p = &ports[i];
-                const struct rule rule = *p->port ? (struct rule){ "Port", p->port, p->protocol, p->what }
-                                                  : (struct rule){ "Protocol", p->protocol, NULL, p->what };
+                const struct rule rule = rule_of(&ports[i]);
 
                 r = ensure_both(ctx, f, zone, &rule, e);
         }
@@ -293,6 +320,57 @@ int host_firewall(struct phase_ctx *ctx, struct error *e) {
         }
         f.bus = bus;
         return configure(ctx, &f, e);
+}
+
+static int withdraw(const struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone,
+                    const struct rule *x, struct error *e) {
+        char key[256];
+        int r;
+
+        journal_key(permanent, zone, x, key);
+        if (!managed_noted(ctx->root, "firewalld", key))
+                return 0;
+        if ((r = call(f, permanent, "query", zone, x, e)) > 0 &&
+            (r = call(f, permanent, "remove", zone, x, e)) > 0)
+                printf("[host] firewalld zone %s%s: removed %s%s%s\n", zone, permanent ? " (permanent)" : "",
+                       x->a, x->b ? "/" : "", x->b ? x->b : "");
+        return r < 0 ? r : managed_forget(ctx, "firewalld", key, e);
+}
+
+/* The ports of the pod network stay open, because flannel keeps running after a change to `cni: none`. */
+static int change_ports(struct phase_ctx *ctx, struct fw *f, const char *zone, const struct config *before,
+                        struct error *e) {
+        struct host_port ports[HOST_MAX_PORTS];
+        int r = 0;
+
+        for (size_t i = host_ports_added(before, ctx->config, ports); r == 0 && i-- > 0;) {
+                const struct rule rule = rule_of(&ports[i]);
+
+                r = ensure_both(ctx, f, zone, &rule, e);
+        }
+        for (size_t i = host_ports_added(ctx->config, before, ports); r == 0 && i-- > 0;) {
+                const struct rule rule = rule_of(&ports[i]);
+
+                if (!needs_port(before, true, &ports[i]) &&
+                    (r = withdraw(ctx, f, false, zone, &rule, e)) == 0)
+                        r = withdraw(ctx, f, true, zone, &rule, e);
+        }
+        return r;
+}
+
+int host_firewall_change(struct phase_ctx *ctx, const struct config *before, struct error *e) {
+        CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        struct fw f = { 0 };
+        char zone[128];
+        int r;
+
+        if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0)
+                return 0;
+        f.bus = bus;
+        if ((r = find_zone(&f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
+            (r = change_ports(ctx, &f, zone, before, e)) < 0)
+                return r;
+        return guard_zones(ctx, zone, true, e);
 }
 
 /* A runtime rule needs no undo if firewalld has stopped. Neither does a rule that was already removed. */

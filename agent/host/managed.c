@@ -347,6 +347,12 @@ static int guard(const struct phase_ctx *ctx, const char *path, bool seal, struc
         if ((r = read_state(ctx, path, &s, e)) < 0 || (r = managed_journal_load(ctx->root, &j, e)) < 0)
                 return r;
         x = managed_journal_find(&j, MANAGED_GUARD, path);
+        if (x && !strcmp(x->wrote, MANAGED_MIXED))
+                return 0;
+        if (x && !seal && strcmp(x->wrote, s.digest) != 0) { /* reset must not discard the operator's edit */
+                snprintf(x->wrote, sizeof x->wrote, MANAGED_MIXED);
+                return managed_journal_save(ctx->root, &j, e);
+        }
         if (x ? !seal : seal) /* already tracked, or nothing to seal */
                 return 0;
         if (!x) {
@@ -380,6 +386,17 @@ int managed_note(const struct phase_ctx *ctx, const char *kind, const char *key,
         if (!(x = managed_journal_add(&j, kind, key, e)))
                 return -EIO;
         snprintf(x->before, sizeof x->before, "%s", before);
+        return managed_journal_save(ctx->root, &j, e);
+}
+
+int managed_forget(const struct phase_ctx *ctx, const char *kind, const char *key, struct error *e) {
+        CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
+        struct managed_entry *x;
+        int r = managed_journal_load(ctx->root, &j, e);
+
+        if (r < 0 || !(x = managed_journal_find(&j, kind, key)))
+                return r;
+        managed_journal_remove(&j, x);
         return managed_journal_save(ctx->root, &j, e);
 }
 

@@ -50,6 +50,8 @@ int managed_read(const struct phase_ctx *ctx, const char *path, char **ret, size
  * record for a key is kept. */
 int managed_note(const struct phase_ctx *ctx, const char *kind, const char *key, const char *before,
                  struct error *e);
+/* Deletes that record, after the original value was restored. */
+int managed_forget(const struct phase_ctx *ctx, const char *kind, const char *key, struct error *e);
 /* Track a file that another program writes at our request, such as a firewalld zone. managed_guard() saves
  * `path` before the first request, and managed_guard_seal() records its digest after the last one. If the
  * digest still matches when `triarch reset` begins, there were no other edits and the saved content is

@@ -1,6 +1,7 @@
 #include "agent/rollout/host.h"
 #include "agent/clients/chrony.h"
 #include "agent/generation/fields.h"
+#include "agent/host/firewall.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 #include "agent/node/host_change.h"
@@ -36,6 +37,19 @@ static bool name_moves(const struct config *a, const struct config *b) {
                !vrrp_ip_equal(&x->addresses[0].ip, &y->addresses[0].ip);
 }
 
+static void note_ports(const struct config *from, const struct config *to, json_t *findings) {
+        struct host_port ports[HOST_MAX_PORTS];
+        size_t n = host_ports_added(from, to, ports);
+
+        for (const struct host_port *p = ports; p < ports + n; p++)
+                finding_add(findings, FINDING_NOTE, "the change needs port %s/%s (%s). %s", p->port,
+                            p->protocol, p->what,
+                            is_skipped(to, "host", "host/firewall")
+                                    ? "Open it in your firewall"
+                                    : "triarch opens it in firewalld on the masters. Open it in any other "
+                                      "firewall");
+}
+
 void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
                struct plan *plan) {
         static const char *const time[] = { "timeSync.servers", NULL };
@@ -47,6 +61,7 @@ void host_plan(const struct hop *l, const struct rendered *before, const struct 
                        managed_noted("", "file", RUNTIME_CONFIG);
         bool mirrors = fields_differ_in(before->text, after->text, registries);
 
+        note_ports(before->config, c, l->findings);
         if (fields_differ_in(before->text, after->text, time) && !is_skipped(c, "host", "host/time"))
                 plan_part_add(plan, PLAN_HOST)->time = true;
         if (name_moves(before->config, c) && !is_skipped(c, "host", "host/names"))
@@ -104,6 +119,24 @@ int host_put(const struct plan *plan, enum plan_direction w, struct error *e) {
         int r = phase_lock_try("", &lock, e);
 
         return r < 0 ? r : run(plan, w, false, e);
+}
+
+int host_put_firewall(const char *from, const char *to, struct error *e) {
+        CLEANUP(config_freep) struct config *before = NULL, *after = NULL;
+        struct host_port ports[HOST_MAX_PORTS];
+        CLEANUP(closep) int lock = -1;
+        int r;
+
+        if ((r = config_parse(from, strlen(from), TRIARCH_CONFIG_FILE, NULL, &before, e)) < 0 ||
+            (r = config_parse(to, strlen(to), TRIARCH_CONFIG_FILE, NULL, &after, e)) < 0)
+                return r;
+        if (is_skipped(after, "host", "host/firewall") ||
+            (!host_ports_added(before, after, ports) && !host_ports_added(after, before, ports)))
+                return 0;
+        if ((r = phase_lock_try("", &lock, e)) < 0)
+                return r;
+        (void)config_resolve(after, &(struct error){ 0 }); /* finds the interface, which selects the zone */
+        return host_firewall_change(&(struct phase_ctx){ .config = after, .root = "" }, before, e);
 }
 
 /* containerd needs no check: it has already responded, or its files were restored. A rollback skips the

@@ -3,6 +3,7 @@
 #include "agent/clients/unit.h"
 #include "agent/generation/progress.h"
 #include "agent/host/checkpoint.h"
+#include "agent/host/parts.h"
 #include "agent/logs/keep.h"
 #include "agent/maintenance/facts.h"
 #include "agent/maintenance/restart.h"
@@ -163,6 +164,11 @@ static int put_settings(const struct plan *plan, enum plan_direction w, struct e
         if (r < 0 || (r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
                 return r;
         stop_enrollment();
+        if ((r = host_put_firewall(plan->config[plan_other_direction(w)], plan->config[w], e)) < 0) {
+                if (w == PLAN_NEW || r == -EBUSY)
+                        return r;
+                host_warn("%s", e->message); /* the cause of the failure must not block the rollback */
+        }
         return profile_activate(plan->config[plan_other_direction(w)], plan->config[w], e);
 }
 

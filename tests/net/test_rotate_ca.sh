@@ -128,7 +128,7 @@ until_ok 120 legacy_token
 rotate finish --yes
 has "finish names a CNI plugin's token on the worker" '^    w1:/etc/cni/net.d/kubeconfig$'
 echo "token: $(kubectl get secret legacy -o jsonpath='{.data.token}' | base64 -d)" >"$worker/etc/cni/net.d/kubeconfig"
-must "$triarch" node sync --root "$worker"
+must on_worker "$triarch" node sync --root "$worker"
 rotate status -o json
 is "only the wait for the tokens is left" "$(python3 -c 'import json, sys; print(*(d["type"] for d in json.load(sys.stdin)["dependents"]))' <<<"$out")" freshTokens
 begin finish --force

@@ -299,6 +299,14 @@ static void test_guarded_files(void **state) {
         put_raw(root, OLD, "by himself\n", 0644);
         undo(root);
         assert_true(is(root, OLD, "by himself\n"));
+
+        /* An edit between two requests is kept too. */
+        assert_int_equal(managed_guard(&c, OLD, &e), 0);
+        put_raw(root, OLD, "edited\n", 0644);
+        assert_int_equal(managed_guard(&c, OLD, &e), 0);
+        assert_int_equal(managed_guard_seal(&c, OLD, &e), 0);
+        undo(root);
+        assert_true(is(root, OLD, "edited\n"));
 }
 
 static void test_damaged_journal(void **state) {

@@ -250,6 +250,33 @@ static void test_master_on_a_full_disk(void **state) {
         assert_int_equal(umount("/etc"), 0);
 }
 
+static const char master[] = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
+                             "controlPlaneEndpoint: 192.0.2.1\n"
+                             "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"
+                             "localAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {name: m}\n";
+
+/* Configuring the host again would keep the new line, because both configurations have that name. */
+static void test_master_restores_host_files(void **state) {
+        CLEANUP(plan_freep) struct plan *plan = plan_new();
+        struct error e;
+
+        (void)state;
+        put("/etc/hosts", "127.0.0.1 localhost\n");
+        put("/etc/nsswitch.conf", "hosts: files\n");
+        assert_int_equal(mount(ROOT "/etc", "/etc", NULL, MS_BIND, NULL), 0);
+        plan->config[PLAN_OLD] = plan->config[PLAN_NEW] = master;
+        plan_part_add(plan, PLAN_HOST)->names = true;
+        assert_int_equal(file_mkdir_p(UPKEEP_DIR, 0700), 0);
+        assert_int_equal(disk_reserve_make("", &e), 0);
+        if (step_put(plan, PLAN_HOST, PLAN_NEW, &e) < 0)
+                fail_msg("%s", e.message);
+        assert_non_null(strstr(text_of("/etc/hosts"), "192.0.2.1 m"));
+        fill_disk();
+        assert_int_equal(step_put(plan, PLAN_HOST, PLAN_OLD, &e), 0);
+        assert_string_equal(text_of("/etc/hosts"), "127.0.0.1 localhost\n");
+        assert_int_equal(umount("/etc"), 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void) {
@@ -263,9 +290,12 @@ int main(void) {
                 TEST(test_change_of_an_older_release),
                 TEST(test_interrupted_upgrade_is_verified_again),
                 TEST(test_master_on_a_full_disk),
+                TEST(test_master_restores_host_files),
         };
 
-        if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+        if (unshare(CLONE_NEWNS | CLONE_NEWNET) < 0 ||
+            mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+            mount("tmpfs", "/run", "tmpfs", 0, NULL) < 0)
                 return 77;
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

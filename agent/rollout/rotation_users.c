@@ -109,7 +109,8 @@ static int add_token_files(const struct search *s, const char *node, const struc
         char name[NODE_NAME_SIZE + TOKEN_FILE_PATH];
 
         for (const struct token_file *f = files->v; f < files->v + files->n; f++) {
-                snprintf(name, sizeof name, "%.*s:%s", NODE_NAME_SIZE - 1, node, f->path);
+                snprintf(name, sizeof name, "%.*s:%.*s", NODE_NAME_SIZE - 1, node, TOKEN_FILE_PATH - 1,
+                         f->path);
                 if (pki_id_same(f->signer, dropped_signer(s)) && add(s, USER_TOKEN_FILE, name) < 0)
                         return -ENOMEM;
         }

@@ -2,20 +2,17 @@
 #include "agent/base/paths.h"
 #include "agent/base/time_text.h"
 #include "agent/certs/leaves.h"
-#include "agent/clients/kube_raw.h"
 #include "agent/clients/kube_watch.h"
 #include "agent/generation/keys.h"
 #include "agent/node/report.h"
 #include "agent/rollout/rotation_route.h"
 #include "agent/rollout/rotation_tokens.h"
+#include "agent/rollout/stale_tokens.h"
 #include "pki/probe.h"
 #include <errno.h>
 #include <sys/stat.h>
 
-#define STALE_METRIC "\nserviceaccount_stale_tokens_total "
-#define ADMISSION    "admissionregistration.k8s.io/v1"
-
-enum { METRICS_MS = 10000 };
+#define ADMISSION "admissionregistration.k8s.io/v1"
 
 const char *user_type_word(enum user_type type) {
         static const char *const words[USER_TYPES] = { "worker",      "pod",         "freshTokens",
@@ -84,23 +81,6 @@ static int each(struct search *s, const char *api_version, const char *kind, kub
 
 /* ---- nodes ---- */
 
-/* The counter started at zero when the API server restarted for the last stage. One that does not respond
- * blocks the rollout anyway. */
-static bool has_stale_tokens(const struct config *own, const char *address) {
-        char url[CONFIG_URL_SIZE], at[CONFIG_HOST_PORT_SIZE];
-        CLEANUP(kube_freep) struct kube *k = NULL;
-        CLEANUP(freep) char *metrics = NULL;
-        struct error unused;
-        const char *line;
-
-        snprintf(url, sizeof url, "https://%s", config_host_port(address, own->bind_port, at));
-        if (kube_open(KUBE_ADMIN_CONF, url, &k, &unused) < 0)
-                return false;
-        kube_limits(k, METRICS_MS, 0);
-        return kube_get_raw(k, "/metrics", &metrics, &unused) == 0 &&
-               (line = strstr(metrics, STALE_METRIC)) && strtod(line + strlen(STALE_METRIC), NULL) > 0;
-}
-
 static struct pki_id dropped_signer(const struct search *s) {
         return rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).other;
 }
@@ -128,7 +108,9 @@ static int on_node(void *userdata, const json_t *node, bool deleted) {
         if (n.role == NODE_WORKER && s->workers &&
             !rotation_same(&n.report.ca, &s->q->now.v[PKI_KIND_CLUSTER]))
                 return add(s, USER_WORKER, n.name);
-        if (n.role == NODE_MASTER && s->counters && *n.address && has_stale_tokens(s->q->own, n.address))
+        /* The counter started at zero when the API server restarted for the last stage. One that does not
+         * respond blocks the rollout anyway. */
+        if (n.role == NODE_MASTER && s->counters && *n.address && stale_tokens_seen(s->q->own, n.address))
                 return add(s, USER_STALE_TOKENS, n.name);
         return 0;
 }

@@ -1,6 +1,7 @@
 #include "agent/base/disk_sync.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 
 static int sync_failed(const char *path, struct error *e) {
         int r = -errno;
@@ -39,4 +40,21 @@ int disk_sync_path(const char *path, struct error *e) {
                 return r;
         snprintf(at, sizeof at, "%s", path);
         return sync_upwards(at, e);
+}
+
+int disk_sync_node(const char *root, struct error *e) {
+        static const char *const dirs[] = { "/etc",     "/opt/cni",         "/usr/lib/cni",
+                                            "/var/lib", "/var/lib/kubelet", "/var/lib/containerd" };
+        dev_t synced = 0;
+        int r = 0;
+
+        for (size_t i = 0; !*root && r == 0 && i < ARRAY_SIZE(dirs); i++) {
+                struct stat st;
+
+                if (stat(dirs[i], &st) == 0 && st.st_dev != synced) {
+                        synced = st.st_dev;
+                        r = disk_sync(dirs[i], e);
+                }
+        }
+        return r;
 }

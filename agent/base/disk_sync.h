@@ -9,5 +9,8 @@ int disk_sync(const char *dir, struct error *e);
 /* Syncs a file or directory, and the directories above it. For a symlink, it does the same for the target.
  * A missing path is not an error, and its removal is synced. */
 int disk_sync_path(const char *path, struct error *e);
+/* Syncs the file systems in which the kubelet, the runtime and the pod network keep a node's state. Does
+ * nothing under --root, where none of them runs. */
+int disk_sync_node(const char *root, struct error *e);
 
 #endif

@@ -1,4 +1,5 @@
 #include "agent/clients/unit.h"
+#include "agent/base/disk_sync.h"
 #include "agent/base/monotonic.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -56,15 +57,20 @@ int unit_daemon_reload(struct unit_bus *b, struct error *e) {
         return r < 0 ? bus_failed(e, r, &be, "reload the unit files", NULL) : 0;
 }
 
-/* Reads the a(sss) that ends the replies to both enable and disable: the links that were created or
- * removed. An empty array means no change. */
-static int read_changes(sd_bus_message *reply, bool *ret_changed) {
-        int r;
+/* Reads the a(sss) that ends each reply about unit files: the links that were created or removed. Syncs
+ * them, because systemd does not. */
+static int sync_changes(sd_bus_message *reply, const char *verb, const char *unit, bool *ret_changed,
+                        struct error *e) {
+        const char *type, *link, *target;
+        int r = sd_bus_message_enter_container(reply, 'a', "(sss)");
 
-        if ((r = sd_bus_message_enter_container(reply, 'a', "(sss)")) < 0)
-                return r;
-        *ret_changed = sd_bus_message_at_end(reply, false) == 0;
-        return 0;
+        *ret_changed = false;
+        while (r >= 0 && (r = sd_bus_message_read(reply, "(sss)", &type, &link, &target)) > 0) {
+                *ret_changed = true;
+                if ((r = disk_sync_path(link, e)) < 0)
+                        return r;
+        }
+        return r < 0 ? bus_failed(e, r, NULL, verb, unit) : 0;
 }
 
 static int reload_if(struct unit_bus *b, bool changed, struct error *e) {
@@ -80,9 +86,9 @@ int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct er
                                1, unit, false, false);
         if (r < 0)
                 return bus_failed(e, r, &be, "enable", unit);
-        if ((r = sd_bus_message_read(reply, "b", &install)) < 0 || (r = read_changes(reply, ret_changed)) < 0)
+        if ((r = sd_bus_message_read(reply, "b", &install)) < 0)
                 return bus_failed(e, r, NULL, "enable", unit);
-        return 0;
+        return sync_changes(reply, "enable", unit, ret_changed, e);
 }
 
 int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e) {
@@ -100,8 +106,8 @@ int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct
                                1, unit, false);
         if (r < 0)
                 return bus_failed(e, r, &be, "disable", unit);
-        if ((r = read_changes(reply, ret_changed)) < 0)
-                return bus_failed(e, r, NULL, "disable", unit);
+        if ((r = sync_changes(reply, "disable", unit, ret_changed, e)) < 0)
+                return r;
         return reload_if(b, *ret_changed, e);
 }
 
@@ -234,20 +240,27 @@ int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct e
 int unit_mask(struct unit_bus *b, const char *unit, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         bool changed;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "MaskUnitFiles", &be, NULL, "asbb",
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "MaskUnitFiles", &be, &reply, "asbb",
                                    1, unit, false, false);
 
         if (r == -EEXIST)
                 return unit_disable(b, unit, &changed, e);
-        return r < 0 ? bus_failed(e, r, &be, "mask", unit) : unit_daemon_reload(b, e);
+        if (r < 0)
+                return bus_failed(e, r, &be, "mask", unit);
+        return (r = sync_changes(reply, "mask", unit, &changed, e)) < 0 ? r : unit_daemon_reload(b, e);
 }
 
 int unit_unmask(struct unit_bus *b, const char *unit, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "UnmaskUnitFiles", &be, NULL, "asb",
-                                   1, unit, false);
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        bool changed;
+        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "UnmaskUnitFiles", &be, &reply,
+                                   "asb", 1, unit, false);
 
-        return r < 0 ? bus_failed(e, r, &be, "unmask", unit) : unit_daemon_reload(b, e);
+        if (r < 0)
+                return bus_failed(e, r, &be, "unmask", unit);
+        return (r = sync_changes(reply, "unmask", unit, &changed, e)) < 0 ? r : unit_daemon_reload(b, e);
 }
 
 int unit_allow_address(struct unit_bus *b, const char *unit, const char *address, struct error *e) {

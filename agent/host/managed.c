@@ -1,5 +1,6 @@
 #include "agent/host/managed.h"
 #include "agent/base/diff.h"
+#include "agent/base/disk_sync.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/host/checkpoint.h"
@@ -370,7 +371,10 @@ int managed_guard(const struct phase_ctx *ctx, const char *path, struct error *e
 }
 
 int managed_guard_seal(const struct phase_ctx *ctx, const char *path, struct error *e) {
-        return guard(ctx, path, true, e);
+        char real[PATH_MAX];
+        int r = phase_path(ctx, path, real) ? disk_sync_path(real, e) : 0; /* firewalld does not sync */
+
+        return r < 0 ? r : guard(ctx, path, true, e);
 }
 
 int managed_note(const struct phase_ctx *ctx, const char *kind, const char *key, const char *before,

@@ -1,4 +1,5 @@
 #include "agent/init/phase.h"
+#include "agent/base/disk_sync.h"
 #include "agent/bundle/source.h"
 #include "agent/host/parts.h"
 #include "agent/preflight/checks.h"
@@ -182,5 +183,5 @@ int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
                 if ((r = phases[i].run == phase_wait ? run_wait(ctx, wait_us, e)
                                                      : phase_run(ctx, phases[i].name, e)) < 0)
                         return r;
-        return 0;
+        return phase_is_dry(ctx) ? 0 : disk_sync_node(ctx->root, e);
 }

@@ -1,5 +1,6 @@
 #include "agent/join/reset.h"
 #include "agent/base/clean.h"
+#include "agent/base/disk_sync.h"
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/bundle/install.h"
@@ -110,7 +111,7 @@ int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
         r->removed += (unsigned)k;
         k = host_undo(r->root, b, on_warning, r, &n, e);
         r->removed += n;
-        if (k < 0 || (k = reset_files(r, e)) < 0)
+        if (k < 0 || (k = reset_files(r, e)) < 0 || (k = disk_sync_node(r->root, e)) < 0)
                 return k;
         return b ? unit_daemon_reload(b, e) : 0;
 }

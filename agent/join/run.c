@@ -1,4 +1,5 @@
 #include "agent/join/run.h"
+#include "agent/base/disk_sync.h"
 #include "agent/base/paths.h"
 #include "agent/base/progress.h"
 #include "agent/base/rootpath.h"
@@ -210,7 +211,8 @@ int join_run(struct join *j, struct error *e) {
                        j->ctx.made ? "only missing or expired files were recreated" : "nothing was changed");
                 return 0;
         }
-        if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 || (r = run_steps(j, e)) < 0)
+        if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 ||
+            (r = run_steps(j, e)) < 0 || (r = disk_sync_node(j->root, e)) < 0)
                 return r;
         print_closing_text(j);
         return 0;

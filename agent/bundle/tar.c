@@ -1,5 +1,6 @@
 #include "agent/bundle/tar.h"
 #include "agent/bundle/claims.h"
+#include "agent/runtime/meter.h"
 #include "agent/runtime/packing.h"
 #include "agent/util/file.h"
 #include <errno.h>
@@ -12,11 +13,13 @@ struct tar {
         struct archive_lib lib;
         struct archive *in, *out;
         struct archive_entry *entry;
+        struct meter meter;
         const char *file;
         const char *name; /* of the current member, without a leading "./" */
 };
 
 static void tar_done(struct tar *t) {
+        meter_end(&t->meter);
         if (t->in)
                 t->lib.archive_read_free(t->in);
         if (t->out)
@@ -100,6 +103,7 @@ static ssize_t stream_next(void *userdata, const void **ret_block) {
         ssize_t n = s->r < 0 ? 0 : s->tar->lib.archive_read_data(s->tar->in, s->block, sizeof s->block);
 
         *ret_block = s->block;
+        meter_add(&s->tar->meter, n > 0 ? (uint64_t)n : 0);
         if (n < 0)
                 s->r = unreadable(s->tar, s->e);
         else if (n > 0 && s->part)
@@ -217,6 +221,8 @@ static int read_members(const char *file, const struct bundle *b, const struct s
         char name[MEMBER_SIZE];
         int r = tar_open(&t, file, e);
 
+        if (into || progress_columns(stdout)) /* a script may read the output of `bundle verify` */
+                t.meter = meter_begin("bundle", "for the verification", bundle_size(b));
         while (r >= 0 && (r = tar_next(&t, e)) > 0)
                 if (!is_named(&t, BUNDLE_MANIFEST))
                         r = read_member(&t, b, into, seen, e);

@@ -1,6 +1,7 @@
 #include "agent/runtime/image_archive.h"
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
+#include "agent/runtime/meter.h"
 #include "agent/runtime/packing.h"
 #include <errno.h>
 #include <stdarg.h>
@@ -25,6 +26,7 @@ static const struct other_format {
 struct archive_stream {
         struct archive_lib lib;
         struct archive *a;
+        struct meter meter;
 };
 
 /* The state of the first pass. */
@@ -70,6 +72,7 @@ static int PRINTF_LIKE(3, 4) bad(const struct image_archive *a, struct error *e,
 }
 
 static void stream_done(struct archive_stream *s) {
+        meter_end(&s->meter);
         if (s->a)
                 s->lib.archive_read_free(s->a);
         archive_lib_unload(&s->lib);
@@ -397,6 +400,7 @@ int image_archive_read(const char *file, struct image_archive **ret, struct erro
         CLEANUP(stream_done) struct archive_stream from = { 0 };
         int r = open_file(file, &from, e);
 
+        from.meter = meter_begin("images", "for the verification", 0);
         return r < 0 ? r : scan_all(&from, file, ret, e);
 }
 
@@ -437,6 +441,7 @@ int image_archive_scan(struct block_source *source, const char *name, struct ima
 ssize_t image_archive_data(struct archive_stream *s, void *to, size_t room) {
         ssize_t n = s->lib.archive_read_data(s->a, to, room);
 
+        meter_add(&s->meter, n > 0 ? (uint64_t)n : 0);
         return n < 0 ? -EIO : n;
 }
 
@@ -461,6 +466,9 @@ int image_archive_each(const struct image_archive *a, archive_take_fn take, void
         struct archive_entry *entry;
         int r = open_file(a->file, &s, e);
 
+        s.meter = meter_begin("images", "for the import", 0);
+        for (size_t i = 0; i < a->n_blobs; i++)
+                s.meter.total += a->blobs[i].wanted ? a->blobs[i].size : 0;
         while (r == 0 && s.lib.archive_read_next_header(s.a, &entry) == ARCHIVE_OK) {
                 struct archive_blob *blob;
                 char digest[OCI_DIGEST];

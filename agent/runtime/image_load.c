@@ -3,6 +3,7 @@
 #include "agent/runtime/image_archive.h"
 #include "agent/runtime/image_pin.h"
 #include "agent/runtime/images.h"
+#include "agent/runtime/meter.h"
 #include <errno.h>
 #include <sys/statvfs.h>
 
@@ -76,13 +77,16 @@ static int want_blob(struct load *l, const struct oci_blob *which, struct error 
 }
 
 static int want_images(struct load *l, struct error *e) {
+        CLEANUP(meter_end) struct meter meter = meter_begin("images", "for the check of existing images", 0);
         const struct oci_blob *blob;
         int r = 0;
 
         for (size_t i = 0; i < l->a->n_images; i++)
                 for (size_t k = 0; r == 0 && l->a->images[i]->wanted && (blob = blob_at(l->a->images[i], k));
-                     k++)
+                     k++) {
                         r = want_blob(l, blob, e);
+                        meter_add(&meter, blob->size);
+                }
         return r;
 }
 

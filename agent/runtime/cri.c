@@ -263,11 +263,12 @@ static int read_image(void *target, struct pb_in *in) {
         return r;
 }
 
-static void put_image(struct pb_out *q, const char *image) {
+void cri_put_image(struct pb_out *q, unsigned field, const char *image) {
         struct pb_out spec = { 0 };
 
         pb_text(&spec, 1, image);
-        pb_sub(q, 1, &spec);
+        pb_text(&spec, 18, image); /* user_specified_image, which CRI-O needs for its signature policy */
+        pb_sub(q, field, &spec);
 }
 
 int cri_image_status(struct cri *c, const char *image, struct cri_image *ret, struct error *e) {
@@ -276,7 +277,7 @@ int cri_image_status(struct cri *c, const char *image, struct cri_image *ret, st
         int r;
 
         *ret = (struct cri_image){ 0 };
-        put_image(&q, image);
+        cri_put_image(&q, 1, image);
         r = cri_call(c, "/runtime.v1.ImageService/ImageStatus", &q, &(struct cri_answer){ read_image, ret },
                      ASK_TIMEOUT_S, &s);
         return r < 0 ? cri_failed(c, r, &s, e) : *ret->id != '\0';
@@ -313,7 +314,7 @@ int cri_pull(struct cri *c, const char *image, const struct registry_auth *auth,
         struct grpc_status s;
         int r;
 
-        put_image(&q, image);
+        cri_put_image(&q, 1, image);
         put_auth(&q, auth);
         r = cri_call(c, "/runtime.v1.ImageService/PullImage", &q, &(struct cri_answer){ NULL, NULL },
                      timeout_s, &s);

@@ -19,5 +19,7 @@ int cri_call(struct cri *c, const char *method, struct pb_out *request, const st
 int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e);
 /* Copies a string, truncated to fit `out`. Returns 0 or -EBADMSG. */
 int cri_copy(const struct pb_value *v, char *out, size_t size);
+/* Writes an ImageSpec. */
+void cri_put_image(struct pb_out *q, unsigned field, const char *image);
 
 #endif

@@ -119,12 +119,11 @@ static void put_linux(struct pb_out *config) {
 
 /* ContainerConfig */
 static void put_container(struct pb_out *q, const struct static_pod *pod) {
-        struct pb_out config = { 0 }, metadata = { 0 }, image = { 0 };
+        struct pb_out config = { 0 }, metadata = { 0 };
 
         pb_text(&metadata, 1, NAME);
         pb_sub(&config, 1, &metadata);
-        pb_text(&image, 1, text_at(pod->container, "image"));
-        pb_sub(&config, 2, &image);
+        cri_put_image(&config, 2, text_at(pod->container, "image"));
         put_words(&config, 3, pod->container, "command");
         put_words(&config, 4, pod->container, "args");
         put_environment(&config, pod->container);

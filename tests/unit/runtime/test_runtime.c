@@ -1,4 +1,5 @@
 #include "agent/runtime/containerd_config.h"
+#include "agent/runtime/cri_priv.h"
 #include "agent/runtime/files.h"
 #include "agent/util/file.h"
 #include "tests/unit/program.h"
@@ -437,8 +438,19 @@ static void test_plugins_that_lack(void **state) {
         assert_false(runtime_cni_missing(&ctx, out));
 }
 
+static void test_image_spec_has_the_user_specified_name(void **state) {
+        static const char expected[] = "\x12\x0b\x0a\x03x:1\x92\x01\x03x:1";
+        CLEANUP(pb_out_donep) struct pb_out q = { 0 };
+
+        (void)state;
+        cri_put_image(&q, 2, "x:1");
+        assert_int_equal(q.size, strlen(expected));
+        assert_memory_equal(q.data, expected, q.size);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_image_spec_has_the_user_specified_name),
                 cmocka_unit_test(test_versions_of_the_format),
                 cmocka_unit_test(test_version_1_becomes_2),
                 cmocka_unit_test(test_cri_is_switched_on),

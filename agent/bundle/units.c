@@ -4,6 +4,8 @@
 #include "agent/clients/unit.h"
 #include "agent/host/managed.h"
 #include "agent/runtime/containerd_config.h"
+#include <errno.h>
+#include <sys/stat.h>
 
 #define UNIT_DIR "/etc/systemd/system"
 #define HEADER   "# Written by triarch, which installed this program. Put your own settings in a drop-in.\n"
@@ -28,7 +30,9 @@ static const char kubelet_dropin[] =
                "ExecStart=" INSTALLED_BIN_DIR "/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS "
                "$KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS\n";
 
-/* Containers have their own cgroups and must survive a restart, hence Delegate= and KillMode=. */
+/* Containers have their own cgroups and must survive a restart, hence Delegate= and KillMode=. They
+ * inherit LimitNOFILE=, whose default of 1024 is too low for servers. "infinity" can mean 2^30, which stalls
+ * programs that close every possible descriptor. */
 static const char containerd_unit[] = HEADER "[Unit]\n"
                                              "Description=containerd container runtime\n"
                                              "After=network.target local-fs.target dbus.service\n"
@@ -40,6 +44,7 @@ static const char containerd_unit[] = HEADER "[Unit]\n"
                                              "RestartSec=5\n"
                                              "Delegate=yes\n"
                                              "KillMode=process\n"
+                                             "LimitNOFILE=1048576\n"
                                              "LimitNPROC=infinity\n"
                                              "LimitCORE=infinity\n"
                                              "TasksMax=infinity\n"
@@ -58,10 +63,19 @@ bool units_exist(const char *root, const char *unit) {
 }
 
 static int put_unit(struct phase_ctx *ctx, const char *unit, const char *text, struct error *e) {
-        char path[128];
+        char path[128], real[PATH_MAX];
+        struct stat st;
+        int r;
 
         snprintf(path, sizeof path, UNIT_DIR "/%s", unit);
-        return units_exist(ctx->root, unit) ? 0 : managed_own(ctx, "install", path, text, e);
+        if (!units_exist(ctx->root, unit))
+                return managed_own(ctx, "install", path, text, e);
+        /* The unit of an earlier release is updated, unless the operator has edited, masked or moved it. */
+        if (!managed_noted(ctx->root, "file", path) || !phase_path(ctx, path, real) || lstat(real, &st) < 0 ||
+            !S_ISREG(st.st_mode))
+                return 0;
+        r = managed_own(ctx, "install", path, text, e);
+        return r == -EEXIST ? 0 : r;
 }
 
 /* The reload is needed because systemd remembers that a unit was missing. */

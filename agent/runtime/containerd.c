@@ -76,6 +76,16 @@ int containerd_request(struct containerd *c, const char *method, struct pb_out *
                                                                  : r;
 }
 
+/* VersionResponse.version */
+static int read_version(void *target, struct pb_in in) {
+        struct containerd *c = target;
+        struct pb_value v;
+
+        if (pb_find(in, 1, &v) > 0 && v.is_data)
+                snprintf(c->version, sizeof c->version, "%.*s", (int)v.size, (const char *)v.data);
+        return 0;
+}
+
 int containerd_open(const char *socket_path, struct containerd **ret, struct error *e) {
         CLEANUP(containerd_freep) struct containerd *c = calloc(1, sizeof *c);
         struct pb_out q = { 0 };
@@ -88,7 +98,7 @@ int containerd_open(const char *socket_path, struct containerd **ret, struct err
             (r = grpc_add_header(c->grpc, "containerd-namespace", "k8s.io")) < 0) {
                 return error_errno(e, r, NULL, "cannot use the containerd socket %s", socket_path);
         }
-        r = containerd_call(c, VERSION, &q, NULL, &s);
+        r = containerd_call(c, VERSION, &q, &(struct containerd_answer){ read_version, c }, &s);
         if (containerd_has_code(r, &s, GRPC_UNIMPLEMENTED)) {
                 error_set(e, EXIT_FAILED,
                           "the container runtime at %s is not containerd. Loading and saving image archives "
@@ -111,26 +121,8 @@ static int copy_into(const struct pb_value *v, char *out, size_t size) {
         return 0;
 }
 
-/* VersionResponse.version: "1.6.20~ds1", "v2.1.4" */
-static int read_major(void *target, struct pb_in in) {
-        char version[64] = "";
-        struct pb_value v;
-        int r = pb_find(in, 1, &v);
-
-        if (r > 0)
-                r = copy_into(&v, version, sizeof version);
-        *(unsigned *)target = (unsigned)strtoul(version + (*version == 'v'), NULL, 10);
-        return r;
-}
-
-int containerd_major(struct containerd *c, unsigned *ret, struct error *e) {
-        struct pb_out q = { 0 };
-        struct grpc_status s;
-        int r;
-
-        *ret = 0;
-        r = containerd_call(c, VERSION, &q, &(struct containerd_answer){ read_major, ret }, &s);
-        return r < 0 ? containerd_failed(c, r, &s, e) : 0;
+const char *containerd_version(const struct containerd *c) {
+        return c->version;
 }
 
 /* GetImageResponse.image.target */

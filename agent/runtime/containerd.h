@@ -18,8 +18,8 @@ int containerd_open(const char *socket_path, struct containerd **ret, struct err
 void containerd_free(struct containerd *c);
 DEFINE_CLEANUP(struct containerd *, containerd_free)
 
-/* Reads containerd's major version, such as 1 or 2. */
-int containerd_major(struct containerd *c, unsigned *ret, struct error *e);
+/* Returns containerd's version, such as "1.6.20~ds1" or "v2.1.4". */
+const char *containerd_version(const struct containerd *c);
 
 /* Resolves an image name to its descriptor. Returns -ENOENT if the image does not exist. */
 int containerd_get_image(struct containerd *c, const char *name, struct oci_blob *ret, struct error *e);

@@ -15,9 +15,10 @@ int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e);
  * the phase. */
 int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e);
 
-#define RUNTIME_CONFIG "/etc/containerd/config.toml"
-#define RUNTIME_CERTS  "/etc/containerd/certs.d"
-#define RUNTIME_UNIT   "containerd.service"
+#define RUNTIME_CONFIG       "/etc/containerd/config.toml"
+#define RUNTIME_CERTS        "/etc/containerd/certs.d"
+#define RUNTIME_DOCKER_CERTS "/etc/docker/certs.d"
+#define RUNTIME_UNIT         "containerd.service"
 
 struct runtime_login {
         const char *host, *username;
@@ -27,15 +28,16 @@ enum { RUNTIME_MAX_LOGINS = 32 };
 struct runtime_wants {
         const char *sandbox_image;
         bool systemd_cgroup;
-        bool registries; /* files must be written to certs.d */
+        bool registries;   /* files must be written to certs.d */
+        bool docker_certs; /* RUNTIME_DOCKER_CERTS exists */
         struct runtime_login logins[RUNTIME_MAX_LOGINS];
         size_t n_logins;
 };
 void runtime_wants_done(struct runtime_wants *w);
 
 /* runtime_edit() applies the desired settings to containerd's configuration (agent/runtime/files.h) in any
- * format version. It edits the files that take effect for containerd's major version (0: unknown). An
- * empty config.toml gets format version 2, which all releases read. `certs` receives the directory for the
+ * format version. It edits the files that take effect for containerd's major version (0: unknown).
+ * `certs` receives the directory for the
  * registry files. Returns 0, -ENOMEM, or -EINVAL with the file and line in *e. Pure. */
 struct runtime_files;
 int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_wants *w, char certs[PATH_MAX],

@@ -8,6 +8,7 @@ enum { CONTAINERD_TRANSFER_S = 3600 }; /* timeout of calls that transfer or unpa
 
 struct containerd {
         struct grpc *grpc;
+        char version[64];
         char lease[64]; /* lease ID, or "" */
 };
 

@@ -231,6 +231,21 @@ static int check_old_registries(struct edit *x, bool needed, bool *ret) {
         return 0;
 }
 
+/* Since 2.1, containerd pulls through its transfer service, which mistakes a list in config_path for one
+ * directory, and so finds no mirror. The default list of 2.2.0 is shortened if that loses nothing. Any other
+ * list needs the previous pull method, whose setting exists only under its version 3 name. */
+static int support_list(struct edit *x, struct runtime_file *f, const char *list) {
+        static const struct runtime_setting local_pull = { true, { "use_local_image_pull" }, { 0 } };
+        int r = 0;
+
+        if (!strcmp(list, RUNTIME_CERTS ":" RUNTIME_DOCKER_CERTS) && !x->w->docker_certs)
+                return set_string(x, f, &certs_path, RUNTIME_CERTS);
+        for (struct runtime_file *each = x->g.v; r >= 0 && each < x->g.v + x->g.n; each++)
+                if (each == f || (r = is_set(x, each, 3, &local_pull)) == 1)
+                        r = put_as(x, each, 3, &local_pull, "true");
+        return r;
+}
+
 /* Returns the first directory of config_path in `certs`, and sets config_path if it is not set. */
 static int set_certs(struct edit *x, char certs[PATH_MAX]) {
         CLEANUP(freep) char *have = NULL;
@@ -242,8 +257,10 @@ static int set_certs(struct edit *x, char certs[PATH_MAX]) {
         if (r < 0)
                 return r;
         snprintf(certs, PATH_MAX, "%.*s", have ? (int)strcspn(have, ":") : 0, have ? have : "");
-        if ((r = check_old_registries(x, *certs || x->w->registries, &old_style)) < 0 || old_style || *certs)
+        if ((r = check_old_registries(x, *certs || x->w->registries, &old_style)) < 0 || old_style)
                 return r;
+        if (have && *certs)
+                return strchr(have, ':') && x->w->registries && x->major != 1 ? support_list(x, f, have) : 0;
         snprintf(certs, PATH_MAX, RUNTIME_CERTS);
         return set_string(x, x->g.v, &certs_path, RUNTIME_CERTS);
 }
@@ -296,19 +313,6 @@ static int edit_hidden(struct runtime_file *f, const struct runtime_wants *w) {
         return 0;
 }
 
-static int begin_fresh(struct runtime_file *f) {
-        static const char fresh[] = "# Written by triarch.\nversion = 2\n";
-        char *text = f->size ? f->text : strdup(fresh);
-
-        if (!text || text == f->text)
-                return text ? 0 : -ENOMEM;
-        free(f->text);
-        f->text = text;
-        f->size = strlen(text);
-        f->changed = true;
-        return 0;
-}
-
 int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_wants *w, char certs[PATH_MAX],
                  struct error *e) {
         struct edit x = { .major = major, .w = w, .e = e };
@@ -318,7 +322,7 @@ int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_w
         for (size_t i = 0; i < f->n && major != 1; i++)
                 if ((r = runtime_check_utf8(&f->v[i], e)) < 0)
                         return r;
-        if ((r = begin_fresh(f->v)) == 0 && (r = runtime_format(f, e)) == 0) {
+        if ((r = runtime_format(f, e)) == 0) {
                 if (major == 1 && f->v->version >= 3)
                         return error_at(
                                 e, f->v->path, f->v->version_line, 1,

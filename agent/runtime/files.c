@@ -134,6 +134,12 @@ int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, s
         int r = managed_read(ctx, RUNTIME_CONFIG, &text, &size, &there, e);
 
         ret->n = 0;
+        if (r == 0 && strspn(text, " \t\r\n") == size) {
+                free(text);
+                if (!(text = strdup(runtime_new_config(ctx))))
+                        return error_memory(e);
+                size = strlen(text);
+        }
         if (r == 0)
                 r = runtime_files_add(ret, RUNTIME_CONFIG, text, size, e);
         for (size_t i = 0; i < ret->n && r == 0; i++)

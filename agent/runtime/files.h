@@ -25,7 +25,10 @@ struct runtime_files {
         size_t n;
 };
 void runtime_files_done(struct runtime_files *f);
-/* Reads all files. A missing config.toml is treated as empty. */
+/* Returns the beginning of a new config.toml: the format version and the default imports of this node's
+ * containerd. An unknown release gets version 2, which all releases read. */
+const char *runtime_new_config(const struct phase_ctx *ctx);
+/* Reads all files. A missing or empty config.toml is replaced by runtime_new_config(). */
 int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, struct error *e);
 /* Appends a file and takes ownership of `text`, which has a NUL at text[size]. Removes a byte order mark.
  * Returns 0, -ENOMEM, or -EINVAL with the file and line in *e for content that no containerd accepts, such

@@ -166,7 +166,8 @@ static int check_newer(const struct runtime_file *f, const struct runtime_file *
         return error_at(
                 e, f->path, f->version_line, 1,
                 "this file has version = %u, but %s, which imports it, has version = %u. containerd would "
-                "fail to start or ignore the importing file's settings. Use the same version in both files",
+                "fail to start or ignore the importing file's settings. Use the same version in both files; "
+                "`containerd config migrate` prints the newest one",
                 f->version, first->path, first->version);
 }
 

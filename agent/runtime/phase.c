@@ -1,11 +1,11 @@
 #include "agent/base/paths.h"
 #include "agent/base/read_only.h"
+#include "agent/base/rootpath.h"
 #include "agent/base/wait.h"
 #include "agent/clients/unit.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 #include "agent/render/addon.h"
-#include "agent/runtime/containerd.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/cri.h"
 #include "agent/runtime/files.h"
@@ -118,6 +118,7 @@ static int find_wants(const struct phase_ctx *ctx, char *sandbox, size_t size, s
 
         w->sandbox_image = sandbox;
         w->systemd_cgroup = runtime_systemd_cgroup(c);
+        w->docker_certs = root_has(ctx->root, RUNTIME_DOCKER_CERTS);
         w->registries = c->registry_mirrors.n > 0 || c->registries.n > 0;
         for (size_t i = 0; i < c->registries.n && r == 0; i++) {
                 const struct registry *one = &c->registries.items[i];
@@ -148,18 +149,6 @@ static int put_hosts(struct phase_ctx *ctx, const char *certs, struct error *e) 
                 r = managed_own(ctx, "runtime", path, text, e);
         }
         return r;
-}
-
-/* Returns 0 if containerd is unreachable, and under --root, where the running containerd belongs to
- * another tree. */
-unsigned runtime_major(const struct phase_ctx *ctx) {
-        CLEANUP(containerd_freep) struct containerd *c = NULL;
-        struct error ignored;
-        unsigned major = 0;
-
-        if (!*ctx->root && containerd_open(cri_socket_path(ctx->config->cri_socket), &c, &ignored) == 0)
-                (void)containerd_major(c, &major, &ignored);
-        return major;
 }
 
 static bool needs_write(const struct runtime_files *f, size_t i) {

@@ -68,10 +68,14 @@ judge() { # VERSION PROGRAM CASE
 	mkdir -p "$d/etc/containerd"
 	if [ "$3" = default ]; then
 		"$2" config default >"$d/etc/containerd/config.toml"
+	elif [ "$3" = none ]; then
+		mkdir -p "$d/usr/bin" && ln -s "$2" "$d/usr/bin/containerd"
 	else
 		cp -r "$here/containerd.d/$3/." "$d/etc/containerd"
 	fi
 	phase "$d" >"$d/out" 2>&1 || wrong="the phase fails"
+	[ "$3" != none ] || grep -qx "$("$2" config default | grep ^version)" "$d/etc/containerd/config.toml" ||
+		wrong="the new file has another version than containerd's default"
 	cp -r "$d/etc" "$d/first"
 	phase "$d" >>"$d/out" 2>&1
 	diff -r "$d/first" "$d/etc" >>"$d/out" || wrong="the second run changes something"
@@ -100,7 +104,7 @@ judge_all() { # PROGRAM CASE...
 export -f judge_all judge goes_by phase
 
 chosen=$*
-[ $# -gt 0 ] || set -- default $(ls "$here/containerd.d")
+[ $# -gt 0 ] || set -- default none $(ls "$here/containerd.d")
 export dir here triarch cristatus chosen
 failed=0 runs=()
 for program in $IN_NAMESPACE; do # each with mounts of its own

@@ -448,8 +448,30 @@ static void test_image_spec_has_the_user_specified_name(void **state) {
         assert_memory_equal(q.data, expected, q.size);
 }
 
+static void test_new_config_follows_the_release(void **state) {
+        static const char *const cases[][2] = {
+                { "containerd.io 1.7.27 05044ec", "version = 2\n" },
+                { "github.com/containerd/containerd/v2 2.1.9+unknown", "version = 3\n" },
+                { "containerd.io v2.2.0", "version = 3\nimports = [\"/etc/containerd/conf.d/*.toml\"]\n" },
+                { "containerd.io v2.10.1", "version = 4\nimports = [\"/etc/containerd/conf.d/*.toml\"]\n" },
+                { "is broken", "version = 2\n" },
+        };
+        char root[PATH_MAX], path[PATH_MAX], script[128];
+        const struct phase_ctx ctx = { .root = tmp_path(*state, "", root) };
+
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/usr/local/bin", path), 0755), 0);
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                snprintf(script, sizeof script, "#!/bin/sh\necho containerd %s\n", cases[i][0]);
+                assert_int_equal(file_write(tmp_path(*state, "/usr/local/bin/containerd", path), 0755,
+                                            (gid_t)-1, script, strlen(script), 0),
+                                 0);
+                assert_string_equal(strchr(runtime_new_config(&ctx), '\n') + 1, cases[i][1]);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                tmp_test(test_new_config_follows_the_release),
                 cmocka_unit_test(test_image_spec_has_the_user_specified_name),
                 cmocka_unit_test(test_versions_of_the_format),
                 cmocka_unit_test(test_version_1_becomes_2),

@@ -149,12 +149,14 @@ static int use_own_config(struct init *in, struct error *e) {
 
 /* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
  * upgraded since the first one. A stored version above the default is found by live_config_upgraded(). */
-static const char *replace_default_version(char out[TMPL_VERSION_SIZE], bool *ret_stored) {
-        const char *kubelet = preflight_kubelet_fallback(out);
+static const char *replace_default_version(const char *root, char out[TMPL_VERSION_SIZE], bool *ret_stored) {
+        const char *kubelet = *root ? NULL : preflight_kubelet_fallback(out); /* --root: another machine */
+        char path[PATH_MAX];
         CLEANUP(config_freep) struct config *own = NULL;
         struct error unused;
 
-        *ret_stored = config_load(TRIARCH_CONFIG_FILE, NULL, &own, &unused) == 0 && own->cluster;
+        *ret_stored = root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
+                      config_load(path, NULL, &own, &unused) == 0 && own->cluster;
         if (!*ret_stored || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
                 return kubelet;
         if (live_config_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
@@ -173,8 +175,8 @@ static int load_with_version(const struct init *in, struct config_flags *flags, 
 
         if (in->bundle.file)
                 flags->kubelet_version = in->bundle.bundle.version;
-        else if (!*in->common.root && !flags->kubernetes_version) /* --root may be for another machine */
-                flags->kubelet_version = replace_default_version(version, &stored);
+        else if (!flags->kubernetes_version)
+                flags->kubelet_version = replace_default_version(in->common.root, version, &stored);
         r = config_load(in->config_file, flags, ret, e);
         flags->kubelet_version = NULL;
         if (r < 0)

@@ -187,7 +187,7 @@ const struct command tree_setup[] = {
                   "`cni-plugins-*.tgz`, or the plugins in a subdirectory `cni`. The default version is then "
                   "that of its kubelet.",
           .examples = "# Create a bundle for one Kubernetes version\ntriarch bundle create "
-                      "--kubernetes-version v1.36.2 bundle.tar\n"
+                      "--kubernetes-version v1.36.4 bundle.tar\n"
                       "# Download from public mirrors in China\ntriarch bundle create --mirror cn "
                       "--image-repository registry.aliyuncs.com/google_containers bundle.tar\n"
                       "# Use your own programs and images, and download nothing\ntriarch bundle create "

@@ -211,7 +211,7 @@ static const char defaults[] =
         "kind: ClusterConfiguration\n"
         "clusterName: kubernetes\n"
         "# v1.29 to v1.37. A newer version is accepted with a warning.\n"
-        "kubernetesVersion: v1.36.2\n"
+        "kubernetesVersion: v1.36.4\n"
         "# The HOST[:PORT] that clients use: the VIP, or a DNS name that resolves to it. Default: the\n"
         "# VIP and bindPort.\n"
         "controlPlaneEndpoint: 172.18.0.192:6443\n"

@@ -267,7 +267,7 @@ struct config {
                             directory if a standalone agent sets the socket */
 };
 
-#define CONFIG_DEFAULT_VERSION "v1.36.2" /* of Kubernetes */
+#define CONFIG_DEFAULT_VERSION "v1.36.4" /* of Kubernetes */
 
 enum { CONFIG_TOKEN_TTL_MAX_S = 7 * 24 * 3600 }; /* applies to every token */
 

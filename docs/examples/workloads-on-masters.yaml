@@ -7,7 +7,7 @@ vip:
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.2
+kubernetesVersion: v1.36.4
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration

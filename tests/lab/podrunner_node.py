@@ -58,7 +58,7 @@ class Credentials:
 class Node(threading.Thread):
     def __init__(self, kubeconfig, name, address, log, taints="", version=None):
         super().__init__(daemon=True)
-        self.version = version or "v1.36.2+podrunner"
+        self.version = version or "v1.36.4+podrunner"
         self.taints = [taint for taint in (taints or "").split(",") if taint]
         self.kubeconfig, self.name, self.address, self.log = kubeconfig, name, address, log
         self.said = None

@@ -100,20 +100,20 @@ expect "and comes back by a command" eval '[ $status = 0 ] && has_flag kube-sche
 # What `kubeadm upgrade` leaves behind a patch release: new images, and the version in its ConfigMap.
 text=$(api GET /api/v1/namespaces/kube-system/configmaps/kubeadm-config | python3 -c '
 import json, sys
-print(json.dumps({"data": json.load(sys.stdin)["data"]}).replace("v1.36.2", "v1.36.3"))')
+print(json.dumps({"data": json.load(sys.stdin)["data"]}).replace("v1.36.4", "v1.36.5"))')
 api PATCH /api/v1/namespaces/kube-system/configmaps/kubeadm-config "$text" >/dev/null
 for name in "${machines[@]}"; do
-        on "$name" sh -c "sed -i s/:v1.36.2/:v1.36.3/ $manifests/kube-*.yaml"
+        on "$name" sh -c "sed -i s/:v1.36.4/:v1.36.5/ $manifests/kube-*.yaml"
         sleep 3
         cluster_settle
 done
 edit host1 "argument('apiServer', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}" --overwrite
-expect "no version falls, whatever is said" eval '[ $status = 2 ] && said "would be downgraded to v1.36.2"'
+expect "no version falls, whatever is said" eval '[ $status = 2 ] && said "would be downgraded to v1.36.4"'
 processes=$(processes_of "${machines[@]}")
 run host1 config adopt "${quickly[@]}"
 expect "adopt takes the version in, and restarts nothing" eval '[ $status = 0 ] && [ "$(processes_of "${machines[@]}")" = "$processes" ]'
-expect "all have it" all_have /etc/triarch/config.yaml 'kubernetesVersion: v1.36.3'
+expect "all have it" all_have /etc/triarch/config.yaml 'kubernetesVersion: v1.36.5'
 
 say "  a new address, with a worker; the old one is taken away"
 # shellcheck disable=SC2046 # words

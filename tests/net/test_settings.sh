@@ -60,7 +60,7 @@ PATH=${KUBELETS%:*}:$PATH images "$triarch" config images list
 expect "a kubelet that is too old for the default decides" "kube-apiserver:v1\.32\.[0-9]+$"
 expect "and the operator is told" "using Kubernetes v1\.32\.[0-9]+, the version of the installed kubelet"
 PATH=${KUBELETS#*:}:$PATH images "$triarch" config images list
-expect "a compatible kubelet does not" "kube-apiserver:v1.36.2$"
+expect "a compatible kubelet does not" "kube-apiserver:v1.36.4$"
 init vendor --kubernetes-version v1.33.4+acme.1
 out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' | xargs)
 expect "a build suffix becomes part of the tags" "^(v1.33.4_acme.1 ?){3}$"

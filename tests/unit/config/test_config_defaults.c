@@ -15,7 +15,7 @@ static void test_defaults_of_a_cluster(void **state) {
 
         (void)state;
         assert_true(c->cluster);
-        assert_string_equal(c->kubernetes_version, "v1.36.2");
+        assert_string_equal(c->kubernetes_version, "v1.36.4");
         assert_string_equal(c->cluster_name, "kubernetes");
         assert_string_equal(c->image_repository, "registry.k8s.io");
         assert_string_equal(c->endpoint_host, "172.18.0.192");

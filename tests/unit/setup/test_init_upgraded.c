@@ -100,8 +100,30 @@ static void test_nothing_is_put_back(void **state) {
         expect_sent(*state);
 }
 
+static void test_an_earlier_default_version_is_kept(void **state) {
+        static char out[1 << 20];
+        char root[PATH_MAX];
+        const char *const words[] = { "triarch",
+                                      "init",
+                                      "--root",
+                                      tmp_path(*state, "", root),
+                                      "--vip=172.18.0.192/22",
+                                      "--interface=eth0",
+                                      "--node-name=host1",
+                                      "--apiserver-advertise-address=172.18.0.154",
+                                      NULL };
+        CLEANUP(freep) char *manifest = NULL;
+
+        init(*state, "", "v1.36.2", NULL, out, sizeof out);
+        if (program_run(words, out, sizeof out) != 0)
+                fail_msg("%s", out);
+        manifest = read_text(*state, "", "kube-apiserver.yaml");
+        assert_non_null(strstr(manifest, ":v1.36.2"));
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { tmp_test(test_nothing_is_put_back) };
+        const struct CMUnitTest tests[] = { tmp_test(test_an_earlier_default_version_is_kept),
+                                            tmp_test(test_nothing_is_put_back) };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,26 +101,27 @@ static bool is_final(int r) {
         return r == -ENOENT || r == -EACCES || r == -EKEYREJECTED || r == -ECONNREFUSED || r == -ETIMEDOUT;
 }
 
-static int try_pull(const struct pull *p, struct cri *cri, const char *image,
-                    const struct registry_auth *auth, struct error *e) {
+static int try_pull(const struct pull *p, struct cri *cri, const struct registry_auth *auth,
+                    struct image_result *x) {
         for (unsigned try = 1;; try++) {
-                int r = cri_pull(cri, image, auth, PULL_TIMEOUT_S, e);
+                int r;
 
                 /* An interrupted pull may have lost a layer. verify_all() restores its files. */
-                while (r < 0 && image_store_recreate(&p->store, e->message))
-                        r = cri_pull(cri, image, auth, PULL_TIMEOUT_S, e);
+                while ((r = cri_pull(cri, x->image, auth, PULL_TIMEOUT_S, &x->error)) < 0 &&
+                       image_store_recreate(&p->store, x->error.message))
+                        x->lost_layer = true;
                 if (r == 0 || is_final(r) || try == TRIES)
                         return r;
                 wait_pause(try * 1000);
         }
 }
 
-static int pull(const struct pull *p, struct cri *cri, const char *image, struct error *e) {
+static int pull(const struct pull *p, struct cri *cri, struct image_result *x) {
         struct registry_auth own = { 0 };
-        int found = own_auth(p->q->config, image, &own, e), r = found;
+        int found = own_auth(p->q->config, x->image, &own, &x->error), r = found;
 
         if (found >= 0)
-                r = try_pull(p, cri, image, found ? &own : registry_auths_find(p->auths, image), e);
+                r = try_pull(p, cri, found ? &own : registry_auths_find(p->auths, x->image), x);
         secret_free(own.password);
         return r;
 }
@@ -143,7 +144,7 @@ static enum image_outcome ensure_image(const struct pull *p, struct image_result
                           r->image);
                 return IMAGE_FAILED;
         }
-        if (pull(p, cri, r->image, &r->error) == 0)
+        if (pull(p, cri, r) == 0)
                 return IMAGE_PULLED;
         if (!*r->error.file) /* else a local file is at fault, not the registry */
                 explain(p->q->config, r);
@@ -240,7 +241,8 @@ static int verify_all(const struct pull *p, struct error *e) {
         for (struct image_result *x = p->results; x < p->results + p->n; x++) {
                 pulled |= x->outcome == IMAGE_PULLED;
                 if (x->outcome != IMAGE_FAILED &&
-                    images_verify(p->q->config, x->image, p->q->thorough && x->outcome == IMAGE_KEPT,
+                    images_verify(p->q->config, x->image,
+                                  x->lost_layer || (p->q->thorough && x->outcome == IMAGE_KEPT),
                                   &x->error) < 0)
                         x->outcome = IMAGE_FAILED;
         }

@@ -24,6 +24,7 @@ enum image_outcome { IMAGE_WAITING, IMAGE_KEPT, IMAGE_PULLED, IMAGE_FAILED };
 struct image_result {
         const char *image; /* borrowed */
         enum image_outcome outcome;
+        bool lost_layer; /* the pull found a layer without its directory */
         double seconds;
         struct error error; /* on failure: the cause, the registries tried, and a remedy */
 };

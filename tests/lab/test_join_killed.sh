@@ -20,7 +20,7 @@ initial_cluster() {
 compared() {
         local name=$1 options
 
-        options=(--root "$lab_state/$name/root" --node "$name" --address "${machine_address[$name]}" --vip "$vip")
+        options=(--root "$lab_state/$name/root" --node "$name" --address "${machine_address[$name]}" --vip "$vip" --kubernetes-version v1.36.4)
         [ "$name" = host1 ] || options+=(--join --initial-cluster "$(initial_cluster "$name")")
         timed "$lab_source/tests/compare/compare" "${options[@]}"
         sed 's/^/    /' "$log"

@@ -2,6 +2,7 @@
 #include "agent/base/disk_reserve.h"
 #include "agent/base/paths.h"
 #include "agent/base/wait.h"
+#include "agent/clients/unit.h"
 #include "agent/maintenance/facts.h"
 #include "agent/maintenance/restart.h"
 #include "agent/render/hidden_manifest.h"
@@ -15,7 +16,7 @@
 
 /* The kubelet polls the runtime once a second, and needs two polls to finish a pod's termination. */
 enum { KUBELET_MS = 2000 };
-enum { WAIT_S = 10, NEW_KUBELET_S = 20, PAUSE_MS = 200, PATH_SIZE = sizeof KUBE_MANIFESTS_DIR + 64 };
+enum { WAIT_S = 10, PAUSE_MS = 200, PATH_SIZE = sizeof KUBE_MANIFESTS_DIR + 64 };
 
 struct restarting {
         const struct config *config;
@@ -23,7 +24,6 @@ struct restarting {
         unsigned parts;
         enum plan_direction way;
         uint64_t until_us;
-        unsigned wait_s; /* for each container */
         struct cri *cri;
         time_t controllers_exited; /* 0: the controller manager is not known to have exited */
 };
@@ -89,7 +89,7 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
 /* Returns true if the container has reached that state. These functions only save time, so an error of the
  * runtime ends them silently. */
 static bool await_container(const struct restarting *x, enum plan_part p, bool running) {
-        struct waiting w = wait_begin(x->wait_s * UINT64_C(1000000), PAUSE_MS);
+        struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), PAUSE_MS);
         struct cri_container container;
         struct error unused;
         int r;
@@ -98,14 +98,6 @@ static bool await_container(const struct restarting *x, enum plan_part p, bool r
                 r = cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused);
         while (r == !running && wait_more(&w));
         return r == running;
-}
-
-static bool await_exit(struct restarting *x, enum plan_part p) {
-        bool exited = await_container(x, p, false);
-
-        if (exited && p == PLAN_CONTROLLER_MANAGER)
-                x->controllers_exited = time(NULL);
-        return exited;
 }
 
 static void stop_api_server(const struct restarting *x) {
@@ -143,8 +135,8 @@ static int stop(struct restarting *x, unsigned pods, struct error *e) {
         if (pods & PACE_PART(PLAN_ETCD) && (r = hide(x, PLAN_ETCD, e)) < 0)
                 return r;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
-                if (pods & PACE_PART(p))
-                        await_exit(x, p);
+                if (pods & PACE_PART(p) && await_container(x, p, false) && p == PLAN_CONTROLLER_MANAGER)
+                        x->controllers_exited = time(NULL);
         wait_pause(KUBELET_MS);
         return 0;
 }
@@ -160,7 +152,7 @@ static int start(const struct restarting *x, struct error *e) {
 int pod_restart(const struct config *c, const struct plan *plan, unsigned parts, enum plan_direction w,
                 uint64_t until_us, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
-        struct restarting x = { .config = c, .plan = plan, .way = w, .until_us = until_us, .wait_s = WAIT_S };
+        struct restarting x = { .config = c, .plan = plan, .way = w, .until_us = until_us };
         bool etcd_first;
         unsigned pods;
         int r, k;
@@ -183,6 +175,9 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 
 /* ---- a kubelet of another minor version ---- */
 
+/* The lock of this step is never taken over (rule 4), and its verification begins after the wait. */
+enum { NEW_KUBELET_S = 300, OUTAGE_S = 60, SAMPLE_MS = 400 };
+
 void pod_restart_hide_all(void) {
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
                 struct paths x = paths_of(p);
@@ -191,13 +186,61 @@ void pod_restart_hide_all(void) {
         }
 }
 
-bool pod_restart_by_kubelet(const struct config *c) {
-        CLEANUP(cri_freep) struct cri *cri = NULL;
-        struct error unused;
-        bool exited = cri_new(c->cri_socket, &cri, &unused) == 0;
-        struct restarting x = { .config = c, .cri = cri, .wait_s = NEW_KUBELET_S };
+bool old_pods_wait(struct old_pods *o, unsigned running, double elapsed_s) {
+        if (!o->outage && o->running & ~running & (PACE_PART(PLAN_ETCD) | PACE_PART(PLAN_APISERVER))) {
+                o->outage = true;
+                o->outage_s = elapsed_s;
+        }
+        o->running = running;
+        return running && elapsed_s < (o->outage ? o->outage_s + OUTAGE_S : NEW_KUBELET_S);
+}
 
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && exited; p++)
-                exited = await_exit(&x, p);
-        return start(&x, &unused) == 0 && exited;
+/* Returns those of `pods` that are not known to have exited. A busy runtime may fail to respond. */
+static unsigned still_running(struct restarting *x, unsigned pods) {
+        struct cri_container container;
+        struct error unused;
+        int r = 0;
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r >= 0; p++) {
+                if (!(pods & PACE_PART(p)))
+                        continue;
+                r = cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused);
+                if (r == 0)
+                        pods &= ~PACE_PART(p);
+                if (r == 0 && p == PLAN_CONTROLLER_MANAGER)
+                        x->controllers_exited = time(NULL);
+        }
+        return pods;
+}
+
+/* Returns false if the kubelet has exited, or if systemd is stopping this service: it would kill the process
+ * with the manifests still hidden. */
+static bool worth_waiting(struct unit_bus *b, unsigned failures) {
+        char kubelet[32], self[32];
+        unsigned now;
+
+        return unit_state(b, UNIT_KUBELET, kubelet, NULL) == 0 && !strcmp(kubelet, "active") &&
+               unit_failures(b, UNIT_KUBELET, &now, NULL) == 0 && now <= failures &&
+               unit_state(b, UNIT_UPKEEP, self, NULL) == 0 && strcmp(self, "deactivating") != 0;
+}
+
+bool pod_restart_by_kubelet(const struct config *c, unsigned failures) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct waiting w = wait_begin(0, 0);
+        struct restarting x = { .config = c };
+        struct old_pods old = { 0 };
+        struct error unused;
+        unsigned pods = 0;
+
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
+                pods |= PACE_PART(p);
+        if (cri_new(c->cri_socket, &cri, &unused) == 0 && unit_bus_open(&b, NULL) == 0) {
+                x.cri = cri;
+                do {
+                        wait_pause(SAMPLE_MS);
+                        pods = still_running(&x, pods);
+                } while (old_pods_wait(&old, pods, wait_seconds(&w)) && worth_waiting(b, failures));
+        }
+        return start(&x, &unused) == 0 && !pods;
 }

@@ -25,9 +25,19 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
  * running if the new kubelet does not work.
  *
  * Call pod_restart_hide_all() while no kubelet runs, and pod_restart_by_kubelet() once the new one has
- * started. It puts the manifests back, and returns true if the old containers had exited by then. */
+ * started; `failures` is unit_failures() at that start. It waits for the old containers while that kubelet
+ * runs, which can take minutes. Then it puts the manifests back, and returns true if they had exited. */
 void pod_restart_hide_all(void);
-bool pod_restart_by_kubelet(const struct config *c);
+bool pod_restart_by_kubelet(const struct config *c, unsigned failures);
+
+struct old_pods { /* starts as zero */
+        unsigned running;
+        bool outage; /* etcd or the API server has exited, at outage_s */
+        double outage_s;
+};
+/* Takes a sample of the old pods that run (PACE_PART), and returns true if that wait continues. Waiting costs
+ * nothing while they serve, so the limit is generous until then and short afterwards. Pure. */
+bool old_pods_wait(struct old_pods *o, unsigned running, double elapsed_s);
 
 /* Puts back the manifests that are still hidden, because a process was killed or the power failed. */
 void pod_restart_resume(void);

@@ -225,7 +225,7 @@ static int apply(const struct config *c, struct plan *plan, enum plan_part p, st
         bool replaces_pods = p == PLAN_KUBELET && plan->drains;
         int r = put(plan, p, s->way, replaces_pods, s, e);
 
-        if (r == 0 && replaces_pods && pod_restart_by_kubelet(c))
+        if (r == 0 && replaces_pods && pod_restart_by_kubelet(c, (unsigned)s->failures))
                 s->healthy_us = step_wall_us();
         pod_restart_resume();
         return r;

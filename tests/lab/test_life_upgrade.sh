@@ -37,9 +37,8 @@ enable_by_command() {
         expect "one command enables it" node_is "$worker" "worker +Ready .* (idle|synced)$"
 }
 
-# On a busy machine, a new kubelet may need longer than the manifests stay hidden, so one member may have restarted.
 etcd_started_once() {
-        [ "$(k -n kube-system get pods -l component=etcd -o 'custom-columns=:status.containerStatuses[0].restartCount' | grep -cx 0)" -ge 2 ]
+        [ "$(k -n kube-system get pods -l component=etcd -o 'jsonpath={.items[*].status.containerStatuses[0].restartCount}')" = "0 0 0" ]
 }
 
 # The tests that follow expect packages, and no bundle.

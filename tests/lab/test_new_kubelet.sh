@@ -32,9 +32,11 @@ k -n kube-system scale deployment coredns --replicas 0 >/dev/null
 run host1 upgrade apply "$kube_version" "${quickly[@]}" --no-wait
 poll 240 waits_for "$kube_version" || die "the upgrade does not reach the kubelet"
 processes=$(control_plane)
-printf '#!/bin/sh\n[ "$*" = --version ] && echo Kubernetes %s\n' "$kube_version" | on host1 install /dev/stdin /usr/bin/kubelet
+printf '#!/bin/sh\n[ "$*" = --version ] && exec echo Kubernetes %s\nsleep 35\nexit 1\n' "$kube_version" | on host1 install /dev/stdin /usr/bin/kubelet
 expect "the manifests are hidden from the new kubelet" wait_until 60 manifests_are_hidden
-expect "and are put back although it crashes" poll 60 manifests_are_shown
+sleep 25
+expect "and stay hidden while it is slow" manifests_are_hidden
+expect "and are put back when it crashes" poll 60 manifests_are_shown
 expect "the old pods keep running" [ "$(control_plane)" = "$processes" ]
 timed follow host1 upgrade undo "${quickly[@]}"
 expect "the upgrade is rolled back with the old package" exited 0

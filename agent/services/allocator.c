@@ -2,6 +2,7 @@
 #include "agent/base/clean.h"
 #include "agent/base/jread.h"
 #include "agent/base/monotonic.h"
+#include "agent/base/paths.h"
 #include "agent/base/wait.h"
 #include "agent/clients/agent.h"
 #include "agent/clients/kube_watch.h"
@@ -27,7 +28,7 @@ struct allocator {
         struct pool pool;
         struct kube *kube;
         struct services services;
-        json_t *members; /* from the last answer of the agent, or NULL */
+        json_t *members; /* the last known member list, or NULL */
         bool cordoned;
         bool dirty;                /* something has changed since the last round began */
         int64_t round_us, pods_us; /* the earliest time for the next round; the next check for pods */
@@ -111,7 +112,7 @@ static void report_refusals(struct allocator *a) {
                 a->retry_us = in_ms(RETRY_MS);
 }
 
-/* Asks the agent for the member list, which only sharing needs. */
+/* Asks the agent for the member list, which only sharing needs. Its file has the same fields. */
 static const json_t *current_members(struct allocator *a) {
         CLEANUP(jread_decref) json_t *report = NULL;
         bool needed = false;
@@ -119,7 +120,9 @@ static const json_t *current_members(struct allocator *a) {
 
         for (size_t i = 0; i < a->services.n; i++)
                 needed |= a->services.v[i].sharing.has_key;
-        if (needed && agent_status(a->socket, &report, &e) == 0) {
+        if (needed && agent_status(a->socket, &report, &e) < 0)
+                report = json_load_file(TRIARCH_MEMBERS_FILE, 0, NULL);
+        if (report) {
                 json_decref(a->members);
                 a->members = json_incref(json_object_get(report, "members"));
         }

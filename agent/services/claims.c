@@ -81,7 +81,7 @@ bool claims_block_sharing(const json_t *config_map, const char *node, const json
                     !json_object_get(data, sharing_key(name, key)))
                         return true;
         }
-        return false;
+        return json_array_size(members) == 0;
 }
 
 const struct claim *claims_find(const struct claims *c, const struct vrrp_ip *ip) {

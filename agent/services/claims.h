@@ -34,8 +34,8 @@ json_t *claims_data(const struct claims *c);
 /* Copies the ConfigMap's "sharing." keys to `data`, and adds that of `node`. Returns false if out of memory.
  */
 bool claims_announce_sharing(const json_t *config_map, const char *node, json_t *data);
-/* Tells whether a master other than `node` lacks its key. `members` is the list in the agent's status report,
- * or NULL. */
+/* Tells whether a master other than `node` lacks its key. `members` is the VIP's member list. If that is NULL
+ * or empty, the masters are unknown, which also blocks. */
 bool claims_block_sharing(const json_t *config_map, const char *node, const json_t *members);
 
 const struct claim *claims_find(const struct claims *c, const struct vrrp_ip *ip);

@@ -372,6 +372,7 @@ static void test_sharing_waits_for_older_masters(void **state) {
         assert_true(claims_announce_sharing(before, "n2", json_object_get(after, "data")));
         assert_false(claims_block_sharing(after, "n1", members));
         assert_false(claims_block_sharing(after, "n2", members));
+        assert_true(claims_block_sharing(after, "n2", NULL));
 
         assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.2"));
         put(&c, "a", IPV4 PORT(53, TCP), KEY, FIRST);

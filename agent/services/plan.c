@@ -115,7 +115,8 @@ static void keep_shared(struct planner *p, struct service *s, size_t f) {
                 s->assigned[f] = s->current[f];
 }
 
-/* Explains why the Service is alone on its address, although an older one has the same sharing key. */
+/* Explains why the Service is alone on its address, although another one has the same sharing key. Of two
+ * Services that request no address, only the newer one is told. */
 static void explain_not_shared(struct planner *p, struct service *s, size_t f) {
         const struct users *own = users_of(p, &s->assigned[f]);
 
@@ -126,7 +127,8 @@ static void explain_not_shared(struct planner *p, struct service *s, size_t f) {
                 const struct users *u = users_of(p, ip);
                 enum refusal_kind kind;
 
-                if (!u || family_index(ip) != f || !is_kept(u, ip) || by_age(u->v[0], s) >= 0 ||
+                if (!u || family_index(ip) != f || !is_kept(u, ip) ||
+                    (by_age(u->v[0], s) >= 0 && vrrp_ip_none(&u->v[0]->requested[f])) ||
                     !sharing_same_key(&u->v[0]->sharing, &s->sharing))
                         continue;
                 kind = conflict(u, s);
@@ -215,6 +217,15 @@ static void complete(struct planner *p, struct service *s) {
         }
 }
 
+/* Tells whether the Service has requested another address that it can have. The same edit often removes its
+ * sharing key, which must not drive the other Services off the address that it leaves. */
+static bool is_leaving(const struct planner *p, const struct service *s, const struct vrrp_ip *ip) {
+        const struct vrrp_ip *next = &s->requested[family_index(ip)];
+
+        return s->ours && !vrrp_ip_equal(next, ip) && pool_find(p->pool, next) >= 0 &&
+               (!claims_find(p->claims, next) || has_claim(p->claims, s, next));
+}
+
 void plan_addresses(const struct pool *pool, struct services *all, struct claims *claims) {
         struct planner p = { .pool = pool, .claims = claims };
 
@@ -222,7 +233,7 @@ void plan_addresses(const struct pool *pool, struct services *all, struct claims
                 qsort(all->v, all->n, sizeof *all->v, by_age);
         for (size_t i = 0; i < claims->n; i++)
                 if ((p.users[i].v[0] = services_find(all, claims->v[i].uid)))
-                        p.users[i].n = 1;
+                        p.users[i].n = !is_leaving(&p, p.users[i].v[0], &claims->v[i].ip);
         for (size_t i = 0; i < all->n; i++)
                 keep(&p, &all->v[i]);
         for (size_t i = 0; i < all->n; i++)

@@ -360,6 +360,22 @@ static void test_a_shared_address_stays(void **state) {
         expect_plan(&c, "a=!pool-full c=10.0.0.1 d=*!sharing-port");
 }
 
+static void test_the_first_service_leaves_a_shared_address(void **state) {
+        CLEANUP(cluster_done) struct cluster c = { 0 };
+
+        (void)state;
+        assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.3"));
+        put(&c, "a", IPV4 PORT(53, TCP), KEY, FIRST);
+        put(&c, "b", IPV4 PORT(53, UDP), KEY, FIRST);
+        expect_plan(&c, "a=10.0.0.1 b=10.0.0.1");
+        put(&c, "a", REQUESTS("10.0.0.2") PORT(53, TCP), "", FIRST);
+        expect_plan(&c, "a=10.0.0.2* b=10.0.0.1");
+        put(&c, "a", REQUESTS("10.0.0.2") PORT(53, TCP), "", "{'ip': '10.0.0.2'}");
+        put(&c, "c", REQUESTS("10.0.0.3") PORT(53, TCP), KEY, "");
+        expect_plan(&c, "a=10.0.0.2 b=10.0.0.1 c=10.0.0.3*");
+        assert_int_equal(services_find(&c.all, "b")->not_shared.kind, REFUSAL_SHARING_LATE);
+}
+
 static void test_sharing_waits_for_older_masters(void **state) {
         CLEANUP(jread_decref)
         json_t *members = json_of("[{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3', 'witness': true}]");
@@ -614,6 +630,7 @@ int main(void) {
                 cmocka_unit_test(test_families),
                 cmocka_unit_test(test_conditions_of_sharing),
                 cmocka_unit_test(test_a_shared_address_stays),
+                cmocka_unit_test(test_the_first_service_leaves_a_shared_address),
                 cmocka_unit_test(test_sharing_waits_for_older_masters),
                 cmocka_unit_test(test_forecast_of_a_takeover),
                 cmocka_unit_test(test_table),

@@ -1,5 +1,6 @@
 /* Warnings about settings that are valid but questionable. */
 #include "agent/config/fields.h"
+#include "agent/config/vip_network.h"
 #include "agent/config/warner.h"
 #include "vrrp/protocol/class.h"
 #include <stdarg.h>
@@ -96,24 +97,10 @@ static void warn_preempt_delay(const struct warner *w, const struct vip_config *
                 config_warn(w, "vip.preemptDelay has no effect, because vip.preempt is never");
 }
 
-/* Returns the first VIP of the address's family if the address is in the network of no VIP, or else NULL. */
-static const struct vip_address *outside_of(const struct vip_config *v, const struct vrrp_ip *ip) {
-        const struct vip_address *first = NULL;
-
-        for (const struct vip_address *a = v->addresses; a < v->addresses + v->n_addresses; a++) {
-                if (a->ip.family != ip->family || vrrp_ip_link_local(&a->ip))
-                        continue;
-                if (config_prefix_unknown(a) || vrrp_ip_same_network(ip, &a->ip, a->prefix))
-                        return NULL;
-                first = first ? first : a;
-        }
-        return first;
-}
-
 /* This is not an error, because one link can carry several networks. */
 static void warn_pool(const struct warner *w, const struct pool *pool, const struct vip_config *v) {
         for (size_t i = 0; i < pool->n;) {
-                const struct vip_address *a = outside_of(v, &pool->v[i]);
+                const struct vip_address *a = config_outside_vip_network(v, &pool->v[i]);
                 char range[POOL_RANGE_SIZE];
 
                 if (!a) {

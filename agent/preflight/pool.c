@@ -27,6 +27,6 @@ void preflight_pool(struct preflight *p, const struct preflight_check *c) {
         struct run run = { p, c };
 
         if (!p->rerun && vip && vip->interface && if_nametoindex(vip->interface))
-                pool_check_network(vip->interface, &(struct pool){ 0 }, &config->pool,
+                pool_check_network(vip, &(struct pool){ 0 }, &config->pool,
                                    &(struct pool_findings){ add_finding, &run });
 }

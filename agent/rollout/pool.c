@@ -38,7 +38,7 @@ void pool_survey(const struct config *own, const struct config *from, const stru
         }
         pool_check_vips(from, to, &report);
         if (vip && vip->interface)
-                pool_check_network(vip->interface, &from->pool, &to->pool, &report);
+                pool_check_network(vip, &from->pool, &to->pool, &report);
         if (rendered_kube(own, &k, &e) < 0 || pool_check_cluster(k, &from->pool, &to->pool, &report, &e) < 0)
                 finding_add(findings, FINDING_ERROR,
                             "serviceAddresses cannot be changed without checking the Nodes and Services: %s",

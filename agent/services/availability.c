@@ -1,6 +1,7 @@
 #include "agent/services/availability.h"
 #include "agent/base/jread.h"
 #include "agent/clients/kube_watch.h"
+#include "agent/config/vip_network.h"
 #include "agent/services/service.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/neighbour.h"
@@ -110,8 +111,9 @@ static const char *interface_for(const struct ifaddrs *all, const char *preferre
         return found;
 }
 
-static void check_links(const char *interface, const struct pool *from, const struct pool *to,
+static void check_links(const struct vip_config *vip, const struct pool *from, const struct pool *to,
                         const struct pool_findings *findings) {
+        const char *interface = vip->interface;
         struct ifaddrs *all;
 
         if (getifaddrs(&all) < 0)
@@ -120,7 +122,8 @@ static void check_links(const char *interface, const struct pool *from, const st
                 const char *found = interface_for(all, interface, &to->v[i]);
                 char range[POOL_RANGE_SIZE];
 
-                if (found == interface || pool_find(from, &to->v[i]) >= 0) {
+                if (found == interface || pool_find(from, &to->v[i]) >= 0 ||
+                    config_outside_vip_network(vip, &to->v[i])) {
                         i++;
                         continue;
                 }
@@ -133,15 +136,15 @@ static void check_links(const char *interface, const struct pool *from, const st
         freeifaddrs(all);
 }
 
-void pool_check_network(const char *interface, const struct pool *from, const struct pool *to,
+void pool_check_network(const struct vip_config *vip, const struct pool *from, const struct pool *to,
                         const struct pool_findings *findings) {
         struct probe probes[POOL_MAX];
         size_t n = 0;
 
-        check_links(interface, from, to, findings);
+        check_links(vip, from, to, findings);
         for (size_t i = 0; i < to->n; i++)
                 if (pool_find(from, &to->v[i]) < 0)
-                        probes[n++] = (struct probe){ .interface = interface, .ip = &to->v[i] };
+                        probes[n++] = (struct probe){ .interface = vip->interface, .ip = &to->v[i] };
         for (size_t i = 0; i < n; i++)
                 probes[i].in_thread = pthread_create(&probes[i].thread, NULL, run_probe, &probes[i]) == 0;
         for (size_t i = 0; i < n; i++) {

@@ -11,9 +11,9 @@ struct pool_findings {
         void *userdata;
 };
 
-/* Asks the network of `interface` for all addresses that are in `to` but not in `from`. Takes a second. Also
- * warns about addresses outside the interface's networks. */
-void pool_check_network(const char *interface, const struct pool *from, const struct pool *to,
+/* Asks the network of vip->interface for all addresses that are in `to` but not in `from`. Takes a second.
+ * Also warns about addresses outside the interface's networks, unless config_warnings() reports them. */
+void pool_check_network(const struct vip_config *vip, const struct pool *from, const struct pool *to,
                         const struct pool_findings *findings);
 /* Checks that this master has the library for the packet filter (filter.h). */
 void pool_check_machine(const struct pool_findings *findings);

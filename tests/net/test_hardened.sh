@@ -109,18 +109,20 @@ must kubectl --kubeconfig /dev/null --server https://10.9.0.1:6443 \
 
 # --- the preview of the switch, on a master whose configuration has the default profile. The same change adds a pool.
 cp /etc/triarch/config.yaml "$dir/hardened.yaml"
-sed -i 's|^profile:.*|vip: {address: 10.9.0.100/24, interface: eth0}|; /^controlPlaneEndpoint:/d' /etc/triarch/config.yaml
+sed -i 's|^profile:.*|vip: {address: 10.9.0.100/16, interface: eth0}|; /^controlPlaneEndpoint:/d' /etc/triarch/config.yaml
 preview=$("$triarch" config diff -f - <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, profile: hardened,
-  serviceAddresses: [198.51.100.7]}' 2>&1)
+  serviceAddresses: [198.51.100.7, 10.9.7.7]}' 2>&1)
 out=$(sed -n 's|.*Pod Security would reject pod \([^:]*\):.*|\1|p' <<<"$preview" | sort | xargs)
 expect "config diff lists exactly these pods" "^$rejected\$"
 out=$(sed -n 's|.*would reject the pods of \([^:]*\):.*|\1|p' <<<"$preview" | xargs)
 expect "and the workloads that have no pod now" '^StatefulSet old/idle CronJob old/nightly$'
 for text in 'generation 1 -> 2: the kubelets get serving' 'tokens will expire after an hour' '198.51.100.7 is outside the VIP' \
-	'198.51.100.7 is in no network of' 'Service old/ingress will be dropped' 'another load balancer is installed: old/controller'; do
+	'10.9.7.7 is in no network of' 'Service old/ingress will be dropped' 'another load balancer is installed: old/controller'; do
 	out=$(grep -F "$text" <<<"$preview")
 	expect "it reports: $text" .
 done
+out=$(grep -c '198.51.100.7 is ' <<<"$preview")
+expect "an address gets one warning" '^1$'
 out=$(grep 'To allow them' <<<"$preview")
 expect "and says how to allow them" 'kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged'
 out=$(grep 'serving certificate' <<<"$preview")

@@ -58,9 +58,19 @@ static int print_object(void *userdata, const struct log_master *master, const s
         return output_state();
 }
 
+static void warn_of_months(const char *option, const char *text) {
+        if (text && log_window_may_be_months(text))
+                clean_line(stderr,
+                           "triarch: warning: %s %s is read as minutes, not as months. Write \"m\" for "
+                           "minutes, or \"d\" for days",
+                           option, text);
+}
+
 static int make_query(const struct args *a, struct log_query *q, struct error *e) {
         int r = log_window_parse(a->since, a->until, log_now_ns(), q, e);
 
+        warn_of_months("--since", a->since);
+        warn_of_months("--until", a->until);
         for (int i = 0; i < a->common.n_args && r == 0; i++)
                 r = log_components_parse(a->common.args[i], &q->components, e);
         if (r == 0 && a->grep && snprintf(q->grep, sizeof q->grep, "%s", a->grep) > LOG_GREP_MAX)

@@ -10,6 +10,7 @@
 #define CJK_YEAR         "\xe5\xb9\xb4"
 #define CJK_MONTH        "\xe6\x9c\x88"
 #define CJK_DAY          "\xe6\x97\xa5"
+#define CJK_WEEKDAY      "\xe6\x98\x9f\xe6\x9c\x9f" /* followed by one character */
 /* What web pages contain. */
 #define NO_BREAK_SPACE "\xc2\xa0"
 #define NARROW_SPACE   "\xe2\x80\xaf"
@@ -218,14 +219,14 @@ static bool take_clock(const char **s, struct moment *m) {
         return m->minute < 60 && m->second <= 60 && m->hour * HOUR + m->minute * MINUTE + m->second <= DAY;
 }
 
-/* Tells whether `s`, which follows the time, can be the end of a range: 09:00-10:00, or 14:05-10. */
+/* Tells whether `s`, which follows the time, can be the end of a range: 09:00-10:00, 14:05-10 or 9:30-10. */
 static bool is_range(const char *s, const struct moment *m) {
         int first, second;
 
         if (!take(&s, "-") || !take_number(&s, 1, 2, &first))
                 return false;
         if (!take(&s, ":") || !take_number(&s, 2, 2, &second))
-                return !*s && first > m->minute;
+                return !*s && (first > m->minute || first > m->hour);
         return ((first - m->hour) * HOUR + (second - m->minute) * MINUTE + DAY) % DAY <= DAY / 2;
 }
 
@@ -285,6 +286,8 @@ static const char *parse_calendar(const char *s, const struct tm *today, struct 
         *m = (struct moment){ .form = DAYS_AGO, .days_ago = yesterday };
         if (!yesterday && !take(&s, "today"))
                 m->form = take_date(&s, m) ? DATE : TIME_OF_DAY;
+        if (m->form == DATE && !strncmp(s, " @ ", strlen(" @ "))) /* Kibana */
+                take(&s, " @");
         if (m->form == TIME_OF_DAY || (*s && strchr(" t:", *s) && isdigit((unsigned char)s[1]))) {
                 from_program = *s == 't' || strspn(s + (*s == ' '), DIGITS ":") > strlen("14:05");
                 s += m->form != TIME_OF_DAY;
@@ -301,6 +304,10 @@ static const char *parse_calendar(const char *s, const struct tm *today, struct 
 
 /* Consumes white space, or the punctuation that is copied together with a time. */
 static bool take_separator(const char **s) {
+        if (take(s, CJK_WEEKDAY)) { /* date(1) prints it between the day and the time */
+                *s += strnlen(*s, strlen(CJK_DAY));
+                return true;
+        }
         if (isspace((unsigned char)**s) || strchr("[]\"", **s) ||
             (**s == ',' && !isdigit((unsigned char)(*s)[1]))) {
                 ++*s;
@@ -325,11 +332,12 @@ static bool normalize(const char *s, char out[TEXT_MAX + 1]) {
         return !*s;
 }
 
-/* "1M" is a month for journalctl and Grafana. In "1H30M" and "30M", it is safe to assume minutes. */
-static bool may_be_months(const char *text, const struct moment *m) {
-        const char *unit = text + strspn(text, DIGITS " -.");
+/* "1M" is a month for journalctl and Grafana. In "1H30M", it is safe to assume minutes. */
+static bool may_be_months(const char *text) {
+        const char *unit = text + strcspn(text, DIGITS);
 
-        return *unit == 'M' && (!unit[1] || unit[1] == ' ') && m->ns < LOG_SECOND * 10 * MINUTE;
+        unit += strspn(unit, DIGITS " .");
+        return *unit == 'M' && (!unit[1] || unit[1] == ' ');
 }
 
 const char *moment_parse(const char *text, const struct tm *today, struct moment *m) {
@@ -344,7 +352,8 @@ const char *moment_parse(const char *text, const struct tm *today, struct moment
         take(&s, "now-");
         if (!parse_ago(s, m))
                 return parse_calendar(clean, today, m);
-        return may_be_months(text + (s - clean), m)
+        m->may_be_months = may_be_months(text);
+        return m->may_be_months && s != clean /* "now-1M" is from Grafana */
                        ? "\"M\" can mean minutes or months. Write \"m\" for minutes, or \"d\" for days"
                        : NULL;
 }

@@ -14,8 +14,9 @@ struct moment {
         int year, month, day, days_ago, hour, minute, second;
         bool zoned; /* offset_s applies instead of the local time zone */
         int offset_s;
-        char zone[8]; /* an abbreviation without an offset, in lower case, or "" */
-        bool klog;    /* from the header of a Kubernetes log line */
+        char zone[8];       /* an abbreviation without an offset, in lower case, or "" */
+        bool klog;          /* from the header of a Kubernetes log line */
+        bool may_be_months; /* "5M", which is read as minutes */
 };
 
 /* Parses a time. `today` supplies a missing year. Returns NULL, or why the text is invalid. Pure. */

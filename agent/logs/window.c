@@ -106,3 +106,9 @@ int log_window_parse(const char *since, const char *until, int64_t now_ns, struc
         return error_set(e, EXIT_INPUT, "--until (%s) must be later than --since (%s)",
                          log_stamp_local(q->until_ns, to_text), log_stamp_local(q->since_ns, from_text));
 }
+
+bool log_window_may_be_months(const char *text) {
+        struct moment m;
+
+        return !moment_parse(text, &(struct tm){ 0 }, &m) && m.may_be_months;
+}

@@ -19,5 +19,7 @@
  * window. */
 int log_window_parse(const char *since, const char *until, int64_t now_ns, struct log_query *q,
                      struct error *e);
+/* Tells whether the text is a duration such as "5M", which means minutes here but months in journalctl. */
+bool log_window_may_be_months(const char *text);
 
 #endif

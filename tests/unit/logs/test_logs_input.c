@@ -47,6 +47,7 @@ static void times_are_understood_as_people_type_them(void **state) {
                 { BERLIN, NOW, "Dec 31 12:10 am", "Jan  1 14:05-05:00", "2025-12-30T23:10:00Z",
                   "2026-01-01T19:05:00Z" },
                 { BERLIN, NOW, "2026-10-25 02:30 CET", NULL, "2026-10-25T01:30:00Z", NULL },
+                { BERLIN, NOW, "5M", NULL, "2026-11-23T13:25:00Z", NULL },
                 { BERLIN, NOW, "5000w", NULL, "1970-01-01T00:00:00Z", NULL },
                 { BERLIN, NOW, "yesterday", "today", "2026-11-21T23:00:00Z", "2026-11-22T23:00:00Z" },
                 { SHANGHAI, "2026-11-23T17:00:00Z", "Yesterday", NULL, "2026-11-22T16:00:00Z", NULL },
@@ -106,6 +107,8 @@ static void pasted_times_are_understood_unless_ambiguous(void **state) {
                                             "2026-11-23 03:05:07-10:00",
                                             "23/Nov/2026:13:05:07 +0000",
                                             "E1123 13:05:07.000000 UTC",
+                                            "2026年 11月 23日 星期一 14:05:07 CET",
+                                            "Nov 23, 2026 @ 14:05:07.000",
                                             "1795439107",
                                             "1795439107000",
                                             "@1795439107000000",
@@ -122,7 +125,9 @@ static void pasted_times_are_understood_unless_ambiguous(void **state) {
                                                  "03/04/2026",
                                                  "2026112314",
                                                  "E1123 13:05:07.000000",
-                                                 "1M",
+                                                 "now-1M",
+                                                 "now-12M",
+                                                 "9:30-10",
                                                  "14:05 PM",
                                                  "Nov 14:05" };
         struct log_query q;
@@ -137,6 +142,9 @@ static void pasted_times_are_understood_unless_ambiguous(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(ambiguous); i++)
                 if (log_window_parse(ambiguous[i], NULL, at(NOW), &q, &e) != -EINVAL)
                         fail_msg("\"%s\" was accepted", ambiguous[i]);
+        assert_true(log_window_may_be_months("5M"));
+        assert_false(log_window_may_be_months("5m"));
+        assert_false(log_window_may_be_months("1H5M"));
 }
 
 static void invalid_times_are_refused(void **state) {

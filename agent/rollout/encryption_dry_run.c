@@ -24,9 +24,12 @@ struct dry_run {
         json_t *findings;
 };
 
-/* A failing webhook and a missing namespace give the same status as a temporary failure. */
-static bool is_rejection(int r, const struct error *e) {
-        return r == -EPERM || r == -EINVAL || strstr(e->message, "webhook") ||
+/* A failing webhook and a missing namespace give the same status as a temporary failure. The message also has
+ * the Secret's name, which often contains "webhook". A webhook with side effects rejects only dry runs. */
+bool encryption_is_rejection(int r, const struct error *e) {
+        if (strstr(e->message, "does not support dry run"))
+                return false;
+        return r == -EPERM || r == -EINVAL || strstr(e->message, "webhook \"") ||
                strstr(e->message, "namespaces \"");
 }
 
@@ -44,7 +47,7 @@ static int try_secret(void *userdata, const char *name, const char *provider) {
         }
         snprintf(d->namespace, sizeof d->namespace, "%.*s", (int)n, name);
         r = kube_try_rewrite(d->kube, &(struct kube_ref){ "v1", "Secret", d->namespace, name + n + 1 }, &e);
-        if (r < 0 && is_rejection(r, &e)) {
+        if (r < 0 && encryption_is_rejection(r, &e)) {
                 finding_add(d->findings, FINDING_ERROR,
                             "the Secret %s must be rewritten, but a dry run failed: %s. Fix the cause, or "
                             "delete the Secret",

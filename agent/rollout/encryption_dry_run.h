@@ -10,5 +10,7 @@
  * cluster it tries all Secrets for 20 seconds, and then one of each remaining namespace. */
 void encryption_dry_run(const struct config *own, const struct etcd_client *etcd, const json_t *route,
                         json_t *findings);
+/* Tells whether the error of a dry run shows that the real rewrite would fail. Pure. */
+bool encryption_is_rejection(int r, const struct error *e);
 
 #endif

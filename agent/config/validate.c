@@ -20,6 +20,8 @@ int config_parse_any(const char *text, size_t size, const char *name,
                                     "this file is valid only for an agent without a cluster. `triarch init` "
                                     "would reject it: %s",
                                     e->message);
+                if (r == 0 && !(*ret)->cluster) /* config_warnings() will not know about init */
+                        config_warn_ports(&w, cluster);
                 return 0;
         }
         if (r == 0) {

@@ -59,6 +59,8 @@ static void test_the_error_of_init_is_reported(void **state) {
                 const char *text, *error, *warning;
         } rows[] = {
                 { alone, NULL, NULL },
+                { AGENT "vip: {address: 10.0.0.9/24, transport: ip}\nmetrics: 127.0.0.1:7647", NULL,
+                  "port 7647 is also used" },
                 { HAS_VIP "serviceAddresses: [10.0.0.259]", "10.0.0.259", NULL },
                 { HAS_VIP "cni: none\nprofile: hard", "hardened", NULL },
                 { HAS_VIP "enrollPort: 2379", "already used by etcd", "vip.keyFile is missing" },

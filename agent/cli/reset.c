@@ -9,6 +9,7 @@
 #include "agent/config/key_state.h"
 #include "agent/dns/move.h"
 #include "agent/init/phase.h"
+#include "pki/kubelet.h"
 #include <errno.h>
 
 /* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
@@ -131,6 +132,15 @@ static void print_key_advice(const struct reset *r) {
                         " because Secrets in an external etcd cannot be read without them%s%s. Delete that "
                         "directory when you no longer need the data.",
                         r->root, r->cert_dir, active ? ". The active key is " : "", active ? active : "");
+        if (r->provided && *r->provided)
+                clean_line(stdout,
+                           "The certificates and keys that you provided were kept, such as %.*s%s. The next "
+                           "init uses them. Move them away before this machine joins another cluster.",
+                           (int)strcspn(r->provided, "\n"), r->provided,
+                           reset_keeps(r, KUBE_KUBELET_CONF)
+                                   ? ", and those that your external CA has signed in " KUBE_DIR
+                                     ", " TRIARCH_PKI_DIR " and " PKI_KUBELET_DIR
+                                   : "");
         if (!r->removed || r->worker || !r->left)
                 return;
         puts("Anyone with a copy of this master's keys can still access the cluster. If you no longer trust "

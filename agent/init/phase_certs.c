@@ -3,6 +3,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/clients/chrony.h"
 #include "agent/init/phase.h"
+#include "agent/init/provided.h"
 #include "pki/install.h"
 #include "pki/kubelet.h"
 
@@ -96,9 +97,12 @@ int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
                 return r;
         if (all || strcmp(sub, "triarch") != 0) {
-                r = pki_certs_ensure(&p, all ? "all" : sub, on_pki, &reporter, &pe);
-                if (r < 0)
+                if ((r = provided_note_generated(ctx, all ? "all" : sub, e)) < 0)
+                        return r;
+                if (pki_certs_ensure(&p, all ? "all" : sub, on_pki, &reporter, &pe) < 0) {
+                        (void)provided_note_generated(ctx, "", e);
                         return error_from_pki(e, EXIT_FAILED, &pe);
+                }
         }
         if ((all || !strcmp(sub, "triarch")) && (r = certs_triarch(ctx, &p, e)) < 0)
                 return r;
@@ -118,6 +122,9 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if (dry_list_kubeconfigs(ctx, sub))
                 return 0;
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
+                return r;
+        /* An operator who provides all certificates may skip their phase. */
+        if ((!sub || !strcmp(sub, "all")) && (r = provided_note_generated(ctx, "", e)) < 0)
                 return r;
         r = pki_kubeconfig_ensure(&p, sub ? sub : "all", on_pki, &reporter, &pe);
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : complete_for_rotation(ctx, &p, e);

@@ -39,7 +39,9 @@ static int check_old_ca(const struct join *j, const struct config *c, struct err
                 if (!strcmp(pin, j->pins.v[i]))
                         return 0;
         return error_set(e, EXIT_FAILED,
-                         "%s is the CA of another cluster (%s). Run `triarch reset` to remove it", path, pin);
+                         "%s is the CA of another cluster (%s). Run `triarch reset` to remove it. If you "
+                         "provided that CA, reset keeps it: move its directory away",
+                         path, pin);
 }
 
 static bool worth_waiting(const struct enroll_refusal *f, int64_t deadline_us) {

@@ -5,6 +5,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/bundle/install.h"
 #include "agent/host/parts.h"
+#include "agent/init/provided.h"
 #include "agent/join/journal.h"
 #include "agent/members/list.h"
 #include <openssl/crypto.h>
@@ -24,15 +25,11 @@ void reset_warn(struct reset *r, const char *fmt, ...) {
 void reset_done(struct reset *r) {
         config_free(r->config);
         free(r->found);
+        free(r->provided);
 }
 
 bool reset_keeps(const struct reset *r, const char *name) {
-        size_t n = strlen(name);
-
-        for (const char *at = r->found; n && at && (at = strstr(at, name)); at++)
-                if ((at == r->found || at[-1] == '\n') && at[n] == '\n')
-                        return true;
-        return false;
+        return provided_has(r->found, name) || provided_has(r->provided, name);
 }
 
 /* Falls back to the configuration in the join journal. A worker has no config.yaml, and a master gets it

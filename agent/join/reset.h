@@ -28,7 +28,8 @@ struct reset {
         bool left;                                  /* no longer a member of the remaining etcd cluster */
         bool kept_ring; /* Secrets in an external etcd may need the encryption keys */
         char node_name[254];
-        char *found; /* owned; what to keep, in JOIN_FOUND's format, or NULL */
+        char *found;    /* owned; what to keep, in JOIN_FOUND's format, or NULL */
+        char *provided; /* owned; the operator's certificates and keys in that format, or NULL */
         unsigned removed, warnings;
 };
 
@@ -37,7 +38,7 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
 /* Fills in the paths and what belongs to triarch, as a part of reset_load(). */
 void reset_find_scope(struct reset *r);
 void reset_done(struct reset *r);
-bool reset_keeps(const struct reset *r, const char *name); /* true if r->found lists it */
+bool reset_keeps(const struct reset *r, const char *name); /* true if r->found or r->provided lists it */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
@@ -73,14 +74,14 @@ int reset_etcd_data(struct reset *r, struct error *e);
 /* Deletes etcd's data and all other files that triarch created. */
 int reset_files(struct reset *r, struct error *e);
 
-/* ---- deleting; all paths are without the root, and whatever r->found lists is kept ---- */
+/* ---- deleting; all paths are without the root, and reset_keeps() is obeyed ---- */
 
 /* Removes the file, and the temporary file that an interrupted run may have left (agent/util/file.h). */
 int reset_remove_file(struct reset *r, const char *path, struct error *e);
 /* Deletes the entries that match one of the NULL-terminated fnmatch(3) patterns (NULL: all), except
- * lost+found and the path `except` (may be NULL). `dir` may be a link or a mount point. Below it, links are
- * not followed, and mounted file systems are kept with a warning. */
-int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *except,
+ * lost+found and the paths in `except` (may be NULL). `dir` may be a link or a mount point. Below it, links
+ * are not followed, and mounted file systems are kept with a warning. */
+int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *const *except,
                     struct error *e);
 /* Returns true if `dir` exists inside the root. Warns about a link that leads elsewhere. */
 bool reset_can_enter(struct reset *r, const char *dir);

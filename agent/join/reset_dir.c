@@ -90,7 +90,7 @@ static DIR *open_dir(const struct reset *r, const char *dir) {
         return root_path(real, r->root, dir) < 0 ? NULL : opendir(real);
 }
 
-int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *except,
+int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *const *except,
                     struct error *e) {
         CLEANUP(closedirp) DIR *d = NULL;
         char path[PATH_MAX];
@@ -104,7 +104,7 @@ int reset_dir_clear(struct reset *r, const char *dir, const char *const *pattern
                 if ((k = root_path_below(path, "", dir, name)) < 0)
                         return error_errno(e, k, dir, "failed to remove");
                 if (!strcmp(name, "lost+found") || (patterns && !matches(name, patterns)) ||
-                    (except && !strcmp(path, except)) || reset_keeps(r, path))
+                    (except && matches(path, except)) || reset_keeps(r, path))
                         continue;
                 if ((k = remove_tree(r, dirfd(d), name)) == -EBUSY)
                         reset_warn(r, "kept %s, because a file system is mounted at or below it", path);

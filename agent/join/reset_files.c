@@ -2,6 +2,7 @@
 #include "agent/base/rootpath.h"
 #include "agent/config/key_state.h"
 #include "agent/config/profile.h"
+#include "agent/init/provided.h"
 #include "agent/join/journal.h"
 #include "agent/join/reset.h"
 #include "agent/render/hidden_manifest.h"
@@ -116,8 +117,9 @@ static int remove_checkpoints(struct reset *r, struct error *e) {
 /* Keeps the pods' directories, in which volumes may still be mounted. The next kubelet cleans them up. */
 static int remove_kubelet(struct reset *r, struct error *e) {
         static const char *const credentials[] = {
-                PKI_KUBELET_DIR "/kubelet-server-*.pem", PKI_KUBELET_DIR "/kubelet-client-*.pem",
-                PKI_KUBELET_DIR "/kubelet.crt",          PKI_KUBELET_DIR "/kubelet.key",
+                PKI_KUBELET_DIR "/kubelet-server-*.pem",
+                PKI_KUBELET_DIR "/kubelet.crt",
+                PKI_KUBELET_DIR "/kubelet.key",
                 KUBE_DIR "/bootstrap-kubelet.conf",
         };
         const char *name;
@@ -135,6 +137,10 @@ static int remove_kubelet(struct reset *r, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(credentials); i++)
                 if ((k = remove_glob(r, credentials[i], e)) < 0)
                         return k;
+        /* kubelet.conf refers to these files. */
+        if (!provided_has(r->provided, KUBE_KUBELET_CONF) &&
+            (k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e)) < 0)
+                return k;
         return remove_checkpoints(r, e);
 }
 
@@ -180,11 +186,24 @@ static bool cert_stays(const struct reset *r, const char *path) {
                (r->keep_certs || (!r->own_etcd && strstr(path + n, "etcd")));
 }
 
+/* A joined machine has only copies. A machine that leaves a running cluster must not keep its CA keys, which
+ * the other masters have too. */
+static int find_provided(struct reset *r, struct error *e) {
+        if (r->join_began || r->keep_kubernetes || (r->left && !r->last_master) ||
+            root_has(r->root, TRIARCH_RETIRED_FILE))
+                return 0;
+        return provided_list(r->root, r->cert_dir, &r->provided, e);
+}
+
+/* Deletes in reverse order, because a repeated reset would take a CA without its key for an external one. */
 static int remove_pki(struct reset *r, struct error *e) {
         char path[PATH_MAX];
+        size_t n = 0;
         int k;
 
-        for (size_t i = 0; pki_path(r->cert_dir, KUBE_DIR, i, path); i++)
+        while (pki_path(r->cert_dir, KUBE_DIR, n, path))
+                n++;
+        while (n > 0 && pki_path(r->cert_dir, KUBE_DIR, --n, path))
                 if (!cert_stays(r, path) && (k = reset_remove_file(r, path, e)) < 0)
                         return k;
         if ((k = remove_ring(r, e)) < 0)
@@ -233,21 +252,22 @@ static int empty_state(struct reset *r, struct error *e) {
                 NULL,
         };
         bool keep = !r->left || r->last_master || reset_is_link(r, TRIARCH_SNAPSHOT_DIR);
+        const char *const except[] = { GENERATED_KEYS_FILE, keep ? TRIARCH_SNAPSHOT_DIR : NULL, NULL };
         int k = reset_dir_clear(r, TRIARCH_STATE_DIR, reset_is_link(r, TRIARCH_STATE_DIR) ? names : NULL,
-                                keep ? TRIARCH_SNAPSHOT_DIR : NULL, e);
+                                except, e);
 
         remove_dir_if_empty(r, TRIARCH_SNAPSHOT_DIR);
         return k;
 }
 
-/* config.yaml is removed last, because a repeated reset needs it to find everything else. */
+/* A repeated reset needs the last two files to find what to delete and what to keep. */
 static const char *const own_files[] = {
         TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE,
         TRIARCH_MEMBER_ID,        TRIARCH_VIP_KEY,
         TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_GONE_FILE,
         TRIARCH_MASTER_ID,        TRIARCH_RETIRED_FILE,
         TRIARCH_SERVICES_FILE,    (TRIARCH_CONFIG_FILE ".before-recovery"),
-        TRIARCH_CONFIG_FILE,
+        TRIARCH_CONFIG_FILE,      (GENERATED_KEYS_FILE),
 };
 static const char *const own_dirs[] = {
         (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
@@ -258,6 +278,8 @@ int reset_files(struct reset *r, struct error *e) {
         char path[PATH_MAX];
         int k;
 
+        if ((k = find_provided(r, e)) < 0)
+                return k;
         if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
                 return k;
         if (!r->keep_kubernetes &&

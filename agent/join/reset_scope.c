@@ -3,6 +3,8 @@
 #include "agent/base/ports.h"
 #include "agent/base/rootpath.h"
 #include "agent/host/managed.h"
+#include "agent/init/provided.h"
+#include "agent/join/journal.h"
 #include "agent/join/reset.h"
 #include "agent/render/hidden_manifest.h"
 #include "agent/render/static_pod.h"
@@ -86,9 +88,20 @@ static bool etcd_is_local(const struct reset *r, const struct static_pod *api) {
                        (!strcmp(servers, "https://127.0.0.1:" PORT_TEXT(PORT_ETCD_CLIENTS)) ||
                         !strcmp(servers, "https://[::1]:" PORT_TEXT(PORT_ETCD_CLIENTS)));
         /* What remains is an init that failed before it started etcd. */
-        return (was_set_up(r) || root_has(r->root, MANAGED_JOURNAL)) &&
+        return (was_set_up(r) || root_has(r->root, MANAGED_JOURNAL) ||
+                root_has(r->root, GENERATED_KEYS_FILE)) &&
                root_has_below(r->root, r->cert_dir, "etcd/ca.key") &&
                !root_has_below(r->root, r->etcd_dir, "member");
+}
+
+/* With an external CA, triarch's keys and kubelet.conf exist before init and after reset. */
+static bool has_made_certs(const struct reset *r, bool has_api) {
+        if (r->join_began || root_has(r->root, GENERATED_KEYS_FILE))
+                return true;
+        if (provided_ca_is_external(r->root, r->cert_dir))
+                return has_api || *r->etcd_manifest;
+        return was_set_up(r) || (root_has(r->root, MANAGED_JOURNAL) && root_has(r->root, JOIN_DIR)) ||
+               root_has(r->root, KUBE_KUBELET_CONF) || root_has(r->root, KUBE_DIR "/bootstrap-kubelet.conf");
 }
 
 void reset_find_scope(struct reset *r) {
@@ -102,9 +115,7 @@ void reset_find_scope(struct reset *r) {
                 read_cert_dir(r, &api);
         r->keep_kubernetes =
                 !was_set_up(r) && (has_api || *r->etcd_manifest || (r->config && !r->config->cluster));
-        r->keep_certs = !was_set_up(r) && !root_has(r->root, MANAGED_JOURNAL) &&
-                        !root_has(r->root, KUBE_KUBELET_CONF) &&
-                        !root_has(r->root, KUBE_DIR "/bootstrap-kubelet.conf");
+        r->keep_certs = !has_made_certs(r, has_api);
         r->own_etcd = !r->keep_kubernetes && !r->worker && etcd_is_local(r, &api);
         r->own_data = r->own_etcd && (*r->etcd_manifest || r->join_added_member ||
                                       (was_set_up(r) && root_has(r->root, TRIARCH_CONFIG_FILE)));

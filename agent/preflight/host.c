@@ -85,7 +85,8 @@ void preflight_no_file(struct preflight *p, const struct preflight_check *c) {
         preflight_path_name(name, c->name, c->arg);
         if (!p->rerun && phase_path(p->ctx, c->arg, real) && access(real, F_OK) == 0)
                 preflight_add(p, c->level, name,
-                              "%s already exists. Run `triarch reset` to undo an earlier init or join",
+                              "%s already exists. Run `triarch reset` to undo an earlier init or join. If "
+                              "reset keeps the file, move it away",
                               c->arg);
 }
 

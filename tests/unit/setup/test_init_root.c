@@ -53,7 +53,7 @@ static bool is_irreplaceable(const char *path) {
 
 /* Only the first run knows what the machine was before. */
 static bool is_journal(const char *path) {
-        return ends_with(path, "/host/journal.json");
+        return ends_with(path, "/host/journal.json") || ends_with(path, "/generated-keys");
 }
 
 static void test_a_deleted_file_is_made_again_and_only_it(void **state) {

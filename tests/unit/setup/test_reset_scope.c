@@ -1,5 +1,6 @@
 /* What `triarch reset --root` deletes and what it keeps. */
 #include "agent/base/rootpath.h"
+#include "agent/init/provided.h"
 #include "agent/join/reset.h"
 #include "tests/unit/init_tree.h"
 #include "tests/unit/tree_file.h"
@@ -94,6 +95,7 @@ static void test_control_plane_of_kubeadm_is_kept(void **state) {
         init(t, CLUSTER);
         tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
         move(t, TRIARCH_CONFIG_DIR, "/unused");
+        move(t, TRIARCH_STATE_DIR, "/unused/state");
         list(t, &before);
         reset(t);
         expect_output(t, "kubeadm reset");
@@ -148,6 +150,110 @@ static void test_mounted_snapshots_are_kept(void **state) {
         assert_int_equal(umount(path), 0);
         assert_int_equal(r.warnings, 1);
         assert_true(root_has(t->dir, TRIARCH_SNAPSHOT_DIR "/shared"));
+}
+
+static void test_etcd_disk_is_emptied(void **state) {
+        const char *const *others = PATHS(KUBE_ETCD_DIR "/lost+found/1", KUBE_ETCD_DIR "/backup.db");
+        struct tree *t = *state;
+        char path[PATH_MAX];
+
+        if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+                skip();
+        init(t, CLUSTER);
+        assert_int_equal(mount("tmpfs", tmp_path(t->dir, KUBE_ETCD_DIR, path), "tmpfs", 0, NULL), 0);
+        put_all(t, others);
+        put_all(t, PATHS(KUBE_ETCD_DIR DB, KUBE_ETCD_DIR "/member/wal" WAL));
+        reset(t);
+        expect_output(t, "This machine has been reset.");
+        expect_all(t, true, others);
+        expect_all(t, false, PATHS(KUBE_ETCD_DIR "/member"));
+        assert_int_equal(umount(path), 0);
+}
+
+/* Leaves a machine with only a CA and a service account key, and lists them. */
+static void provide_ca(struct tree *t, struct listing *ret) {
+        char path[PATH_MAX];
+
+        init(t, CLUSTER);
+        move(t, KUBE_PKI_DIR, "/own");
+        reset(t);
+        assert_int_equal(file_mkdir_p(tmp_path(t->dir, KUBE_PKI_DIR, path), 0755), 0);
+        move(t, "/own/ca.crt", KUBE_CA_CRT);
+        move(t, "/own/ca.key", KUBE_PKI_DIR "/ca.key");
+        move(t, "/own/sa.pub", KUBE_PKI_DIR "/sa.pub");
+        move(t, "/own/sa.key", KUBE_PKI_DIR "/sa.key");
+        assert_int_equal(unlink(tmp_path(t->dir, "/input.yaml", path)), 0);
+        list(t, ret);
+}
+
+static void test_provided_ca_is_kept_for_the_next_init(void **state) {
+        struct tree *t = *state;
+        struct listing before, after;
+
+        provide_ca(t, &before);
+        expect_exit(t, run(t, NULL, cmd_init, "init", "phase", "host", "sysctls", FLAGS, (char *)NULL), 0);
+        reset(t);
+        move(t, KUBE_PKI_DIR "/ca.key", "/right.key");
+        tree_put(t->dir, KUBE_PKI_DIR "/ca.key", "wrong");
+        assert_int_not_equal(INIT(t, NULL, "--skip-phases=preflight,host,runtime"), 0);
+        move(t, "/right.key", KUBE_PKI_DIR "/ca.key");
+        for (int i = 0; i < 2; i++) {
+                init(t, CLUSTER);
+                reset(t);
+                expect_output(t, "that you provided were kept");
+                expect_all(t, false,
+                           PATHS(KUBE_PKI_DIR "/apiserver.key", KUBE_PKI_DIR "/etcd", KUBE_ADMIN_CONF));
+                reset(t);
+                expect_output(t, "Nothing to reset");
+        }
+        list(t, &after);
+        expect_kept(&before, &after, NULL, NULL);
+}
+
+/* Each reset gets further than the one before. */
+static void test_killed_reset_keeps_only_the_provided_ca(void **state) {
+        struct tree *t = *state;
+        struct fault f = { .log = -1 };
+        struct listing before, after;
+
+        provide_ca(t, &before);
+        init(t, CLUSTER);
+        do
+                f.countdown++;
+        while (run(t, &f, cmd_reset, "reset", "--force", (char *)NULL) == 128 + SIGKILL);
+        expect_all(t, false,
+                   PATHS(KUBE_PKI_DIR "/front-proxy-ca.crt", KUBE_PKI_DIR "/etcd", GENERATED_KEYS_FILE));
+        list(t, &after);
+        expect_kept(&before, &after, NULL, NULL);
+}
+
+static void test_leaving_master_keeps_no_ca_key(void **state) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct tree *t = *state;
+        struct listing unused;
+
+        provide_ca(t, &unused);
+        init(t, CLUSTER);
+        assert_int_equal(reset_load(t->dir, NULL, &r, NULL), 0);
+        r.left = true;
+        assert_int_equal(reset_files(&r, NULL), 0);
+        assert_false(root_has(t->dir, KUBE_PKI_DIR));
+}
+
+static void test_external_ca_need_not_sign_again(void **state) {
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        move(t, KUBE_PKI_DIR "/ca.key", "/offline.key");
+        move(t, GENERATED_KEYS_FILE, "/unused"); /* as an older release leaves the machine */
+        for (int i = 0; i < 2; i++) {
+                reset(t);
+                expect_output(t, "your external CA");
+                expect_all(t, false, PATHS(KUBE_PKI_DIR "/sa.key", KUBE_PKI_DIR "/etcd"));
+                reset(t);
+                init(t, CLUSTER);
+                assert_false(root_has(t->dir, KUBE_PKI_DIR "/ca.key"));
+        }
 }
 
 static void test_manifests_replace_a_damaged_configuration(void **state) {
@@ -205,6 +311,11 @@ int main(void) {
                 TREE_TEST(test_only_own_files_are_deleted_behind_links),
                 TREE_TEST(test_link_out_of_the_root_is_not_followed),
                 TREE_TEST(test_mounted_snapshots_are_kept),
+                TREE_TEST(test_etcd_disk_is_emptied),
+                TREE_TEST(test_provided_ca_is_kept_for_the_next_init),
+                TREE_TEST(test_killed_reset_keeps_only_the_provided_ca),
+                TREE_TEST(test_leaving_master_keeps_no_ca_key),
+                TREE_TEST(test_external_ca_need_not_sign_again),
                 TREE_TEST(test_manifests_replace_a_damaged_configuration),
                 TREE_TEST(test_interrupted_reset_finds_patched_directories),
                 TREE_TEST(test_kubelet_state_is_deleted_but_not_volumes),

@@ -4,7 +4,11 @@
 #ifndef AGENT_ADOPT_FINISH_H
 #define AGENT_ADOPT_FINISH_H
 
+#include "agent/base/paths.h"
 #include "agent/members/reconcile.h"
+
+/* The configuration for a rollback. It exists while this master is switching. */
+#define FINISH_VRRP_CONFIG TRIARCH_STATE_DIR "/adopt-vrrp.yaml"
 
 /* finish.c: runs the command. If a master is not ready, returns an error with EXIT_PREFLIGHT. */
 int finish_run(bool dry_run, struct error *e);

@@ -13,8 +13,6 @@
 #include "agent/util/file.h"
 #include <errno.h>
 
-#define VRRP_CONFIG TRIARCH_STATE_DIR "/adopt-vrrp.yaml" /* the configuration for a rollback */
-
 enum { UNIT_S = 20, AGENT_S = 15, RELEASE_S = 1, POLL_MS = 50, RELEASE_POLL_MS = 2, CONFIG_MAX = 1 << 20 };
 enum { LEASE_INTERVAL_US = 100000, LEASE_PRIORITY = 250 }; /* the configuration's defaults */
 
@@ -77,7 +75,7 @@ static int copy_config(const char *from, const char *to, const struct config *c,
 }
 
 int finish_node_save(const struct config *c, struct error *e) {
-        return config_by_majority(c) ? 0 : copy_config(TRIARCH_CONFIG_FILE, VRRP_CONFIG, c, e);
+        return config_by_majority(c) ? 0 : copy_config(TRIARCH_CONFIG_FILE, FINISH_VRRP_CONFIG, c, e);
 }
 
 int finish_node_configure(const struct config *c, bool standby, struct error *e) {
@@ -298,16 +296,16 @@ int finish_node_resume(struct reconcile *x, struct error *e) {
             (r = unit_enable(bus, UNIT_RECONCILE, &changed, e)) < 0 ||
             (r = unit_restart(bus, UNIT_RECONCILE, UNIT_S, e)) < 0 || (r = convert_generations(x, e)) < 0)
                 return r;
-        (void)file_remove(VRRP_CONFIG);
+        (void)file_remove(FINISH_VRRP_CONFIG);
         return 0;
 }
 
 int finish_node_roll_back(const struct config *c, struct error *e) {
         int r;
 
-        if ((config_by_majority(c) && (r = copy_config(VRRP_CONFIG, TRIARCH_CONFIG_FILE, c, e)) < 0) ||
+        if ((config_by_majority(c) && (r = copy_config(FINISH_VRRP_CONFIG, TRIARCH_CONFIG_FILE, c, e)) < 0) ||
             (r = finish_node_restart(c, false, e)) < 0)
                 return r;
-        (void)file_remove(VRRP_CONFIG);
+        (void)file_remove(FINISH_VRRP_CONFIG);
         return remove_lease_files(c, e);
 }

@@ -132,11 +132,21 @@ static int probe(struct service *s, struct error *e) {
         return advance(s, FINISH_READY, e);
 }
 
+/* Rule 5. */
+static int check_no_rollout(struct service *s, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        int r = declared_load(&s->x.client, &d, e);
+
+        if (r < 0 || !declared_wanted(&d))
+                return r;
+        return error_set(e, EXIT_FAILED, "a configuration change or an upgrade began during the switch");
+}
+
 static int enter_standby(struct service *s, struct error *e) {
         int r;
 
-        if ((r = finish_node_key(&s->x, false, e)) <= 0 || (r = finish_node_save(s->config, e)) < 0 ||
-            (r = finish_node_configure(s->config, true, e)) < 0 ||
+        if ((r = finish_node_key(&s->x, false, e)) <= 0 || (r = check_no_rollout(s, e)) < 0 ||
+            (r = finish_node_save(s->config, e)) < 0 || (r = finish_node_configure(s->config, true, e)) < 0 ||
             (r = finish_node_restart(s->config, true, e)) < 0)
                 return r;
         return advance(s, FINISH_SWITCHED, e);
@@ -145,7 +155,6 @@ static int enter_standby(struct service *s, struct error *e) {
 /* Saves the configuration although no rollback follows a commit: a full disk must show while an abort is
  * still possible. */
 static int commit(struct service *s, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
         struct etcd_members now;
         int r = finish_node_key(&s->x, true, e); /* a single master has no key yet */
 
@@ -154,11 +163,8 @@ static int commit(struct service *s, struct error *e) {
                 return r;
         if (now.n != s->record.list.n)
                 return error_set(e, EXIT_FAILED, "a master joined or left during the switch");
-        if ((r = declared_load(&s->x.client, &d, e)) < 0)
+        if ((r = check_no_rollout(s, e)) < 0)
                 return r;
-        if (declared_wanted(&d)) /* its configuration has plain VRRP */
-                return error_set(e, EXIT_FAILED,
-                                 "a configuration change or an upgrade began during the switch");
         s->record.phase = FINISH_COMMIT;
         return store(s, e);
 }

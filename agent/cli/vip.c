@@ -1,3 +1,4 @@
+#include "agent/adopt/finish.h"
 #include "agent/base/clean.h"
 #include "agent/base/decimal.h"
 #include "agent/base/paths.h"
@@ -128,15 +129,20 @@ static int move(const struct vip *v, const char *node, struct error *e) {
 }
 
 static int standby(const struct vip *v, const char *word, struct error *e) {
-        json_t *body = request_body(v);
         bool on = !strcmp(word, "on");
+        json_t *body;
         int r;
 
-        if (!on && strcmp(word, "off") != 0) {
-                json_decref(body);
+        if (!on && strcmp(word, "off") != 0)
                 return error_set(e, EXIT_INPUT, "vip standby: invalid argument \"%s\": expected on or off",
                                  word);
-        }
+        /* This is not refused, because it is the remedy if the last master is lost during the switch. */
+        if (!on && root_has("", FINISH_VRRP_CONFIG))
+                clean_line(stderr, "triarch: warning: this master is switching from VRRP to the lease. If "
+                                   "another master "
+                                   "can still run VRRP, run `triarch vip standby on --force` now to prevent "
+                                   "a second owner of the VIP");
+        body = request_body(v);
         json_object_set_new(body, "on", json_boolean(on));
         if ((r = post(v, "/v1/vip/standby", body, NULL, e)) == 0)
                 puts(on ? "this node is in standby" : "this node is no longer in standby");

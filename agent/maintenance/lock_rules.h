@@ -103,8 +103,8 @@
  *     is reported.
  *
  * 10. Before its API server stops, a master enters standby and waits until the VIP has moved away. It ends
- *     only a standby that it began, so an earlier standby remains. A standby that the operator requests
- *     during a step ends with the step.
+ *     only a standby that it began, so an earlier standby remains. So does one that the operator or
+ *     `adopt --finish` requests during the step.
  *
  * 11. Each transition is written to disk before it is acted on. A journal or record from a newer release
  *     is left untouched.

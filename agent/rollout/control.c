@@ -5,6 +5,7 @@
 #include "agent/rollout/no_return.h"
 #include "agent/rollout/plan.h"
 #include "agent/rollout/stage.h"
+#include "agent/rollout/watch.h"
 #include <errno.h>
 #include <sys/random.h>
 
@@ -12,6 +13,18 @@ enum { TRIES = 5 };
 
 static const char *noun(const struct declared *d) {
         return d->kind >= DECLARED_UPGRADE ? "upgrade" : "config";
+}
+
+/* The record has an etcd lease before the switch starts and after it has completed. */
+int rollout_check_adoption(const struct etcd_client *c, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        int r = etcd_get(c, WATCH_ADOPTION_KEY, &v, e);
+
+        if (r < 0 || v.revision == 0 || v.lease != 0)
+                return r;
+        return error_file(e, -EBUSY, NULL,
+                          "the masters are switching from VRRP to the lease. Run `triarch adopt --finish` to "
+                          "wait for the result");
 }
 
 int rollout_check_idle(const struct session *s, struct error *e) {
@@ -27,7 +40,7 @@ int rollout_check_idle(const struct session *s, struct error *e) {
                 error_set(e, EXIT_FAILED,
                           "a master is joining. Wait until `triarch master list` shows it as a voter");
         else
-                return 0;
+                return rollout_check_adoption(&s->etcd.client, e);
         return -EBUSY;
 }
 

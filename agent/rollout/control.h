@@ -7,6 +7,8 @@
 
 /* Returns -EBUSY and sets *e if a rollout or a join is in progress. */
 int rollout_check_idle(const struct session *s, struct error *e);
+/* Returns -EBUSY while `adopt --finish` rewrites the masters' configuration, or an error of etcd. */
+int rollout_check_adoption(const struct etcd_client *c, struct error *e);
 /* Returns the steps that rollout_start() would lead to, as a list of step_list_add(). */
 json_t *rollout_steps_of(const struct session *s, const struct proposal *p,
                          const struct declared_options *options, const json_t *shown);

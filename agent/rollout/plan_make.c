@@ -215,6 +215,18 @@ static void check_fixed(const struct making *m, const struct rendered *before) {
                             refusal);
 }
 
+/* Masters with different elections do not see each other. A generation from before `adopt --finish` would
+ * return them to plain VRRP one at a time. */
+static void check_election(const struct making *m) {
+        const struct vip_config *now = config_vip(m->hop->own), *next = config_vip(m->after->config);
+
+        if (now && next && (now->election != next->election || now->transport != next->transport))
+                finding_add(m->hop->findings, FINDING_ERROR,
+                            "the change would replace this master's vip.election or vip.transport, so the "
+                            "VIP could have two owners. Make the change again, starting from the current "
+                            "configuration");
+}
+
 int plan_make(const struct hop *l, struct plan **ret, struct error *e) {
         CLEANUP(rendered_done) struct rendered before = { 0 }, after = { 0 };
         CLEANUP(plan_freep) struct plan *plan = NULL;
@@ -244,6 +256,7 @@ int plan_make(const struct hop *l, struct plan **ret, struct error *e) {
             (r = plan_settings(&m, e)) < 0)
                 return r;
         check_fixed(&m, &before);
+        check_election(&m);
         rotation_plan(before.config, after.config, plan);
         *ret = TAKE_PTR(plan);
         return 0;

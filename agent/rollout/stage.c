@@ -5,6 +5,7 @@
 #include "agent/maintenance/defrag.h"
 #include "agent/maintenance/standby.h"
 #include "agent/rollout/addons_wait.h"
+#include "agent/rollout/control.h"
 #include "agent/rollout/drain.h"
 #include "agent/rollout/encryption.h"
 #include "agent/rollout/files.h"
@@ -100,7 +101,8 @@ static enum stage_result prepare(struct stage *x) {
                 return STAGE_NOTHING;
         if (d->back) /* its disk was reverted to a state before the change began */
                 return done(x);
-        if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
+        if (rollout_check_adoption(x->etcd, &x->why) < 0 ||
+            config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
                       &(struct hop){ own, d->current_gen, declared_wanted(d), d->kind, d->options.overwrite,
                                      findings },

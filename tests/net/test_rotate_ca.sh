@@ -42,6 +42,13 @@ join() { # hostN ROLE WORDS: up to the point at which the machine would need a k
 
 start_cluster
 create_worker
+
+in_etcd() { must "$client" https://127.0.0.1:2379 "$pki"/etcd/{ca.crt,healthcheck-client.crt,healthcheck-client.key} "$@"; }
+in_etcd put /triarch/declared/adoption 0 '{}'
+rotate --yes --no-wait
+has "no change begins during adopt --finish" 'switching from VRRP to the lease'
+in_etcd delete /triarch/declared/adoption
+
 must kubectl create -f - <<-END
 	{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
 	 "metadata": {"name": "legacy", "annotations": {"kubernetes.io/service-account.name": "default"}}}

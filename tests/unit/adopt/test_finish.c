@@ -3,8 +3,15 @@
 #include "agent/adopt/finish_probe.h"
 #include "agent/adopt/finish_record.h"
 #include "agent/base/wait.h"
+#include "agent/init/phase.h"
+#include "agent/rollout/plan.h"
 #include "tests/unit/tmpdir.h"
+#include <arpa/inet.h>
 #include <errno.h>
+#include <linux/sockios.h>
+#include <net/if.h>
+#include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 static struct finish_record record_of(size_t n) {
@@ -200,6 +207,65 @@ static void test_only_health_is_waited_for(void **state) {
         assert_false(finish_only_unhealthy(&f));
 }
 
+/* A plan needs an interface with the node IP. */
+static void enter_own_network(const char *node_ip) {
+        const struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = inet_addr(node_ip) };
+        struct ifreq q = { .ifr_name = "br0", .ifr_flags = IFF_UP };
+        CLEANUP(closep) int fd = -1;
+
+        if (unshare(CLONE_NEWNET) < 0)
+                skip();
+        fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        assert_int_equal(ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){ .ifr_name = "lo", .ifr_flags = IFF_UP }),
+                         0);
+        assert_int_equal(ioctl(fd, SIOCBRADDBR, q.ifr_name), 0);
+        assert_int_equal(ioctl(fd, SIOCSIFFLAGS, &q), 0);
+        memcpy(&q.ifr_addr, &address, sizeof address);
+        assert_int_equal(ioctl(fd, SIOCSIFADDR, &q), 0);
+}
+
+static bool election_is_refused(struct hop l) {
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        CLEANUP(plan_freep) struct plan *plan = NULL;
+        CLEANUP(freep) char *text = NULL;
+        struct error e;
+
+        l.findings = findings;
+        if (plan_make(&l, &plan, &e) < 0)
+                fail_msg("%s", e.message);
+        text = json_dumps(findings, 0);
+        return strstr(text, "two owners") != NULL;
+}
+
+static void test_no_rollout_returns_to_vrrp(void **state) {
+        static const char text[] =
+                "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"
+                "vip: {address: 192.0.2.100/24, interface: br0, transport: ip, election: priority}\n"
+                "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
+                "encryptionAlgorithm: ECDSA-P256\n";
+        const struct config_flags flags = { .node_name = "m",
+                                            .advertise_address = "192.0.2.1",
+                                            .cert_dir = *state };
+        CLEANUP(jread_decref) json_t *vrrp = NULL, *lease = NULL;
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error e;
+        struct pki_params params;
+
+        enter_own_network(flags.advertise_address);
+        assert_int_equal(config_parse(text, strlen(text), "test", &flags, &c, &e), 0);
+        assert_int_equal(phase_pki_params(&(struct phase_ctx){ .config = c, .root = "" }, &params, &e), 0);
+        assert_int_equal(pki_certs_ensure(&params, "all", NULL, NULL, &(struct pki_error){ 0 }), 0);
+        assert_int_equal(generation_new(1, c, NULL, &vrrp, &e), 0);
+        assert_int_equal(finish_convert(c, false), 0);
+        assert_int_equal(generation_new(2, c, NULL, &lease, &e), 0);
+        assert_true(election_is_refused((struct hop){ .own = c, .from = lease, .to = vrrp }));
+        assert_false(
+                election_is_refused((struct hop){ .own = c, .from = vrrp, .to = vrrp, .overwrite = true }));
+        assert_false(election_is_refused((struct hop){ .own = c, .from = vrrp, .to = vrrp }));
+        assert_false(election_is_refused(
+                (struct hop){ .own = c, .from = vrrp, .to = lease, .kind = DECLARED_ADOPT }));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_health_is_waited_for),
@@ -207,6 +273,8 @@ int main(void) {
                 cmocka_unit_test(the_record_survives_a_round_trip),
                 cmocka_unit_test(a_converted_configuration_equals_that_of_init),
                 cmocka_unit_test(only_members_of_the_same_attempt_are_reached),
+                /* This one is last, because it changes the network. */
+                cmocka_unit_test_setup_teardown(test_no_rollout_returns_to_vrrp, tmp_setup, tmp_teardown),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -175,6 +175,20 @@ static void print_table(const struct report *r) {
         }
 }
 
+static const char *closing_note(const struct report *r) {
+        if (r->users.n == 0 || any_at(&r->now, ROTATION_TRUST) || any_at(&r->now, ROTATION_ACCEPT))
+                return rotation_advice(&r->now);
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                struct rotation next;
+
+                if (rotation_finish(&r->now.v[k], &next))
+                        return "the rotation cannot be finished yet, and both keys are still accepted. "
+                               "Resolve "
+                               "the items above, then run `triarch certs rotate-ca status` again";
+        }
+        return rotation_advice(&r->now);
+}
+
 static void print_text(const struct session *s, const struct report *r) {
         CLEANUP(jread_decref) json_t *status = NULL;
         struct rollout_status now;
@@ -188,7 +202,7 @@ static void print_text(const struct session *s, const struct report *r) {
                                pki_kind_title(k));
         if (!r->changing) {
                 rotation_users_print(&r->users, stdout);
-                printf("note: %s\n", rotation_advice(&r->now));
+                printf("note: %s\n", closing_note(r));
                 return;
         }
         rollout_status_read(s, &now);

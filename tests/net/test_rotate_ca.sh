@@ -99,6 +99,7 @@ new_token=$(kubectl create token default)
 kubeadm certs renew apiserver --config "$dir/config.yaml" >/dev/null 2>&1
 rotate status
 has "status notices that kubeadm has removed the cross certificate" 'lacks its cross certificate'
+has "and does not advise finish while it lists dependents" '^note: the rotation cannot be finished yet'
 run "$triarch" certs renew --due --root "$tree"
 has "the renewal adds it again" '^repaired apiserver'
 is "once" "$(count <"$pki"/apiserver.crt)" 2

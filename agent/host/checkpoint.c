@@ -6,6 +6,7 @@
 #include "agent/util/file.h"
 #include "agent/util/macros.h"
 #include <fcntl.h>
+#include <sys/stat.h>
 
 /* The kinds of a checkpoint's own entries. `wrote` is "" until the change is complete. */
 #define KIND_LINKED  "linked"
@@ -88,11 +89,18 @@ static int sync_dir(const struct location *l) {
         return dir < 0 || fsync(dir) < 0 ? -errno : 0;
 }
 
-/* Returns "-" for a file that cannot be read. */
+/* Returns "-" for a file that cannot be read. A program is too large to read, so its size and time count. */
 static const char *digest_of(const struct location *l, char out[MANAGED_DIGEST]) {
         CLEANUP(secret_freep) char *text = NULL;
+        struct stat st;
         size_t size;
 
+        if (stat(l->file, &st) == 0 && st.st_size > MANAGED_FILE_MAX) {
+                const int64_t facts[] = { st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec };
+
+                managed_digest(facts, sizeof facts, out);
+                return out;
+        }
         if (file_read(l->file, MANAGED_FILE_MAX, &text, &size) < 0)
                 return "-";
         managed_digest(text, size, out);

@@ -1,5 +1,6 @@
 #include "agent/node/journal.h"
 #include "agent/base/clean.h"
+#include "agent/base/disk_sync.h"
 #include "agent/base/rootpath.h"
 #include "agent/base/text_file.h"
 #include "agent/util/file.h"
@@ -109,5 +110,5 @@ bool sync_journal_use_spare(const char *root) {
         char spare[PATH_MAX], path[PATH_MAX];
 
         return root_path(spare, root, SYNC_SPARE) == 0 && root_path(path, root, SYNC_JOURNAL) == 0 &&
-               rename(spare, path) == 0;
+               rename(spare, path) == 0 && disk_sync_path(path, &(struct error){ 0 }) == 0;
 }

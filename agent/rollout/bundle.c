@@ -138,5 +138,7 @@ int rollout_bundle_put(const struct plan *plan, enum plan_direction w, struct er
                 return 0;
         store_prune(&store, keep);
         r = w == PLAN_NEW ? keep_programs(e) : checkpoint_restore("", CHECKPOINT_KUBELET, e);
-        return r < 0 ? r : bundle_switch("", plan->kubelet[w], e);
+        if (r < 0 || (r = bundle_switch("", plan->kubelet[w], e)) < 0 || w != PLAN_NEW)
+                return r;
+        return checkpoint_complete("", CHECKPOINT_KUBELET, e);
 }

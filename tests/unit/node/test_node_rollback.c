@@ -201,6 +201,32 @@ static void test_later_edits_are_kept(void **state) {
         assert_string_equal(text_of(KUBELET_CONFIG_FILE ".edited"), "maxPods: 51\n");
 }
 
+static void put_program(off_t size) {
+        put("/bin/kubelet", "");
+        assert_int_equal(truncate(ROOT "/bin/kubelet", size), 0);
+}
+
+static void test_program_is_restored_unless_replaced(void **state) {
+        enum { OLD = 100 << 20, NEW, OPERATORS };
+        struct error e;
+        struct stat st;
+
+        (void)state;
+        put_program(OLD);
+        for (int replaced = 0; replaced < 2; replaced++) {
+                assert_int_equal(checkpoint_begin(ROOT, CHECKPOINT_KUBELET, &e), 0);
+                assert_int_equal(checkpoint_add(ROOT, CHECKPOINT_KUBELET, "/bin/kubelet", &e), 0);
+                put_program(NEW);
+                assert_int_equal(checkpoint_complete(ROOT, CHECKPOINT_KUBELET, &e), 0);
+                if (replaced)
+                        put_program(OPERATORS);
+                assert_int_equal(checkpoint_restore(ROOT, CHECKPOINT_KUBELET, &e),
+                                 replaced ? CHECKPOINT_EDITED : CHECKPOINT_RESTORED);
+                assert_int_equal(stat(ROOT "/bin/kubelet", &st), 0);
+                assert_int_equal(st.st_size, replaced ? OPERATORS : OLD);
+        }
+}
+
 static void test_change_of_an_older_release(void **state) {
         assert_int_equal(change(*state, MIRROR, "v1.33.4", 50), 0);
         sync_discard_undo(*state);
@@ -287,6 +313,7 @@ int main(void) {
                 TEST(test_failure_before_any_write),
                 TEST(test_removed_file_returns),
                 TEST(test_later_edits_are_kept),
+                TEST(test_program_is_restored_unless_replaced),
                 TEST(test_change_of_an_older_release),
                 TEST(test_interrupted_upgrade_is_verified_again),
                 TEST(test_master_on_a_full_disk),

@@ -208,7 +208,7 @@ static const char *similar_image(const struct bundle *b, const char *image) {
 
 void claims_warn_images(const struct bundle *b, const struct config *c) {
         CLEANUP(images_list_done) struct str_list needed = { 0 };
-        const char *moved = NULL;
+        const char *moved = NULL, *flannel = NULL;
         struct error unused;
 
         if (images_list(c, &needed, &unused) < 0)
@@ -223,10 +223,18 @@ void claims_warn_images(const struct bundle *b, const struct config *c) {
                            "triarch: warning: the bundle does not contain the image %s, so nodes must pull "
                            "it%s%s",
                            image, similar ? ". It has " : "", similar ? similar : "");
-                if (similar && strstr(image, "/kube-apiserver:") &&
-                    !strcmp(strrchr(similar, '/'), strrchr(image, '/')))
+                if (!similar || strcmp(strrchr(similar, '/'), strrchr(image, '/')) != 0)
+                        continue;
+                if (strstr(image, "/kube-apiserver:"))
                         moved = similar;
+                else if (strstr(image, "/flannel:"))
+                        flannel = similar;
         }
+        if (flannel && !moved)
+                clean_line(
+                        stderr,
+                        "triarch: warning: to use the bundle's flannel, set flannel.imageRepository to %.*s",
+                        (int)(strrchr(flannel, '/') - flannel), flannel);
         if (moved)
                 clean_line(stderr,
                            "triarch: warning: to use the bundle's images, set the cluster's imageRepository "

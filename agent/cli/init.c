@@ -7,6 +7,7 @@
 #include "agent/bundle/source.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
+#include "agent/config/flannel.h"
 #include "agent/config/schedule.h"
 #include "agent/init/phase.h"
 #include "agent/init/run_options.h"
@@ -236,15 +237,19 @@ static bool installs(const struct config *c, const struct phase *only) {
         return only ? only->run == phase_install : phase_will_run(c, "install");
 }
 
-/* The control plane's timeout also sets the startup probes in the manifests. A repeated init keeps those, and
- * uses a new timeout only for its wait. */
-static void keep_probe_timeout(const char *root, struct config *c) {
+/* Keeps what a repeated init must not change. The control plane's timeout also sets the startup probes in the
+ * manifests, so a new timeout applies only to the wait. */
+static void keep_stored_settings(const char *root, struct config *c) {
         CLEANUP(config_freep) struct config *stored = NULL;
         char path[PATH_MAX];
         struct error unused;
 
-        if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
-            config_load(path, NULL, &stored, &unused) == 0 && run_options_same_cluster(stored, c))
+        if (root_path(path, root, TRIARCH_CONFIG_FILE) < 0 || config_load(path, NULL, &stored, &unused) < 0)
+                return;
+        if (config_keep_flannel(stored, c))
+                warn(NULL, "this cluster takes flannel's images from imageRepository. To change that to "
+                           "flannel.imageRepository, use `triarch config apply`");
+        if (run_options_same_cluster(stored, c))
                 c->timeouts.control_plane_us = stored->timeouts.control_plane_us;
 }
 
@@ -296,7 +301,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                  "on a master, then run `triarch join --witness` on this machine");
         wait_us = c->timeouts.control_plane_us;
         if (!p)
-                keep_probe_timeout(ctx.root, c);
+                keep_stored_settings(ctx.root, c);
         ctx.config = c;
         ctx.files = &files;
         ctx.ring = &ring;

@@ -35,6 +35,14 @@ int config_derive_flannel(struct config_reader *r) {
         return c->flannel_image_repository ? 0 : -ENOMEM;
 }
 
+bool config_keep_flannel(const struct config *stored, struct config *c) {
+        if (!stored->cluster || !follows_image_repository(stored) || !c->flannel_image_repository ||
+            strcmp(c->flannel_image_repository, UPSTREAM_CHOSEN) != 0)
+                return false;
+        memcpy(c->flannel_image_repository, UPSTREAM, sizeof UPSTREAM); /* the shorter text */
+        return true;
+}
+
 const char *config_flannel_repository(const struct config *c) {
         const char *given = c->flannel_image_repository;
 

@@ -11,6 +11,9 @@
 struct config_reader;
 /* Records the operator's choice of the upstream repository. Returns 0 or -ENOMEM. */
 int config_derive_flannel(struct config_reader *r);
+/* Drops that choice from `c` if the stored configuration lacks it, as that of an older release does. Returns
+ * true if it did. */
+bool config_keep_flannel(const struct config *stored, struct config *c);
 /* Returns the repository in effect. */
 const char *config_flannel_repository(const struct config *c);
 

@@ -257,6 +257,9 @@ for command in 'bundle check' 'init phase install --root downloaded --bundle'; d
         run $command origin.tar --image-repository r.example/k8s
         check "${command%% -*} names the bundle's repository" exited 0 'warning: .*imageRepository.* to registry.k8s.io$'
 done
+{ head -2 registries.yaml && echo 'flannel: {imageRepository: r.example}'; } >flannel.yaml
+run bundle check origin.tar --config flannel.yaml
+check "and that of its flannel" exited 0 'set flannel.imageRepository to ghcr.io/flannel-io$'
 head -c 500000 origin.tar >short.tar
 run bundle check short.tar
 check "check finds a truncated bundle" exited 1 'truncated'

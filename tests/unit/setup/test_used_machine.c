@@ -222,6 +222,20 @@ static void test_noexec_mount(void **state) {
         assert_contains(output, "/opt/cni/bin is on a file system that is mounted noexec");
 }
 
+static void test_repeated_init_keeps_the_flannel_repository(void **state) {
+        char file[PATH_MAX];
+
+        tree_put(*state, "/given.yaml",
+                 "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"
+                 "flannel: {imageRepository: ghcr.io/flannel-io}\n");
+        assert_int_equal(INIT(*state, "n1", "--image-repository=r.example"), 0);
+        assert_int_equal(INIT(*state, "n1", "--image-repository=r.example", "--config",
+                              tmp_path(*state, "given.yaml", file)),
+                         0);
+        assert_contains(output, "takes flannel's images from imageRepository");
+        assert_contains(output, "nothing was changed");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_preflight_warnings),
@@ -231,6 +245,7 @@ int main(void) {
                 tmp_test(test_host_warnings),
                 tmp_test(test_pods_get_a_usable_resolver),
                 tmp_test(test_identity_follows_the_machine_id),
+                tmp_test(test_repeated_init_keeps_the_flannel_repository),
                 tmp_test(test_noexec_mount),
         };
 

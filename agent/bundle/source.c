@@ -56,6 +56,12 @@ static int verify_stored(const char *file, const struct bundle *b, struct error 
         return r;
 }
 
+static unsigned used_here(const char *root, const struct config *c) {
+        const struct phase_ctx ctx = { .root = root, .config = c };
+
+        return bundle_install_needs(&ctx) | (runtime_is_containerd(c) ? PHASE_GETS_IMAGES : 0);
+}
+
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
                         struct bundle *ret, struct error *e) {
         struct store store;
@@ -74,7 +80,7 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
         }
         progress_print("[bundle] verifying %s (Kubernetes %s, %s)", s->file, s->bundle.version,
                        images_size(bundle_size(&s->bundle), size));
-        r = bundle_tar_read(s->file, &s->bundle, &store, e);
+        r = bundle_tar_read(s->file, &s->bundle, used_here(root, c), &store, e);
         return r < 0 ? r : store_load(&store, s->bundle.id, ret, e);
 }
 
@@ -89,7 +95,8 @@ int bundle_images_load(const struct config *c, const struct str_list *images, co
 
         if (r != -EBADMSG || bundle_tar_manifest(file, &b, &unused) < 0)
                 return r;
-        if ((r = bundle_check_arch(&b, file, e)) < 0 || (r = bundle_tar_read(file, &b, &temporary, e)) < 0)
+        if ((r = bundle_check_arch(&b, file, e)) < 0 ||
+            (r = bundle_tar_read(file, &b, PHASE_GETS_IMAGES, &temporary, e)) < 0)
                 return r;
         store_path(&temporary, bundle_find(&b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR)->digest, path);
         r = images_load(c, images, path, e);
@@ -112,10 +119,10 @@ int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e) {
         bundle_source_warn(s, ctx->config);
         if (s->file && (r = bundle_install_check(ctx, &s->bundle, e)) < 0)
                 return r;
-        if (phase_is_dry(ctx) && s->file)
-                return (r = bundle_tar_read(s->file, &s->bundle, NULL, e)) < 0
-                               ? r
-                               : bundle_install(ctx, &s->bundle, e);
+        if (phase_is_dry(ctx) && s->file) {
+                r = bundle_tar_read(s->file, &s->bundle, used_here(ctx->root, ctx->config), NULL, e);
+                return r < 0 ? r : bundle_install(ctx, &s->bundle, e);
+        }
         if (phase_is_dry(ctx)) {
                 phase_would(ctx, "install", "downloaded Kubernetes %s, and installed the missing programs",
                             ctx->config->kubernetes_version);

@@ -1,4 +1,5 @@
 #include "agent/bundle/tar.h"
+#include "agent/base/clean.h"
 #include "agent/bundle/claims.h"
 #include "agent/runtime/meter.h"
 #include "agent/runtime/packing.h"
@@ -14,6 +15,7 @@ struct tar {
         struct archive *in, *out;
         struct archive_entry *entry;
         struct meter meter;
+        unsigned uses; /* see bundle_tar_read() */
         const char *file;
         const char *name; /* of the current member, without a leading "./" */
 };
@@ -173,6 +175,12 @@ static int stream_end(struct member_stream *s, const struct bundle_file *f) {
         return strcmp(found, f->digest) ? -EILSEQ : 0;
 }
 
+static bool is_used(const struct tar *t, const struct bundle_file *f) {
+        if (!strcmp(f->component, BUNDLE_KUBELET))
+                return t->uses & PHASE_GETS_KUBELET;
+        return strcmp(f->component, BUNDLE_IMAGES) != 0 || t->uses & PHASE_GETS_IMAGES;
+}
+
 /* An existing file is written again, so that importing a bundle repairs the store. */
 static int verify_member(struct tar *t, const struct bundle *b, const struct bundle_file *f,
                          const struct store *into, struct error *e) {
@@ -192,7 +200,11 @@ static int verify_member(struct tar *t, const struct bundle *b, const struct bun
         claim = claims_check_file(b, f, &content, &why);
         if ((r = stream_end(&s, f)) < 0) /* damage explains a false claim */
                 return r;
-        return claim < 0 ? error_file(e, claim, t->file, "%s", why.message) : 0;
+        if (claim < 0 && is_used(t, f))
+                return error_file(e, claim, t->file, "%s", why.message);
+        if (claim < 0)
+                clean_line(stderr, "triarch: warning: %s", why.message);
+        return 0;
 }
 
 static int read_member(struct tar *t, const struct bundle *b, const struct store *into, bool *seen,
@@ -215,13 +227,14 @@ static int read_member(struct tar *t, const struct bundle *b, const struct store
                             : r;
 }
 
-static int read_members(const char *file, const struct bundle *b, const struct store *into, struct error *e) {
-        CLEANUP(tar_done) struct tar t = { 0 };
+static int read_members(const char *file, const struct bundle *b, unsigned uses, const struct store *into,
+                        struct error *e) {
+        CLEANUP(tar_done) struct tar t = { .uses = uses };
         bool seen[BUNDLE_MAX_FILES] = { 0 };
         char name[MEMBER_SIZE];
         int r = tar_open(&t, file, e);
 
-        if (into || progress_columns(stdout)) /* a script may read the output of `bundle verify` */
+        if (into || progress_columns(stdout)) /* a script may read the output of `bundle check` */
                 t.meter = meter_begin("bundle", "for the verification", bundle_size(b));
         while (r >= 0 && (r = tar_next(&t, e)) > 0)
                 if (!is_named(&t, BUNDLE_MANIFEST))
@@ -233,15 +246,17 @@ static int read_members(const char *file, const struct bundle *b, const struct s
         return r;
 }
 
-int bundle_tar_read(const char *file, const struct bundle *b, const struct store *into, struct error *e) {
+int bundle_tar_read(const char *file, const struct bundle *b, unsigned uses, const struct store *into,
+                    struct error *e) {
         int r;
 
         if (!into)
-                return read_members(file, b, NULL, e);
+                return read_members(file, b, uses, NULL, e);
         if ((r = store_check_space(into->dir, store_missing_bytes(into, b), e)) < 0 ||
             (r = store_create(into, e)) < 0)
                 return r;
-        if (((r = read_members(file, b, into, e)) < 0 || (r = store_commit(into, b, e)) < 0) && r != -EBUSY)
+        if (((r = read_members(file, b, uses, into, e)) < 0 || (r = store_commit(into, b, e)) < 0) &&
+            r != -EBUSY)
                 store_prune(into, NULL);
         return r;
 }

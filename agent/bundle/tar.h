@@ -9,12 +9,18 @@
 #define AGENT_BUNDLE_TAR_H
 
 #include "agent/bundle/store.h"
+#include "agent/config/context.h"
+
+enum { BUNDLE_USES_ALL = PHASE_GETS_KUBELET | PHASE_GETS_IMAGES };
 
 /* Reads only the manifest. *ret needs bundle_done() in every case. */
 int bundle_tar_manifest(const char *file, struct bundle *ret, struct error *e);
 /* Verifies every member against the manifest `b`, including its claims (claims.h). If `into` is not NULL,
- * also adds the bundle to that store; after a failure the store has no part of it. */
-int bundle_tar_read(const char *file, const struct bundle *b, const struct store *into, struct error *e);
+ * also adds the bundle to that store; after a failure the store has no part of it. `uses` has
+ * PHASE_GETS_KUBELET and PHASE_GETS_IMAGES if the caller needs these members. A false claim about an unused
+ * one is only a warning. */
+int bundle_tar_read(const char *file, const struct bundle *b, unsigned uses, const struct store *into,
+                    struct error *e);
 /* Writes a bundle from the store to a new file. The same contents give the same bytes. */
 int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from, struct error *e);
 

@@ -24,8 +24,9 @@ struct grant {
 struct web {
         CURL *easy;
         struct web_hosts hosts;
-        struct challenge challenge;  /* of the last response */
-        struct grant grants[GRANTS]; /* the newest first */
+        struct challenge challenge;       /* of the last response */
+        struct grant grants[GRANTS];      /* the newest first */
+        const struct web_host *anonymous; /* rejected its credentials, but served a request without them */
         char why[CURL_ERROR_SIZE];
 };
 
@@ -274,8 +275,8 @@ static int follow(struct transfer *t, int (*step)(struct transfer *t)) {
 }
 
 /* Gets a token for the repository, with the credentials in `basic`, or anonymously if that is NULL. */
-static int get_token(const struct transfer *t, const char *basic) {
-        CLEANUP(freep) char *url = challenge_token_url(&t->web->challenge, current_url(t));
+static int get_token(const struct transfer *t, const struct challenge *c, const char *basic) {
+        CLEANUP(freep) char *url = challenge_token_url(c, current_url(t));
         CLEANUP(transfer_done)
         struct transfer ask = { .web = t->web,
                                 .url = url,
@@ -306,6 +307,42 @@ static int get_token(const struct transfer *t, const char *basic) {
         return add_grant(t->web, current_url(t), "Bearer", token, t->e);
 }
 
+/* Repeats a request with a new token. `login` is NULL for an anonymous one. */
+static int request_with_token(struct transfer *t, const struct challenge *c, const struct web_host *login) {
+        int r;
+
+        t->username = login ? login->username : NULL;
+        r = get_token(t, c, login ? login->basic : NULL);
+        return r < 0 ? r : request(t);
+}
+
+static bool is_denied(const struct transfer *t, int r) {
+        return (r == -EACCES || r == -EPROTO) && (t->status == 401 || t->status == 403);
+}
+
+/* Falls back to an anonymous token, because public images need no login. That token is then tried first, so
+ * that a wrong password does not lock the account. */
+static int request_with_login(struct transfer *t, const struct web_host *host) {
+        const struct challenge c = t->web->challenge; /* each response replaces it */
+        struct error denial;
+        int r;
+
+        if (t->web->anonymous == host) {
+                r = request_with_token(t, &c, NULL);
+                return is_denied(t, r) ? request_with_token(t, &c, host) : r;
+        }
+        if (!is_denied(t, r = request_with_token(t, &c, host)))
+                return r;
+        denial = *t->e;
+        if (is_denied(t, r = request_with_token(t, &c, NULL))) {
+                *t->e = denial;
+                return r;
+        }
+        progress_print("[bundle] warning: %s: %s. Continuing without a login", denial.file, denial.message);
+        t->web->anonymous = host;
+        return r;
+}
+
 /* Sends a request, and answers the server's challenge. A redirect from HTTPS to HTTP gets no credentials. */
 static int request_authorized(struct transfer *t) {
         const struct web_host *host = web_hosts_find(&t->web->hosts, current_url(t));
@@ -319,8 +356,8 @@ static int request_authorized(struct transfer *t) {
                 return r;
         t->username = basic ? host->username : NULL;
         if (c->bearer && *c->realm)
-                r = get_token(t, basic);
-        else if (c->basic && basic)
+                return basic ? request_with_login(t, host) : request_with_token(t, c, NULL);
+        if (c->basic && basic)
                 r = add_grant(t->web, current_url(t), "Basic", basic, t->e);
         return r < 0 ? r : request(t);
 }

@@ -98,7 +98,8 @@ static int check(const struct input *in, const char *file, struct error *e) {
         warn_ignored(in->recipe.mirror, "--mirror", "it applies only to `bundle create`");
         warn_ignored(in->recipe.from, "--from", "it applies only to `bundle create`");
         warn_ignored(in->recipe.images, "--images", "it applies only to `bundle create`");
-        if ((r = bundle_tar_manifest(file, &b, e)) < 0 || (r = bundle_tar_read(file, &b, NULL, e)) < 0 ||
+        if ((r = bundle_tar_manifest(file, &b, e)) < 0 ||
+            (r = bundle_tar_read(file, &b, BUNDLE_USES_ALL, NULL, e)) < 0 ||
             (in->recipe.digests && (r = check_digests(in->recipe.digests, file, &b, e)) < 0))
                 return r;
         compare_with_config(in, &b);

@@ -72,7 +72,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return 401, {"WWW_Authenticate": 'Basic realm="site"'}
         elif mode == "redirect":
             return 307, {"Location": "https://k8s.m.daocloud.io" + self.path}
-        elif mode != "token":
+        elif mode == "public" and given not in (None, LOGIN, "Bearer anonymous"):
+            with open(TOP / "rejected", "a") as log:
+                print(self.path, file=log)
+            return 401, {}
+        elif mode not in ("token", "public"):
             return None
         if self.path.startswith("/token?scope=repository:"):
             return (401, {}) if mode == "token" and given != LOGIN else None

@@ -178,6 +178,9 @@ done
 echo wrong >password
 create token bad.tar --config registries.yaml
 check "a wrong password is named" exited 1 'status 401 to the user robot'
+create public public.tar --config registries.yaml
+check "but is only a warning for public images" exited 0 'warning: .*status 401 to the user robot.*without a login'
+check "and is sent only once" [ "$(wc -l <rejected)" = 1 ]
 echo "registryMirrors: {registry.k8s.io: ['$mirror/empty', '$mirror/registry.k8s.io/']}" >>registries.yaml
 create forbidden fallback.tar --config registries.yaml
 check "registryMirrors replace a registry that fails" cmp origin.tar fallback.tar
@@ -247,11 +250,16 @@ tar -cf nested.tar origin.tar
 init_refuses "an archive around a bundle" nested.tar 'contains origin.tar. Unpack'
 repack older.tar "sed -i '/kubernetesVersion/s/$version/v1.35.1/' bundle.json"
 init_refuses "a kubelet that is newer than the bundle claims" older.tar "its kubelet is $version"
+program packaged/usr/bin/kubelet
+run init phase install --root packaged --bundle older.tar
+check "but only warns if the machine has its own kubelet" exited 0 "warning: .*its kubelet is $version"
 repack patch.tar "sed -i '/kubernetesVersion/s/$version/v1.36.1/' bundle.json"
 run bundle check patch.tar
 check "another patch release is a warning" exited 0 "warning: .*its kubelet is $version"
 repack renamed.tar 'sed -i s,/pause:,/other:, bundle.json'
 init_refuses "a list of other images than the archive has" renamed.tar 'lists the image registry.k8s.io/other'
+run init phase install --root packaged --bundle renamed.tar --cri-socket unix:///run/crio/crio.sock
+check "but only warns if the runtime does not load them" exited 0 'warning: .*lists the image'
 for command in 'bundle check' 'init phase install --root downloaded --bundle'; do
         # shellcheck disable=SC2086 # several words
         run $command origin.tar --image-repository r.example/k8s

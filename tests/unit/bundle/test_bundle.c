@@ -101,7 +101,7 @@ static void import(const char *root, const char *file) {
 
         assert_int_equal(store_of_machine(root, &s, &e), 0);
         assert_int_equal(bundle_tar_manifest(file, &b, &e), 0);
-        assert_int_equal(bundle_tar_read(file, &b, &s, &e), 0);
+        assert_int_equal(bundle_tar_read(file, &b, BUNDLE_USES_ALL, &s, &e), 0);
 }
 
 static void test_init_installs_and_reset_removes(void **state) {

@@ -63,14 +63,11 @@ static bool provides(const struct phase_ctx *ctx, const struct installed *x, con
 
 /* Finds the directory for the CNI plugins. Returns false if the machine has its own complete set. */
 static bool provides_cni(const struct phase_ctx *ctx, const struct installed *x, char dir[PATH_MAX]) {
-        const char *dirs = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni", *name;
-        char path[PATH_MAX];
+        char dirs[PATH_MAX], path[PATH_MAX];
+        const char *name;
 
-        snprintf(dir, PATH_MAX, CNI_BIN_DIR);
-        if (runtime_is_containerd(ctx->config)) {
-                runtime_cni_bin_dir(ctx, dir);
-                dirs = dir;
-        }
+        runtime_cni_dirs(ctx, dirs);
+        runtime_cni_install_dir(dirs, dir);
         for (size_t i = 0; (name = runtime_cni_plugin(i)); i++)
                 if ((root_path_below(path, "", dir, name) == 0 && installed_has(x, path)) ||
                     !software_find_in(ctx->root, dirs, name, path))
@@ -120,24 +117,28 @@ static bool needs_file(const struct selection *s, const struct bundle_file *f) {
         return software_defect(root, path) && (!c || strstr(f->name, "-shim") || !has_program(root, f->name));
 }
 
-static int select_files(const struct phase_ctx *ctx, const struct bundle *b, struct selection *s,
-                        struct error *e) {
-        bool cni;
+static int select_programs(const struct phase_ctx *ctx, const struct bundle *b, struct selection *s,
+                           struct error *e) {
         int r;
 
         if ((r = installed_load(ctx->root, &s->installed, e)) < 0 ||
             (r = store_of_machine(ctx->root, &s->store, e)) < 0)
                 return r;
-        cni = provides_cni(ctx, &s->installed, s->cni_dir);
         for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++) {
                 const struct component_rule *c = rule_of(f->component);
 
-                if (c ? !provides(ctx, &s->installed, c) : !cni || strcmp(f->component, BUNDLE_CNI) != 0)
-                        continue;
-                if (needs_file(s, f))
+                if (c && provides(ctx, &s->installed, c) && needs_file(s, f))
                         s->files[s->n++] = f;
         }
         return 0;
+}
+
+static void select_plugins(const struct phase_ctx *ctx, const struct bundle *b, struct selection *s) {
+        if (!provides_cni(ctx, &s->installed, s->cni_dir))
+                return;
+        for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++)
+                if (!strcmp(f->component, BUNDLE_CNI) && needs_file(s, f))
+                        s->files[s->n++] = f;
 }
 
 static dev_t device_of(const char *root, const char *path) {
@@ -156,10 +157,11 @@ int bundle_install_check(const struct phase_ctx *ctx, const struct bundle *b, st
         const char *const dirs[] = { BUNDLE_STORE, INSTALLED_BIN_DIR, s.cni_dir };
         uint64_t bytes[ARRAY_SIZE(dirs)] = { 0 };
         char path[PATH_MAX];
-        int r = select_files(ctx, b, &s, e);
+        int r = select_programs(ctx, b, &s, e);
 
         if (r < 0)
                 return r;
+        select_plugins(ctx, b, &s);
         bytes[0] = store_missing_bytes(&s.store, b);
         for (size_t i = 0; i < s.n; i++)
                 if (software_defect(ctx->root, target_of(&s, s.files[i], path)))
@@ -236,7 +238,11 @@ int bundle_install(struct phase_ctx *ctx, const struct bundle *b, struct error *
         CLEANUP(selection_done) struct selection s = { 0 };
         int r;
 
-        if ((r = select_files(ctx, b, &s, e)) < 0 || (r = put_files(ctx, &s, e)) < 0 ||
+        if ((r = select_programs(ctx, b, &s, e)) < 0 || (r = put_files(ctx, &s, e)) < 0)
+                return r;
+        s.n = 0;
+        select_plugins(ctx, b, &s); /* only the installed containerd can tell their directory */
+        if ((r = put_files(ctx, &s, e)) < 0 ||
             (r = units_install(ctx, owns(&s.installed, BUNDLE_KUBELET), owns(&s.installed, BUNDLE_CONTAINERD),
                                e)) < 0 ||
             *ctx->root || phase_is_dry(ctx))

@@ -24,12 +24,12 @@ static void check_directory(struct preflight *p, const char *name, const char *d
 
 void preflight_mounts(struct preflight *p, const struct preflight_check *c) {
         const struct phase_ctx *ctx = p->ctx;
-        char cni[PATH_MAX] = CNI_BIN_DIR;
+        char dirs[PATH_MAX], cni[PATH_MAX];
 
-        if (runtime_is_containerd(ctx->config)) {
-                runtime_cni_bin_dir(ctx, cni);
+        runtime_cni_dirs(ctx, dirs);
+        runtime_cni_install_dir(dirs, cni);
+        if (runtime_is_containerd(ctx->config))
                 check_directory(p, c->name, "/var/lib/containerd", "some programs in containers", false);
-        }
         check_directory(p, c->name, cni, "the CNI plugins", ctx->gets & PHASE_GETS_CNI);
         check_directory(p, c->name, "/var/lib/kubelet", "programs in the volumes of pods", false);
         if (ctx->gets)

@@ -16,11 +16,11 @@ const char *runtime_cni_plugin(size_t i) {
         return i < ARRAY_SIZE(programs) ? programs[i] : NULL;
 }
 
-enum { MAX_DIRS = 8, DIRS_SIZE = MAX_DIRS * 512 };
+enum { MAX_DIRS = 8 };
 
 /* Reads the CNI directories from one file: a list since containerd 2.1, and a single directory before
  * that. */
-static void dirs_of_file(const struct runtime_file *f, char out[DIRS_SIZE]) {
+static void dirs_of_file(const struct runtime_file *f, char out[PATH_MAX]) {
         static const struct runtime_setting one = { false, { "cni", "bin_dir" }, { 0 } };
         static const struct runtime_setting many = { false, { "cni", "bin_dirs" }, { 0 } };
         const char *path[TOML_MAX_DEPTH + 1];
@@ -35,15 +35,24 @@ static void dirs_of_file(const struct runtime_file *f, char out[DIRS_SIZE]) {
         if (n <= 0)
                 n = toml_get_string(f->text, f->size, path, &dirs[0], &why);
         for (int i = 0; i < n; i++) {
-                if (*dirs[i] == '/' && at < DIRS_SIZE)
-                        at += (size_t)snprintf(out + at, DIRS_SIZE - at, "%s%s", at ? ":" : "", dirs[i]);
+                if (*dirs[i] == '/' && at < PATH_MAX)
+                        at += (size_t)snprintf(out + at, PATH_MAX - at, "%s%s", at ? ":" : "", dirs[i]);
                 free(dirs[i]);
         }
 }
 
-/* Finds the CNI directories, separated by colons. If no file sets one, the running containerd is queried,
- * because each distribution has its own default. */
-static void find_dirs(const struct phase_ctx *ctx, char out[DIRS_SIZE]) {
+static void dirs_of_program(const char *root, char out[PATH_MAX]) {
+        CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+        char *text = runtime_default_config(root);
+        struct error ignored;
+
+        if (text && runtime_files_add(&f, RUNTIME_CONFIG, text, strlen(text), &ignored) == 0 &&
+            runtime_format(&f, &ignored) == 0)
+                dirs_of_file(f.v, out);
+}
+
+/* If no file sets a directory, containerd is queried, because each distribution has its own default. */
+static void find_dirs(const struct phase_ctx *ctx, char out[PATH_MAX]) {
         CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_status status = { 0 };
@@ -58,9 +67,11 @@ static void find_dirs(const struct phase_ctx *ctx, char out[DIRS_SIZE]) {
         }
         if (!*out && !*ctx->root && cri_new(ctx->config->cri_socket, &cri, &ignored) == 0 &&
             cri_status(cri, &status, &ignored) == 0)
-                snprintf(out, DIRS_SIZE, "%s", status.cni_bin_dirs);
+                snprintf(out, PATH_MAX, "%s", status.cni_bin_dirs);
+        if (!*out && runtime_is_containerd(ctx->config))
+                dirs_of_program(ctx->root, out);
         if (!*out)
-                snprintf(out, DIRS_SIZE, "%s", usual[0]);
+                snprintf(out, PATH_MAX, "%s", usual[0]);
 }
 
 /* Extracts directory number i from the list. */
@@ -74,7 +85,7 @@ static bool dir_at(const char *dirs, size_t i, char out[PATH_MAX]) {
 }
 
 void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]) {
-        char dirs[DIRS_SIZE];
+        char dirs[PATH_MAX];
 
         find_dirs(ctx, dirs);
         for (size_t i = 0; dir_at(dirs, i, out); i++)
@@ -83,16 +94,28 @@ void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]) {
         dir_at(dirs, 0, out);
 }
 
+void runtime_cni_dirs(const struct phase_ctx *ctx, char out[PATH_MAX]) {
+        if (runtime_is_containerd(ctx->config))
+                find_dirs(ctx, out);
+        else
+                snprintf(out, PATH_MAX, CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN ":/usr/libexec/cni");
+}
+
+void runtime_cni_install_dir(const char *dirs, char out[PATH_MAX]) {
+        for (size_t k = 0; k < ARRAY_SIZE(usual); k++)
+                for (size_t i = 0; dir_at(dirs, i, out); i++)
+                        if (!strcmp(out, usual[k]))
+                                return;
+        dir_at(dirs, 0, out);
+}
+
 bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_SIZE]) {
-        char dirs[DIRS_SIZE] = CNI_BIN_DIR ":" CNI_BIN_DIR_DEBIAN
-                                           ":/usr/libexec/cni"; /* for runtimes other than containerd */
-        char path[PATH_MAX];
+        char dirs[PATH_MAX], path[PATH_MAX];
         size_t n = 0;
 
         if (addon_unwanted(ctx->config, "flannel"))
                 return false;
-        if (runtime_is_containerd(ctx->config))
-                find_dirs(ctx, dirs);
+        runtime_cni_dirs(ctx, dirs);
         *out = '\0';
         for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
                 if (!software_find_in(ctx->root, dirs, programs[i], path))

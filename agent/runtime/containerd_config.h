@@ -58,6 +58,10 @@ bool runtime_is_containerd(const struct config *c);
  * does not change the setting, because that would hide the plugins of Debian's package, which flannel
  * calls. */
 void runtime_cni_bin_dir(const struct phase_ctx *ctx, char out[PATH_MAX]);
+/* Lists all directories in which the runtime looks for CNI plugins, separated by colons. */
+void runtime_cni_dirs(const struct phase_ctx *ctx, char out[PATH_MAX]);
+/* Chooses the directory for a bundle's plugins from that list, preferably "/opt/cni/bin". */
+void runtime_cni_install_dir(const char *dirs, char out[PATH_MAX]);
 /* Returns the name of the i-th CNI plugin that flannel needs, or NULL past the end. */
 const char *runtime_cni_plugin(size_t i);
 /* Tests whether a CNI plugin that flannel needs is missing from the runtime's directories. If so, `out`

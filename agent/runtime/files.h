@@ -28,6 +28,8 @@ void runtime_files_done(struct runtime_files *f);
 /* Returns the beginning of a new config.toml: the format version and the default imports of this node's
  * containerd. An unknown release gets version 2, which all releases read. */
 const char *runtime_new_config(const struct phase_ctx *ctx);
+/* Returns the built-in configuration of the installed containerd (malloc'ed), or NULL. */
+char *runtime_default_config(const char *root);
 /* Reads all files. A missing or empty config.toml is replaced by runtime_new_config(). */
 int runtime_files_load(const struct phase_ctx *ctx, struct runtime_files *ret, struct error *e);
 /* Appends a file and takes ownership of `text`, which has a NUL at text[size]. Removes a byte order mark.

@@ -1,12 +1,13 @@
 /* The release of containerd on this node, and the configuration format that belongs to it. */
 #include "agent/base/program.h"
 #include "agent/base/rootpath.h"
+#include "agent/host/software.h"
 #include "agent/runtime/containerd.h"
 #include "agent/runtime/containerd_config.h"
 #include "agent/runtime/cri.h"
 #include "agent/runtime/files.h"
 
-enum { VERSION_TIMEOUT_MS = 30000, MINORS = 1000 };
+enum { VERSION_TIMEOUT_MS = 30000, MINORS = 1000, DEFAULTS_MAX = 1 << 16 };
 #define RELEASE(major, minor) ((major)*MINORS + (minor))
 
 /* Parses "1.6.20~ds1" or "v2.1.4". Returns 0 for anything else. */
@@ -62,4 +63,15 @@ const char *runtime_new_config(const struct phase_ctx *ctx) {
         if (release >= RELEASE(2, 2))
                 return HEADER "version = 3\n" IMPORTS;
         return release >= RELEASE(2, 0) ? HEADER "version = 3\n" : HEADER "version = 2\n";
+}
+
+char *runtime_default_config(const char *root) {
+        CLEANUP(freep) char *text = malloc(DEFAULTS_MAX);
+        char path[PATH_MAX], real[PATH_MAX];
+        const char *const argv[] = { real, "config", "default", NULL };
+
+        if (!text || !software_find(root, "containerd", path) || root_path(real, root, path) < 0 ||
+            program_output(argv, VERSION_TIMEOUT_MS, text, DEFAULTS_MAX) < 0)
+                return NULL;
+        return TAKE_PTR(text);
 }

@@ -229,6 +229,17 @@ mkdir s390x && printf '#!/bin/sh\necho s390x\n' >s390x/dpkg && chmod +x s390x/dp
 PATH=$dir/s390x:$PATH "$here/../lab/images.py" --oci s390x.tar 1.36 registry.k8s.io/kube-proxy:$version
 run bundle create other.tar --from own --images s390x.tar
 check "images of another architecture are refused" exited 1 'the images are for the s390x architecture'
+install_with_default() { # ROOT SETTING: installs a bundle whose containerd has this built-in CNI setting
+        cp -r own "$1" && rm "$1"/containerd-*.tar.gz && mv "$1"/bin/* "$1"
+        printf '#!/bin/sh\ncat <<END\nversion = 3\n[plugins."io.containerd.cri.v1.runtime".cni]\n%s\nEND\n' "$2" >"$1/containerd"
+        run bundle create "$1.tar" --from "$1" --images images.tar
+        run init phase install --root "$1" --bundle "$1.tar"
+}
+install_with_default one 'bin_dir = "/usr/lib/cni"'
+check "the plugins go where the bundle's containerd looks" exited 0 'CNI plugins in /usr/lib/cni'
+install_with_default both 'bin_dirs = ["/usr/lib/cni", "/opt/cni/bin"]'
+run init phase install --root both --bundle both.tar
+check "and into only one of its directories" [ "$status $(find both/{opt,usr} -name bridge)" = "0 both/opt/cni/bin/bridge" ]
 echo '<html>' >own/kubectl
 run bundle create other.tar --from own --images images.tar
 check "a file that is not a program is refused" exited 3 'kubectl is not a program'

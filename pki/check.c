@@ -5,6 +5,8 @@
 #include <openssl/err.h>
 #include <sys/stat.h>
 
+#define CURRENT_TIME "the current time is"
+
 enum { NAME_TEXT = 200, TIME_TEXT = 32 };
 
 static const char remove_leaf[] = "remove the file so that triarch can recreate it";
@@ -88,11 +90,11 @@ static int check_validity(const struct pki_check *c, struct pki_error *e) {
                                 "failed to parse the certificate's validity period");
         if (c->now < from)
                 return pki_fail(e, -EINVAL, c->path, "check this machine's clock",
-                                "the certificate is not valid until %s, and the current time is %s",
+                                "the certificate is not valid until %s, and " CURRENT_TIME " %s",
                                 time_text(from, a), time_text(c->now, b));
         if (c->now > to)
                 return pki_fail(e, -EINVAL, c->path, remedy_for(c),
-                                "the certificate expired at %s, and the current time is %s", time_text(to, a),
+                                "the certificate expired at %s, and " CURRENT_TIME " %s", time_text(to, a),
                                 time_text(c->now, b));
         return 0;
 }
@@ -229,4 +231,8 @@ int pki_check_private(const char *path, mode_t mode, struct pki_error *e) {
         return pki_fail(e, -EINVAL, path, remedy,
                         "the file contains a private key but has the insecure mode %04o",
                         (unsigned)st.st_mode & 07777);
+}
+
+bool pki_check_failed_on_time(const struct pki_error *e) {
+        return strstr(e->reason, CURRENT_TIME) != NULL;
 }

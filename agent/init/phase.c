@@ -176,12 +176,27 @@ static int run_wait(const struct phase_ctx *ctx, uint32_t wait_us, struct error 
         return phase_run(&own, "wait-control-plane", e);
 }
 
+/* Finds the files that later phases would refuse. Unlike a preflight error, such a refusal cannot be ignored.
+ */
+static int check_existing_files(const struct phase_ctx *ctx, struct error *e) {
+        int r;
+
+        if ((phase_will_run(ctx->config, "runtime") && (r = phase_runtime_check(ctx, e)) < 0) ||
+            (r = phase_certs_check(ctx, e)) < 0)
+                return r;
+        return phase_will_run(ctx->config, "agent") ? phase_agent_check(ctx, e) : 0;
+}
+
 int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
         int r;
 
-        for (size_t i = 0; i < ARRAY_SIZE(phases); i++)
+        for (size_t i = 0; i < ARRAY_SIZE(phases); i++) {
+                if (phases[i].run == phase_install && !phase_is_dry(ctx) &&
+                    (r = check_existing_files(ctx, e)) < 0)
+                        return r;
                 if ((r = phases[i].run == phase_wait ? run_wait(ctx, wait_us, e)
                                                      : phase_run(ctx, phases[i].name, e)) < 0)
                         return r;
+        }
         return phase_is_dry(ctx) ? 0 : disk_sync_node(ctx->root, e);
 }

@@ -47,6 +47,10 @@ int phase_clock_gate(const struct phase_ctx *ctx, struct error *e);
 /* Waits only for the API server. phase_wait() also waits for the controller manager and the scheduler. */
 int phase_wait_api_server(const struct phase_ctx *ctx, struct error *e);
 
+/* Fail as the phases certs, kubeconfig and agent would on an existing file, but change nothing. */
+int phase_certs_check(const struct phase_ctx *ctx, struct error *e);
+int phase_agent_check(const struct phase_ctx *ctx, struct error *e);
+
 /* Entry points for the table in phase.c. The remaining phases are in preflight/, host/ and runtime/. */
 int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e);

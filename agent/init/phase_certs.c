@@ -2,10 +2,14 @@
 #include "agent/base/paths.h"
 #include "agent/base/rootpath.h"
 #include "agent/clients/chrony.h"
+#include "agent/host/parts.h"
 #include "agent/init/phase.h"
 #include "agent/init/provided.h"
+#include "pki/check.h"
 #include "pki/install.h"
 #include "pki/kubelet.h"
+#include "pki/ossl.h"
+#include "pki/pair.h"
 
 /* --- dry run before the CA exists: files are listed, but their contents are not shown --- */
 
@@ -128,6 +132,69 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return r;
         r = pki_kubeconfig_ensure(&p, sub ? sub : "all", on_pki, &reporter, &pe);
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : complete_for_rotation(ctx, &p, e);
+}
+
+static void report_nothing(void *userdata, enum pki_action action, const char *file) {
+        (void)userdata, (void)action, (void)file;
+}
+
+static bool runs_completely(const struct config *c, const char *phase) {
+        char sub[64];
+
+        for (size_t i = 0; phase_sub(phase_find(phase), i, sub); i++)
+                if (host_phase_skipped(c, phase, sub))
+                        return false;
+        return true;
+}
+
+/* A new machine is not checked, because a dry run generates all missing keys. */
+static bool has_pki_files(const struct pki_params *p) {
+        char path[PATH_MAX];
+        bool found = false;
+
+        for (size_t i = 0; pki_path(p->cert_dir, p->kube_dir, i, path); i++)
+                found |= root_has(p->root, path);
+        for (size_t i = 0; pki_triarch_path(i, path); i++)
+                found |= root_has(p->root, path);
+        return found;
+}
+
+/* `kubeadm reset` deletes the CA, but not triarch's certificates. One that has expired or lost its key is
+ * issued again. */
+static int check_without_ca(const struct pki_params *p, struct error *e) {
+        CLEANUP(X509_freep) X509 *crt = NULL;
+        struct pki_error unused;
+        char path[PATH_MAX];
+
+        if (root_has_below(p->root, p->cert_dir, "ca.key") || !root_has(p->root, TRIARCH_ENROLL_KEY) ||
+            root_path(path, p->root, TRIARCH_ENROLL_CRT) < 0 || pki_load_cert(path, &crt, &unused) < 0 ||
+            !crt || pki_cert_expired(crt, p->now))
+                return 0;
+        return error_file(
+                e, -EEXIST, path,
+                "the CA that issued this certificate is missing from %s. Restore the CA certificate and key, "
+                "or run `triarch reset` to remove the rest of the earlier cluster",
+                p->cert_dir);
+}
+
+int phase_certs_check(const struct phase_ctx *ctx, struct error *e) {
+        struct pki_error pe = { 0 };
+        struct pki_params p;
+        int r = phase_pki_params(ctx, &p, e);
+
+        if (r < 0 || !runs_completely(ctx->config, "certs") || !has_pki_files(&p))
+                return r;
+        p.dry_run = true;
+        r = pki_certs_ensure(&p, "all", report_nothing, NULL, &pe);
+        if (r >= 0 && !root_has_below(p.root, p.cert_dir, "ca.crt"))
+                return check_without_ca(&p, e);
+        if (r >= 0)
+                r = pki_triarch_ensure(&p, (gid_t)-1, report_nothing, NULL, &pe);
+        if (r >= 0 && runs_completely(ctx->config, "kubeconfig"))
+                r = pki_kubeconfig_ensure(&p, "all", report_nothing, NULL, &pe);
+        if (r >= 0 || (!*ctx->root && pki_check_failed_on_time(&pe))) /* host/time may correct the clock */
+                return 0;
+        return error_from_pki(e, EXIT_FAILED, &pe);
 }
 
 int phase_clock_gate(const struct phase_ctx *ctx, struct error *e) {

@@ -230,6 +230,22 @@ static int agent_files(struct phase_ctx *ctx, struct error *e) {
         return enroll_port_file(ctx, e);
 }
 
+int phase_agent_check(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        CLEANUP(freep) char *text = NULL;
+        struct phase_file f = { .path = TRIARCH_CONFIG_FILE };
+        struct error unused;
+        char path[PATH_MAX];
+
+        if (phase_path(ctx, f.path, path) && config_load(path, NULL, &stored, &unused) == 0 &&
+            run_options_same_cluster(stored, ctx->config))
+                return 0;
+        if (config_render(ctx->config, false, &text, &f.size) < 0)
+                return error_memory(e);
+        f.text = text;
+        return phase_compare_file(ctx, &f, e);
+}
+
 int phase_agent(struct phase_ctx *ctx, const char *sub, struct error *e) {
         static const char *const agent[] = { TRIARCH_CONFIG_FILE, NULL };
         static const char *const enroll[] = { TRIARCH_ENROLL_DROPIN, NULL };

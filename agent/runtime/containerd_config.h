@@ -11,6 +11,8 @@
 #include "agent/config/settings.h"
 
 int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e);
+/* Fails as the phase would on its input files, but changes nothing. */
+int phase_runtime_check(const struct phase_ctx *ctx, struct error *e);
 /* Removes the hosts.toml files of registries that are in `before` but not in ctx->config. Call it before
  * the phase. */
 int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, struct error *e);

@@ -366,6 +366,18 @@ static void check_cni_dir(const struct phase_ctx *ctx) {
                           dir);
 }
 
+int phase_runtime_check(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(runtime_wants_done) struct runtime_wants w = { 0 };
+        CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+        char sandbox[512], certs[PATH_MAX];
+        int r = find_wants(ctx, sandbox, sizeof sandbox, &w, e);
+
+        if (r < 0 || !runtime_is_containerd(ctx->config) || phase_ignored(ctx->config, "CRI") ||
+            (r = runtime_files_load(ctx, &f, e)) < 0)
+                return r;
+        return runtime_edit(&f, runtime_major(ctx), &w, certs, e);
+}
+
 int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(runtime_wants_done) struct runtime_wants w = { 0 };
         char sandbox[512];

@@ -236,6 +236,31 @@ static void test_repeated_init_keeps_the_flannel_repository(void **state) {
         assert_contains(output, "nothing was changed");
 }
 
+static void test_files_of_an_old_cluster_are_refused_before_any_change(void **state) {
+        static const struct example examples[] = {
+                { "admin.conf, which this CA signed", { "/etc/kubernetes/admin.conf=x" } },
+                { "config.yaml: the file already exists", { "/etc/triarch/config.yaml=x" } },
+                { "has no runtime_type",
+                  { "/etc/containerd/config.toml=[plugins.cri.containerd]\ndefault_runtime_name = 'x'\n" } },
+        };
+        char root[PATH_MAX], path[PATH_MAX];
+
+        for (size_t i = 0; i < ARRAY_SIZE(examples); i++) {
+                make_tree(*state, &examples[i], root);
+                assert_int_not_equal(INIT(root, "n1", "-v"), 0);
+                check_output(&examples[i]);
+                assert_int_equal(access(tmp_path(root, "/etc/modules-load.d", path), F_OK), -1);
+        }
+        assert_int_equal(INIT(*state, "old", "phase", "certs", "all"), 0);
+        assert_int_equal(INIT(*state, "n1", "-v"), EXIT_FAILED);
+        assert_contains(output, "/apiserver.crt: ");
+        assert_int_equal(rename(tmp_path(*state, "/etc/kubernetes", path), tmp_path(*state, "moved", root)),
+                         0);
+        assert_int_equal(INIT(*state, "old", "-v"), EXIT_FAILED);
+        assert_contains(output, "/enroll.crt: the CA that issued");
+        assert_int_equal(access(tmp_path(*state, "/etc/modules-load.d", path), F_OK), -1);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_preflight_warnings),
@@ -246,6 +271,7 @@ int main(void) {
                 tmp_test(test_pods_get_a_usable_resolver),
                 tmp_test(test_identity_follows_the_machine_id),
                 tmp_test(test_repeated_init_keeps_the_flannel_repository),
+                tmp_test(test_files_of_an_old_cluster_are_refused_before_any_change),
                 tmp_test(test_noexec_mount),
         };
 

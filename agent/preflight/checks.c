@@ -57,12 +57,14 @@ static const struct preflight_check checks[] = {
         { "Service-containerd", HOST, E, preflight_containerd_service, 0, NULL },
         { "ContainerdConfig", ALL | PREFLIGHT_ROOT, E, preflight_containerd_config, 0, NULL },
         { "OtherKubernetes", HOST, W, preflight_other_kubernetes, 0, NULL },
+        { "KubeletState", CONFIGURED, W, preflight_kubelet_state, 0, NULL },
+        { "StaticPods", ALL | PREFLIGHT_ROOT, W, preflight_static_pods, 0, NULL },
         { "CNIConfig", CONFIGURED, W, preflight_cni_config, 0, NULL },
         { "MountOptions", HOST, E, preflight_mounts, 0, NULL },
         { "Fapolicyd", HOST, W, preflight_fapolicyd, 0, NULL },
         { "FIPS", HOST, E, preflight_fips, 0, NULL },
         { HOST_BRIDGE_CHECK, CONFIGURED, E, preflight_bridge_filter, 0, NULL },
-        { "KubeletVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_kubelet_version, 0, NULL },
+        { "KubeletVersion", CONFIGURED, E, preflight_kubelet_version, 0, NULL },
         { "SystemVerification", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_cgroups, 0, NULL },
         { "KernelVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_kernel, 0, NULL },
         { "HostPathWritable", CONFIGURED, E, preflight_host_paths, 0, NULL },
@@ -86,14 +88,17 @@ void preflight_add(struct preflight *p, enum preflight_level level, const char *
         struct preflight_finding *f = &p->v[p->n];
         va_list ap;
 
-        if (p->n == PREFLIGHT_MAX_FINDINGS)
+        if (p->n < PREFLIGHT_MAX_FINDINGS)
+                p->n++;
+        else if (level == PREFLIGHT_ERROR && !phase_ignored(p->ctx->config, name))
+                f--; /* it replaces the last finding, because the command must fail */
+        else
                 return;
         f->level = level;
         snprintf(f->name, sizeof f->name, "%s", name);
         va_start(ap, fmt);
         vsnprintf(f->text, sizeof f->text, fmt, ap);
         va_end(ap);
-        p->n++;
 }
 
 enum preflight_level preflight_level_if(const struct preflight *p, bool fatal) {

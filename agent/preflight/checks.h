@@ -128,6 +128,8 @@ void preflight_kubelet_flags(struct preflight *p, const struct preflight_check *
 void preflight_kubelet_files(struct preflight *p, const struct preflight_check *c);
 void preflight_containerd_service(struct preflight *p, const struct preflight_check *c);
 void preflight_containerd_config(struct preflight *p, const struct preflight_check *c);
+void preflight_kubelet_state(struct preflight *p, const struct preflight_check *c);
+void preflight_static_pods(struct preflight *p, const struct preflight_check *c);
 void preflight_cni_config(struct preflight *p, const struct preflight_check *c);
 void preflight_other_kubernetes(struct preflight *p, const struct preflight_check *c);
 void preflight_mounts(struct preflight *p, const struct preflight_check *c);

@@ -1,5 +1,7 @@
 /* Preflight checks that the installed kubelet is compatible with the cluster and with this machine. */
 #include "agent/base/program.h"
+#include "agent/bundle/claims.h"
+#include "agent/host/software.h"
 #include "agent/preflight/checks.h"
 #include "templates/manifest.h"
 #include "templates/versions.h"
@@ -63,19 +65,31 @@ void preflight_kubelet_print_fallback(const struct config *c) {
 }
 
 /* If the version is unknown, the skew cannot be checked, which is reported as a warning. */
-void preflight_kubelet_version(struct preflight *p, const struct preflight_check *c) {
-        const char *kubernetes = p->ctx->config->kubernetes_version, *why;
-        char output[256];
-        unsigned minor;
+/* Reads the version from the file, because a tree's kubelet may be for another architecture. */
+static bool read_version(const char *root, char out[TMPL_VERSION_SIZE], unsigned *ret_minor) {
+        char path[PATH_MAX], target[PATH_MAX];
 
-        if (p->ctx->gets & PHASE_GETS_KUBELET)
+        if (!software_find(root, "kubelet", path) || root_resolve(root, path, target) < 0 ||
+            root_path(path, root, target) < 0 || !claims_program_version(path, out))
+                return false;
+        *ret_minor = tmpl_version_minor(out);
+        return true;
+}
+
+void preflight_kubelet_version(struct preflight *p, const struct preflight_check *c) {
+        const char *kubernetes = p->ctx->config->kubernetes_version, *root = p->ctx->root, *why;
+        char output[256];
+        unsigned minor = 0;
+
+        if (p->ctx->gets & PHASE_GETS_KUBELET || (*root && !read_version(root, output, &minor)))
                 return;
-        if (!query_version(output, &minor))
+        if (!*root && !query_version(output, &minor))
                 preflight_add(p, PREFLIGHT_WARNING, c->name,
                               "failed to get the version from `kubelet --version`: %s", output);
         else if ((why = preflight_kubelet_skew(minor, kubernetes)))
-                preflight_add(p, c->level, c->name, "the installed kubelet (%s) %s (%s). Install kubelet %s",
-                              output, why, kubernetes, kubernetes);
+                preflight_add(p, *root ? PREFLIGHT_WARNING : c->level, c->name,
+                              "the installed kubelet (%s) %s (%s). Install kubelet %s", output, why,
+                              kubernetes, kubernetes);
 }
 
 static bool needs_cgroup_v2(unsigned minor) {

@@ -1,4 +1,7 @@
 /* The checks for what an earlier cluster or another Kubernetes distribution has left on this machine. */
+#include "agent/base/jread.h"
+#include "agent/base/paths.h"
+#include "agent/host/parts.h"
 #include "agent/host/software.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/addon.h"
@@ -37,6 +40,53 @@ void preflight_kubelet_files(struct preflight *p, const struct preflight_check *
                 else if (phase_compare_template(p->ctx, v, template, &e) == -EEXIST)
                         preflight_add(p, c->level, name, "%s: %s", path, e.message);
         }
+}
+
+/* The kubelet exits if a checkpoint was written with another policy. */
+void preflight_kubelet_state(struct preflight *p, const struct preflight_check *c) {
+        static const struct {
+                const char *file, *field, *flag;
+        } managers[] = {
+                { "/var/lib/kubelet/cpu_manager_state", "cpuManagerPolicy", "cpu-manager-policy" },
+                { "/var/lib/kubelet/memory_manager_state", "memoryManagerPolicy", "memory-manager-policy" },
+        };
+        char field[32];
+
+        for (size_t i = 0; i < ARRAY_SIZE(managers) && !p->rerun; i++) {
+                CLEANUP(freep) char *text = root_read(p->ctx->root, managers[i].file);
+                CLEANUP(jread_decref) json_t *state = text ? jread_parse(text, strlen(text)) : NULL;
+                const char *policy = config_argument(&p->ctx->config->kubelet_extra_args, managers[i].flag);
+
+                if (!policy)
+                        policy = host_kubelet_value(p->ctx->config, managers[i].field, field, sizeof field)
+                                         ? field
+                                         : "none";
+                if (text && strcasecmp(json_text(state, "policyName"), policy) != 0)
+                        preflight_add(p, c->level, c->name,
+                                      "%s was not written with the %s \"%s\", so the kubelet may fail to "
+                                      "start. Remove the file",
+                                      managers[i].file, managers[i].field, policy);
+        }
+}
+
+static bool is_own_manifest(const char *path) {
+        for (size_t i = 0; tmpl_pod(i); i++)
+                if (!strcmp(path, tmpl_path(tmpl_pod(i), NULL)))
+                        return true;
+        return false;
+}
+
+/* The kubelet reads every file whose name does not begin with a dot, including backups. */
+void preflight_static_pods(struct preflight *p, const struct preflight_check *c) {
+        CLEANUP(globfree) glob_t g = { 0 };
+
+        root_glob(p->ctx->root, KUBE_MANIFESTS_DIR "/*", &g);
+        for (size_t i = 0; i < g.gl_pathc && !p->rerun; i++)
+                if (p->ctx->worker || !is_own_manifest(g.gl_pathv[i]))
+                        preflight_add(p, c->level, c->name,
+                                      "the kubelet will run %s as a static pod. Move the file away if an "
+                                      "earlier cluster left it",
+                                      g.gl_pathv[i]);
 }
 
 void preflight_containerd_config(struct preflight *p, const struct preflight_check *c) {

@@ -52,10 +52,12 @@ void preflight_fapolicyd(struct preflight *p, const struct preflight_check *c) {
 }
 
 static bool has_x25519(void) {
-        EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "X25519");
-        bool works = key != NULL;
+        EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_id(EVP_PKEY_X25519, NULL);
+        EVP_PKEY *key = NULL;
+        bool works = ctx && EVP_PKEY_keygen_init(ctx) > 0 && EVP_PKEY_keygen(ctx, &key) > 0;
 
         EVP_PKEY_free(key);
+        EVP_PKEY_CTX_free(ctx);
         ERR_clear_error();
         return works;
 }

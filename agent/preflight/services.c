@@ -107,17 +107,18 @@ void preflight_kubelet_flags(struct preflight *p, const struct preflight_check *
                 check_flags(p, c, g.gl_pathv[i]);
 }
 
-/* Finds a wrong architecture, a missing library and a containerd without CRI v1. A tree's programs are not
- * run. */
+/* Finds a wrong architecture, a missing library and a containerd without CRI v1. A tree's programs may be
+ * unable to run on this machine. */
 static void check_runs(struct preflight *p, const char *name, const char *path) {
-        const char *const argv[] = { path, "--version", NULL };
-        char output[256];
+        char real[PATH_MAX], output[256] = "";
+        const char *const argv[] = { real, "--version", NULL };
         unsigned minor;
         int r;
 
-        if (*p->ctx->root)
+        if (root_path(real, p->ctx->root, path) < 0)
                 return;
-        if ((r = program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output)) < 0 || !*output)
+        r = program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output);
+        if ((r < 0 || !*output) && !*p->ctx->root)
                 preflight_add(
                         p, PREFLIGHT_WARNING, name,
                         "`%s --version` failed: %s. Reinstall the program, or remove it and use a bundle",
@@ -164,6 +165,6 @@ void preflight_containerd_service(struct preflight *p, const struct preflight_ch
         check_exec_start(p, level, c->name, &s, gets ? INSTALLED_BIN_DIR "/containerd" : "");
         if (!gets && software_find(ctx->root, "containerd", path))
                 check_own_containerd(p, c->name, path, &s);
-        if (software_find(ctx->root, "runc", path))
+        if (!*ctx->root && software_find("", "runc", path))
                 check_runs(p, c->name, path);
 }

@@ -65,6 +65,13 @@ static void test_preflight_warnings(void **state) {
                 { "20.conf replaces the kubelet's command line",
                   { UNITS "kubelet.service.d/20.conf=ExecStart=/k" } },
                 { "/etc/default/kubelet:2: ", { "/etc/default/kubelet=\nA=--v=2 --network-plugin=cni" } },
+                { "the installed kubelet (v1.23.1)", { "/usr/bin/kubelet=echo Kubernetes v1.23.1\n" } },
+                { "has version 1.4",
+                  { "/usr/bin/containerd=#!/bin/sh\necho containerd containerd.io 1.4.3" } },
+                { "kube-vip.yaml as a static pod", { "/etc/kubernetes/manifests/kube-vip.yaml=x" } },
+                { NULL, { "/etc/kubernetes/manifests/.kubelet-keep=" } },
+                { "cpuManagerPolicy", { "/var/lib/kubelet/cpu_manager_state={\"policyName\":\"static\"}" } },
+                { NULL, { "/var/lib/kubelet/memory_manager_state={\"policyName\":\"None\"}" } },
                 { "instead of flannel", { "/etc/cni/net.d/05-cilium.conf={}" } },
                 { "until flannel has started", { "/etc/cni/net.d/87-podman.conflist={}" } },
                 { NULL, { "/etc/cni/net.d/10-flannel.conflist={}", "/etc/cni/net.d/calico-kubeconfig=x" } },
@@ -261,6 +268,19 @@ static void test_files_of_an_old_cluster_are_refused_before_any_change(void **st
         assert_int_equal(access(tmp_path(*state, "/etc/modules-load.d", path), F_OK), -1);
 }
 
+static void test_many_warnings_do_not_hide_an_error(void **state) {
+        CLEANUP(freep) struct preflight *p = calloc(1, sizeof *p);
+        const struct config c = { 0 };
+        const struct phase_ctx ctx = { .root = *state, .config = &c };
+
+        assert_non_null(p);
+        p->ctx = &ctx;
+        for (size_t i = 0; i < PREFLIGHT_MAX_FINDINGS; i++)
+                preflight_add(p, PREFLIGHT_WARNING, "CNIConfig", "a file");
+        preflight_add(p, PREFLIGHT_ERROR, "VIPAvailable", "in use");
+        assert_int_equal(p->v[p->n - 1].level, PREFLIGHT_ERROR);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_preflight_warnings),
@@ -272,6 +292,7 @@ int main(void) {
                 tmp_test(test_identity_follows_the_machine_id),
                 tmp_test(test_repeated_init_keeps_the_flannel_repository),
                 tmp_test(test_files_of_an_old_cluster_are_refused_before_any_change),
+                tmp_test(test_many_warnings_do_not_hide_an_error),
                 tmp_test(test_noexec_mount),
         };
 

@@ -1,6 +1,6 @@
 #include "agent/base/paths.h"
 #include "agent/base/program.h"
-#include "agent/base/rootpath.h"
+#include "agent/base/root_file.h"
 #include "agent/host/managed.h"
 #include "agent/host/parts.h"
 #include "agent/util/file.h"
@@ -137,6 +137,12 @@ static void warn_needless_label(const char *root, const char *dir) {
                           dir, dir, dir);
 }
 
+/* Until a policy is loaded, every process has the context "kernel", and SELinux does nothing. */
+static bool has_policy(const char *root) {
+        return root_has(root, SELINUX_FS "/enforce") &&
+               !root_grep(root, "/proc/self/attr/current", "^kernel$");
+}
+
 /* Permissive mode gets the labels too, because the operator can switch to enforcing at any time. */
 int host_selinux(struct phase_ctx *ctx, struct error *e) {
         const struct config *c = ctx->config;
@@ -150,7 +156,7 @@ int host_selinux(struct phase_ctx *ctx, struct error *e) {
         };
         int r = 0;
 
-        if (c->dry_run || !root_has(ctx->root, SELINUX_FS "/enforce"))
+        if (c->dry_run || !has_policy(ctx->root))
                 return 0;
         if (ctx->worker || !static_pods_are_confined(ctx)) {
                 if (!ctx->worker)

@@ -6,7 +6,8 @@
 #include <errno.h>
 #include <sys/swap.h>
 
-#define UNITS "/etc/systemd/system/"
+#define ZRAM_CONFIG "/systemd/zram-generator.conf"
+#define UNITS       "/etc/systemd/system/"
 
 /* Escapes the path as described in systemd.unit(5). */
 int host_swap_unit(const char *path, char out[256]) {
@@ -128,6 +129,24 @@ static int mask_fstab(struct phase_ctx *ctx, bool *ret_changed, struct error *e)
         return r;
 }
 
+/* zram-generator creates a swap unit at each boot. Its file in /etc replaces the vendor's. */
+static int mask_zram(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
+        const char *file =
+                root_has_entry(ctx->root, "/etc" ZRAM_CONFIG) ? "/etc" ZRAM_CONFIG : "/usr/lib" ZRAM_CONFIG;
+        CLEANUP(freep) char *text = root_read(ctx->root, file);
+        char number[4], path[32];
+        int r = 0;
+
+        for (char *rest = text, *line; r >= 0 && (line = strsep(&rest, "\n"));) {
+                if (sscanf(line, " [zram%3[0-9]", number) != 1)
+                        continue;
+                snprintf(path, sizeof path, "/dev/zram%s", number);
+                r = mask(ctx, path, file, e);
+                *ret_changed |= r == MANAGED_MADE;
+        }
+        return r;
+}
+
 static int off(struct phase_ctx *ctx, const char *path, const char *priority, struct error *e) {
         int r = managed_note(ctx, "swap", path, priority, e);
 
@@ -192,7 +211,7 @@ int host_swap(struct phase_ctx *ctx, struct error *e) {
 
         if (host_kubelet_value(ctx->config, "failSwapOn", value, sizeof value) && !strcmp(value, "false"))
                 return 0;
-        if ((r = mask_fstab(ctx, &changed, e)) < 0)
+        if ((r = mask_fstab(ctx, &changed, e)) < 0 || (r = mask_zram(ctx, &changed, e)) < 0)
                 return r;
         warned = host_swap_warn_of_boot(ctx->root);
         if (*ctx->root || ctx->config->dry_run)

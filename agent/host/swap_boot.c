@@ -56,8 +56,10 @@ static unsigned warn_of_files(const char *root, const char *pattern, const char 
 bool host_swap_warn_of_boot(const char *root) {
         unsigned n = warn_of_units(root);
 
-        n += warn_of_files(root, "/{etc/{rc.local,crontab,cron.d/*},var/spool/cron/{,crontabs/}root}",
-                           SWAPON);
+        n += warn_of_files(
+                root,
+                "/{etc/{rc.local,crontab,cron.d/*,udev/rules.d/*.rules},var/spool/cron/{,crontabs/}root}",
+                SWAPON);
         n += warn_of_files(root, "/etc/waagent.conf", "^ResourceDisk.EnableSwap *= *y");
         return n > 0;
 }

@@ -34,6 +34,8 @@ static int list(const struct input *in, struct error *e) {
         if (in->common.json)
                 return print_json(node_list_json(&l), e);
         node_list_text(&l, stdout);
+        fflush(stdout);
+        node_list_warn_clones(&l.nodes, stderr);
         return 0;
 }
 

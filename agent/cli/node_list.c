@@ -1,5 +1,6 @@
 #include "agent/cli/node_list.h"
 #include "agent/base/clean.h"
+#include "agent/host/identity.h"
 #include <sys/param.h>
 
 enum { COLUMNS = 7 };
@@ -46,6 +47,24 @@ static void print_table(const struct node_list *l, FILE *f) {
                 line_of(l, &l->nodes.v[i], &line);
                 print_line(&line, widths, f);
         }
+}
+
+void node_list_warn_clones(const struct node_views *nodes, FILE *f) {
+        bool found = false;
+
+        for (const struct node_view *n = nodes->v; n < nodes->v + nodes->n; n++) {
+                const struct node_view *first = nodes->v;
+
+                while (strcmp(first->machine_id, n->machine_id) != 0)
+                        first++;
+                if (first == n || !*n->machine_id)
+                        continue;
+                clean_line(f, "triarch: warning: the node %s has the same /etc/machine-id as %s", n->name,
+                           first->name);
+                found = true;
+        }
+        if (found)
+                fputs(HOST_CLONE_ADVICE ".\n", f);
 }
 
 void node_list_text(const struct node_list *l, FILE *f) {

@@ -5,6 +5,8 @@
 #include "agent/rollout/nodes.h"
 
 void node_list_text(const struct node_list *l, FILE *f);
+/* Warns about nodes that have the same machine ID. */
+void node_list_warn_clones(const struct node_views *nodes, FILE *f);
 json_t *node_list_json(const struct node_list *l);
 
 #endif

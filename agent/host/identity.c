@@ -19,8 +19,6 @@ void host_identity_check(const char *root, const char *master) {
 
         host_identity(root, own);
         if (*own && !strcmp(own, master))
-                host_warn("this machine has the same /etc/machine-id as the master that enrolled it. Cloned "
-                          "machines can get the same MAC addresses and DHCP leases, which breaks the pod "
-                          "network. Delete /etc/machine-id and /var/lib/dbus/machine-id, run "
-                          "`systemd-machine-id-setup`, and reboot");
+                host_warn("this machine has the same /etc/machine-id as the master that enrolled "
+                          "it. " HOST_CLONE_ADVICE);
 }

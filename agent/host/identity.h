@@ -3,6 +3,10 @@
 #ifndef AGENT_HOST_IDENTITY_H
 #define AGENT_HOST_IDENTITY_H
 
+#define HOST_CLONE_ADVICE                                                                                    \
+        "Cloned machines can get the same MAC addresses and DHCP leases, which breaks the pod network. "     \
+        "Delete /etc/machine-id and /var/lib/dbus/machine-id, run `systemd-machine-id-setup`, and reboot"
+
 enum { HOST_IDENTITY_SIZE = 65 };
 /* Computes a digest of the machine ID, which is itself confidential. Gives "" if the machine has no ID yet.
  */

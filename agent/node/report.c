@@ -156,6 +156,8 @@ void node_view_read(const json_t *node, struct node_view *ret) {
                   kube_string(node, "status", "nodeInfo", "kubeletVersion", NULL));
         copy_word(ret->runtime, sizeof ret->runtime,
                   kube_string(node, "status", "nodeInfo", "containerRuntimeVersion", NULL));
+        copy_word(ret->machine_id, sizeof ret->machine_id,
+                  kube_string(node, "status", "nodeInfo", "machineID", NULL));
         read_signal(kube_string(node, "metadata", "annotations", NODE_SIGNAL, NULL), ret);
         ret->syncs = report && ret->role == NODE_WORKER;
         if (ret->syncs)

@@ -60,6 +60,7 @@ enum node_role { NODE_WORKER, NODE_MASTER, NODE_WITNESS };
 /* What triarch needs from a Node object. */
 struct node_view {
         char name[NODE_NAME_SIZE], address[NODE_IP], kubelet[KUBELET_VERSION], runtime[64];
+        char machine_id[33];
         enum node_role role; /* from labels that a kubelet may not set */
         bool ready, cordoned;
         bool syncs; /* a worker with a report, which is SYNC_IDLE if it is invalid */

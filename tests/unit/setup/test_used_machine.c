@@ -1,4 +1,6 @@
 /* Preflight and the phase host on machines that are used, hardened or offline. */
+#include "agent/base/jread.h"
+#include "agent/cli/node_list.h"
 #include "agent/host/identity.h"
 #include "agent/preflight/checks.h"
 #include "agent/render/resolver.h"
@@ -288,6 +290,28 @@ static void test_many_warnings_do_not_hide_an_error(void **state) {
         assert_int_equal(p->v[p->n - 1].level, PREFLIGHT_ERROR);
 }
 
+static void test_node_list_names_clones(void **state) {
+        static const char *const nodes[][2] = {
+                { "a", "" }, { "b", "1f" }, { "c", "" }, { "d", "2f" }, { "e", "1f" }
+        };
+        struct node_view views[ARRAY_SIZE(nodes)];
+        FILE *f = fmemopen(output, sizeof output, "w");
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(nodes); i++) {
+                CLEANUP(jread_decref)
+                json_t *node = json_pack("{s:{s:s}, s:{s:{s:s}}}", "metadata", "name", nodes[i][0], "status",
+                                         "nodeInfo", "machineID", nodes[i][1]);
+
+                node_view_read(node, &views[i]);
+        }
+        node_list_warn_clones(&(struct node_views){ .v = views, .n = ARRAY_SIZE(views) }, f);
+        assert_int_equal(fclose(f), 0);
+        assert_string_equal(
+                output,
+                "triarch: warning: the node e has the same /etc/machine-id as b\n" HOST_CLONE_ADVICE ".\n");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_preflight_warnings),
@@ -300,6 +324,7 @@ int main(void) {
                 tmp_test(test_repeated_init_keeps_the_flannel_repository),
                 tmp_test(test_files_of_an_old_cluster_are_refused_before_any_change),
                 tmp_test(test_many_warnings_do_not_hide_an_error),
+                tmp_test(test_node_list_names_clones),
                 tmp_test(test_noexec_mount),
         };
 

@@ -4,6 +4,8 @@
 #include "agent/config/settings.h"
 #include "agent/init/addon_health.h"
 
+enum { CALL_MS = 2000 };
+
 /* A log line need not be valid UTF-8, which JSON requires. */
 static json_t *cause_json(char *cause) {
         json_t *valid = json_string(cause);
@@ -26,7 +28,7 @@ json_t *status_addons_json(const json_t *report, const char *config_file) {
             config_load(config_file, NULL, &c, &e) < 0 || config_resolve(c, &e) < 0 ||
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
                 return json_null();
-        kube_limits(k, ADDON_CALL_MS, 0);
+        kube_limits(k, CALL_MS, 0);
         if (addon_health_read(&(struct addon_query){ k, "", c->node_name, time(NULL) }, &all, &e) < 0)
                 return json_null();
         list = json_array();

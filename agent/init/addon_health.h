@@ -14,7 +14,7 @@ enum addon_state {                /* in ascending order of urgency */
 };
 const char *addon_state_name(enum addon_state s); /* "failing" */
 
-enum { ADDONS_MAX = 3, ADDON_CAUSE_SIZE = 1024, ADDON_CALL_MS = 2000 };
+enum { ADDONS_MAX = 3, ADDON_CAUSE_SIZE = 1024 };
 
 struct addon_health {
         const char *name; /* static */

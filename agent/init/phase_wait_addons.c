@@ -5,7 +5,7 @@
 #include "agent/init/addon_health.h"
 #include "agent/init/phase_kube.h"
 
-enum { LIMIT_S = 20, PAUSE_MS = 500 };
+enum { LIMIT_S = 20, CALL_MS = 10000, PAUSE_MS = 500 };
 enum { STEADY_ROUNDS = 4 }; /* a pod without a readiness probe is ready for a moment before it crashes */
 
 /* A repeated init does not wait for the add-ons of an earlier run. */
@@ -60,7 +60,7 @@ int phase_wait_addons(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
-        kube_limits(k, ADDON_CALL_MS, 0);
+        kube_limits(k, CALL_MS, 0); /* a small machine is busiest while the add-ons start */
         if (wait_for_addons(ctx, k, &all, e) < 0) {
                 clean_line(
                         stderr,

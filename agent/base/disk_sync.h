@@ -10,7 +10,8 @@ int disk_sync(const char *dir, struct error *e);
  * A missing path is not an error, and its removal is synced. */
 int disk_sync_path(const char *path, struct error *e);
 /* Syncs the file systems in which the kubelet, the runtime and the pod network keep a node's state. Does
- * nothing under --root, where none of them runs. */
+ * nothing under --root, where none of them runs. init and join also call it before they begin: package
+ * scripts do not sync what they write, so a power cut would leave a new chrony.conf empty. */
 int disk_sync_node(const char *root, struct error *e);
 
 #endif

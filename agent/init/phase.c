@@ -190,6 +190,8 @@ static int check_existing_files(const struct phase_ctx *ctx, struct error *e) {
 int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
         int r;
 
+        if (!phase_is_dry(ctx) && (r = disk_sync_node(ctx->root, e)) < 0)
+                return r;
         for (size_t i = 0; i < ARRAY_SIZE(phases); i++) {
                 if (phases[i].run == phase_install && !phase_is_dry(ctx) &&
                     (r = check_existing_files(ctx, e)) < 0)

@@ -212,7 +212,8 @@ int join_run(struct join *j, struct error *e) {
                 return 0;
         }
         if ((r = check_needed(j, e)) < 0 || (r = check_words(&j->state, e)) < 0 ||
-            (r = run_steps(j, e)) < 0 || (r = disk_sync_node(j->root, e)) < 0)
+            (r = disk_sync_node(j->root, e)) < 0 || (r = run_steps(j, e)) < 0 ||
+            (r = disk_sync_node(j->root, e)) < 0)
                 return r;
         print_closing_text(j);
         return 0;

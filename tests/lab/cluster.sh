@@ -257,8 +257,8 @@ cluster_report() {
 
 # --- what a test begins with -----------------------------------------------------------------
 
-# Machines as installed (all masters where none is named), and what is around them as at first.
-machines_fresh() {
+# No machine, and what is around them as at first.
+machines_wipe() {
         local name
 
         rm -f "$left"
@@ -267,6 +267,11 @@ machines_fresh() {
         done
         : >"$lab_state/offsets"
         on_client ip address del "$vip/32" dev eth0 2>/dev/null || true # of test_preflight
+}
+
+# Machines as installed (all masters where none is named).
+machines_fresh() {
+        machines_wipe
         [ $# -gt 0 ] || set -- "${machines[@]}"
         machine_boot "$@"
 }

@@ -23,7 +23,7 @@ IPTABLES = {f"{BIN}/{family}tables{verb}": "/usr/sbin/xtables-nft-multi" for fam
 # The packaged CoreDNS is older than the "disable" option of the cache plugin.
 COREDNS = """#!/bin/sh
 sed '/^ *disable /d' "$2" >/dev/shm/Corefile
-exec /opt/kube/{minor}/coredns -conf /dev/shm/Corefile
+exec {program} -conf /dev/shm/Corefile
 """
 
 
@@ -47,7 +47,7 @@ def content(name, minor):
         # As PID 1, a plain sleep would ignore SIGTERM and delay each reboot by 90 s.
         return ["sh", "-c", "trap exit TERM; sleep infinity & wait"], {}, {}
     if name == "coredns":
-        return ["coredns"], {f"{BIN}/coredns": COREDNS.format(minor=minor).encode()}, {}
+        return ["coredns"], {f"{BIN}/coredns": COREDNS.format(program=f"/opt/kube/{minor}/coredns").encode()}, {}
     if name == "workload":
         return ["python3", "-u", "/usr/lib/triarch-lab/workload.py"], {}, {}
     return [name], {}, {f"{BIN}/{name}": f"/opt/kube/{minor}/{name}", **(IPTABLES if name == "kube-proxy" else {})}
@@ -71,19 +71,29 @@ def oci_layout(members, manifest):
     return {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "index.json": index.encode(), **blobs}
 
 
-def main(oci, target, minor, *images):
+def write_archive(target, images, oci):
+    """Writes the images, given as a map from the name to the entry point and the layers."""
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     members, manifest = {}, []
-    for i, image in enumerate(images):
-        name, tag = image.rsplit("/", 1)[1].split(":")
-        entrypoint, files, links = content(name, ".".join(tag[1:].split(".")[:2]) if name.startswith("kube-") else minor)
-        layer = members[f"{i}.tar"] = tar(files, {**USERLAND, **links})
+    for i, (image, (entrypoint, layers)) in enumerate(images.items()):
+        files = {f"{i}-{j}.tar": layer for j, layer in enumerate(layers)}
+        members.update(files)
         members[f"{i}.json"] = json.dumps({
             "architecture": architecture, "os": "linux",
             "config": {"Entrypoint": entrypoint, "Env": [f"PATH=/{BIN}:/usr/sbin:/usr/bin"], "Labels": {"name": image}},
-            "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}).encode()
-        manifest.append({"Config": f"{i}.json", "RepoTags": [image], "Layers": [f"{i}.tar"]})
+            "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest() for layer in layers]}}).encode()
+        manifest.append({"Config": f"{i}.json", "RepoTags": [image], "Layers": list(files)})
     Path(target).write_bytes(tar(oci_layout(members, manifest) if oci else {**members, "manifest.json": json.dumps(manifest).encode()}))
 
 
-main("--oci" in sys.argv, *(word for word in sys.argv[1:] if word != "--oci"))
+def main(oci, target, minor, *names):
+    images = {}
+    for image in names:
+        name, tag = image.rsplit("/", 1)[1].split(":")
+        entrypoint, files, links = content(name, ".".join(tag[1:].split(".")[:2]) if name.startswith("kube-") else minor)
+        images[image] = entrypoint, [tar(files, {**USERLAND, **links})]
+    write_archive(target, images, oci)
+
+
+if __name__ == "__main__":
+    main("--oci" in sys.argv, *(word for word in sys.argv[1:] if word != "--oci"))

@@ -41,6 +41,7 @@ END
 }
 
 kubeadm_run() { # MACHINE WORD...
+        enable_forwarding "$1"
         on "$1" systemctl enable --quiet kubelet.service
         timed on "$1" kubeadm "${@:2}" "${kubeadm_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "kubeadm $2 on $1 exited with $status"; }

@@ -271,6 +271,21 @@ machine_is_node() {
         [ "$(cat "$lab_state/$1/stack")" != podrunner ]
 }
 
+# See vm.sh.
+machine_is_vm() {
+        [ -e "$lab_state/$1/disk" ]
+}
+
+# Some virtual machines have /dev/kvm, but a processor that cannot run a guest.
+lab_hypervisor() {
+        echo "${LAB_HYPERVISOR:-$([ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo && echo kvm || echo uml)}"
+}
+
+# vm_ssh MACHINE ARGUMENT...: all calls share one connection.
+vm_ssh() {
+        ssh -F "$lab_dir/vm/ssh_config" -i "$lab_state/ssh" -S "$lab_state/$1/ssh" "${machine_address[$1]}" "${@:2}"
+}
+
 # The pod network. Each machine has a /24 of its own, and a route to that of every other machine.
 machine_pod_network() {
         local root=$lab_state/$1/root name
@@ -334,6 +349,10 @@ machine_run() {
 
 # systemd-nspawn exits with 133 when its machine reboots. The name is then added to $lab_state/reboots.
 machine_start() {
+        if machine_is_vm "$1"; then
+                vm_start "$1"
+                return
+        fi
         machine_mount "$1"
         machine_identity "$1"
         (
@@ -368,7 +387,7 @@ machine_boot() {
 }
 
 # Loss of power: not a frame leaves after the first step, and no process gets to say good-bye. What was
-# written stays for the next boot.
+# written stays for the next boot; in a virtual machine, only what had reached the disk.
 machine_kill() {
         local pid supervisor
 
@@ -378,6 +397,10 @@ machine_kill() {
         kill -KILL "$pid"
         wait_until 60 test ! -e "/proc/$supervisor" || die "$1: its supervisor $supervisor does not end"
         rm "$lab_state/$1/supervisor" # the number is anybody's now
+        if machine_is_vm "$1"; then
+                ip link delete "vb-$1"
+                vm_ssh "$1" -O exit 2>/dev/null || true
+        fi
 }
 
 # Back to the state before the first boot.
@@ -407,9 +430,18 @@ on() {
         local pid
 
         pid=$(machine_pid "$1") || { say "$1 is not running" >&2; return 1; }
+        if machine_is_vm "$1"; then
+                vm_ssh "$1" -- "LANG=C.UTF-8 $(printf '%q ' "${@:2}")"
+                return
+        fi
         shift
         nsenter -t "$pid" -m -u -i -n -p -C -- /usr/bin/env -i HOME=/root LANG=C.UTF-8 TERM="${TERM:-dumb}" \
                 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
+}
+
+# kubeadm leaves this to the operator; triarch does it itself.
+enable_forwarding() { # MACHINE
+        on "$1" sh -c 'echo net.ipv4.ip_forward = 1 >/etc/sysctl.d/k8s.conf && sysctl -q -p /etc/sysctl.d/k8s.conf'
 }
 
 # Run in the client's network.

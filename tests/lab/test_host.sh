@@ -48,7 +48,7 @@ install_extras() {
 
 # A host as others left it: routing off, swap in fstab, a chrony of its own, registries behind a CA.
 a_host() {
-        on host1 sh -c 'rm /etc/sysctl.d/lab.conf; sysctl -qw net.ipv4.ip_forward=0
+        on host1 sh -c 'sysctl -qw net.ipv4.ip_forward=0
                 echo "net.ipv4.ip_forward = 0" >/etc/sysctl.d/50-hardening.conf
                 echo "confdir /etc/chrony/conf.d" >>/etc/chrony/chrony.conf
                 echo "UUID=1-2 none swap sw 0 0" >>/etc/fstab

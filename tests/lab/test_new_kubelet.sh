@@ -27,7 +27,8 @@ control_plane() {
 use_old_version
 old=$(kube_version_of "$kube_old_minor")
 cluster_ensure host1
-# CoreDNS cannot leave a single master. Kubelet 1.33 would try to resize its pod, and panics without the memory cgroup.
+# CoreDNS cannot leave a single master. Kubelet 1.33 would try to resize its pod, and panics without the memory cgroup, which
+# the containers lack. vm_upgrade keeps CoreDNS running.
 k -n kube-system scale deployment coredns --replicas 0 >/dev/null
 run host1 upgrade apply "$kube_version" "${quickly[@]}" --no-wait
 poll 240 waits_for "$kube_version" || die "the upgrade does not reach the kubelet"

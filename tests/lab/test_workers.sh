@@ -15,6 +15,7 @@ kubeadm_worker() {
         local words
 
         second_boot
+        enable_forwarding "$second"
         read -ra words <<<"$(on host1 kubeadm token create --print-join-command)"
         timed on "$second" "${words[@]}" --ignore-preflight-errors all
         [ "$status" = 0 ] || { cat "$log"; die "kubeadm join exited with $status"; }

@@ -8,6 +8,10 @@ client_logs=$lab_state/$worker/root/var/log/clients
 k() {
         local name
 
+        if [ -n "${kubeconfig:-}" ]; then # see use_kubeconfig_of in vm.sh
+                on_client "$(kube_dir "$kube_minor")/kubectl" --kubeconfig "$kubeconfig" --cache-dir "$lab_state/kubectl" "$@"
+                return
+        fi
         for name in "${machines[@]}"; do
                 machine_running "$name" && [ -e "$lab_state/$name/root/etc/kubernetes/admin.conf" ] && break
         done

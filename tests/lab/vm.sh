@@ -1,0 +1,216 @@
+# Machines with a kernel of their own, on the lab's bridge; sourced after changes.sh.
+#
+# Such a machine is a minimal Debian 13 (tree-vm) with an address and an SSH key, and none of the containers' workarounds. It has
+# cgroups and a clock of its own, and machine_kill is a true power cut: whatever its kernel has not written to the disk is lost.
+#
+#   LAB_HYPERVISOR  kvm: QEMU with Debian's kernel; the default if the processor supports it
+#                   uml: User-mode Linux; the default otherwise. It has one CPU, and iptables-legacy instead of nftables
+#                   tcg: as kvm, but emulated. That is too slow for a master
+# shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh and cluster.sh
+# shellcheck source=tests/lab/vm_bundle.sh
+source "$lab_dir/vm_bundle.sh"
+
+vm_tree=$("$lab_dir/tree-vm")
+hypervisor=$(lab_hypervisor)
+flavor=vm
+few_cpus=()
+[ "$hypervisor" != uml ] || few_cpus=(--ignore-preflight-errors=NumCPU)
+
+# What an installer or cloud-init would write. The site's time server has the name in Debian's chrony.conf.
+vm_identity() { # MACHINE
+        local root=$lab_state/$1/root
+
+        echo "$1" >"$root/etc/hostname"
+        echo -n "vm $1" | md5sum | cut -c1-32 >"$root/etc/machine-id"
+        printf '127.0.0.1 localhost\n127.0.1.1 %s\n%s 2.debian.pool.ntp.org\n' "$1" "$server_address" >"$root/etc/hosts"
+        echo "nameserver $server_address" >"$root/etc/resolv.conf"
+        printf '[Match]\nName=eth0\n\n[Network]\nAddress=%s/%s\nGateway=%s\n' "${machine_address[$1]}" "$prefix" "$server_address" \
+                >"$root/etc/systemd/network/10-eth0.network"
+        [ -e "$lab_state/ssh" ] || ssh-keygen -q -t ed25519 -N '' -f "$lab_state/ssh"
+        install -D -m 0600 "$lab_state/ssh.pub" "$root/root/.ssh/authorized_keys"
+}
+
+# A limit of User-mode Linux: its /proc/cpuinfo has no clock rate, without which the kubelet exits.
+vm_adapt_to_uml() { # MACHINE
+        local root=$lab_state/$1/root
+
+        printf 'processor\t: 0\ncpu MHz\t\t: 2000.000\n' >"$root/etc/cpuinfo"
+        install -m 0644 "$lab_dir/vm/cpuinfo.service" "$root/etc/systemd/system/"
+        systemctl --quiet --root="$root" enable cpuinfo.service
+}
+
+# Creates a machine's disk, with the package under test and the given files in /root. machine_boot starts the machine.
+vm_create() { # MACHINE [NAME=FILE...]
+        local dir=$lab_state/$1 file
+
+        machine_wipe "$1"
+        echo "$vm_tree/root" >"$lab_state/lower.vm"
+        stack=vm kubelet_minor='' machine_mount "$1"
+        vm_identity "$1"
+        [ "$hypervisor" != uml ] || vm_adapt_to_uml "$1"
+        for file in "${TRIARCH_DEB##*/}=$TRIARCH_DEB" "${@:2}"; do cp "${file#*=}" "$dir/root/root/${file%%=*}"; done
+        mke2fs -q -t ext4 -d "$dir/root" "$dir/disk" 16G >/dev/null
+        rm "$dir"/root/root/*
+}
+
+# The kernel is a program for Debian 13, so it runs in the machine's tree. It traces each process of the guest, which is
+# much faster if all of them stay on one core. A master needs most of that core, and so gets a high weight. With high-resolution
+# timers, the short sleeps of Go programs alone would fill it.
+vm_exec_uml() { # MACHINE MAC KERNEL-ARGUMENT...
+        local dir=$lab_state/$1 core
+
+        core=$(awk -F '[\t,-]' '/^Cpus_allowed_list/ { print $NF }' /proc/self/status)
+        touch "$dir/root/disk"
+        # shellcheck disable=SC2016
+        exec setsid unshare --mount --pid --fork --kill-child sh -ec '
+                { echo -14 >/proc/self/autogroup; } 2>/dev/null || true
+                mount -t proc proc "$0/root/proc"
+                mount --rbind /dev "$0/root/dev"
+                mount -t tmpfs uml "$0/root/dev/shm"
+                mount --bind "$0/disk" "$0/root/disk"
+                chroot "$0/root" "$@" & wait' "$dir" env -i HOME=/dev/shm taskset -c "$core" /boot/linux.uml \
+                mem=4G ubd0=/disk root=/dev/ubda "eth0=tuntap,vb-$1,$2" highres=off con=null con0=null,fd:1 "${@:3}"
+}
+
+# The kernel has NVMe and ext4 built in, and so needs no initramfs.
+vm_exec_qemu() { # MACHINE MAC KERNEL-ARGUMENT...
+        exec setsid unshare --pid --fork --kill-child qemu-system-x86_64 -accel "$hypervisor" -smp 2 -m 4G \
+                -cpu "$([ "$hypervisor" = kvm ] && echo host || echo Nehalem)" -nodefaults -display none -serial stdio -no-reboot \
+                -drive "file=$lab_state/$1/disk,format=raw,if=none,id=disk" -device nvme,drive=disk,serial=lab -device virtio-rng \
+                -nic "tap,ifname=vb-$1,script=no,downscript=no,model=virtio,mac=$2" \
+                -kernel "$vm_tree"/root/boot/vmlinuz-* -append "root=/dev/nvme0n1 rootwait console=ttyS0 ${*:3}"
+}
+
+# Called by machine_start. kernel_arguments is for the tests.
+vm_start() { # MACHINE
+        wait_until 30 ip tuntap add "vb-$1" mode tap || die "cannot create the tap device of $1"
+        ip link set "vb-$1" master "$bridge" up
+        (
+                echo "$BASHPID" >"$lab_state/$1/supervisor"
+                "vm_exec_$([ "$hypervisor" = uml ] && echo uml || echo qemu)" "$1" "02:00:00:00:00:0${1#host}" \
+                        rw net.ifnames=0 ${kernel_arguments:+"$kernel_arguments"}
+        ) </dev/null 2>&1 | cat &>>"$lab_out/$1.console" & # the console of User-mode Linux cannot be a file
+        disown
+}
+
+# --- what the tests share
+
+# Ends the test with what is needed to understand a failure.
+give_up() { # MACHINE TEXT
+        fail "$2"
+        on "$1" sh -c 'triarch status -v; journalctl -q --no-pager -n 25 -u containerd; journalctl -q --no-pager -n 40 -u kubelet
+                journalctl -q --no-pager -n 30 -u "triarch*"; tail -n 4 /var/log/pods/*/*/*.log' 2>&1 | cut -c1-400 || true
+        k --request-timeout 10s get pods -A -o wide || true
+        exit 1
+}
+
+# Runs a command line in a shell of the machine, and prints the transcript. The answer to any question is the default.
+type_in() { # MACHINE LINE
+        say "$1# $2"
+        timed on "$1" bash -c "cd /root; yes '' | $2"
+        tr -d '\r' <"$log" | grep -Ev '^(Get:|Selecting|Preparing to|Unpacking|\(Reading|Setting up|debconf:|update-alternatives:)' || true
+        say "  (exit status $status after $seconds s)"
+        [ "$status" = 0 ] || give_up "$1" "$2"
+}
+
+# Prints the command of the README's quick start that begins with TEXT.
+readme_command() { # TEXT
+        sed -n '/^## Quick start/,/^## /s/^host1# //p' "$lab_source/README.md" | sed 's/ *#.*//' | grep -m 1 "^$1" ||
+                die "the README's quick start has no command \"$1\""
+}
+
+# A new, running machine with the README's packages.
+vm_install() { # MACHINE [NAME=FILE...]
+        local line
+
+        vm_create "$@"
+        machine_boot "$1"
+        line=$(readme_command 'apt install')
+        type_in "$1" "$line"
+}
+
+# From now on, kubectl runs outside the machines.
+use_kubeconfig_of() { # MASTER
+        kubeconfig=$lab_state/admin.conf
+        on "$1" cat /etc/kubernetes/admin.conf >"$kubeconfig"
+}
+
+power_cycle() { # MACHINE
+        machine_kill "$1"
+        machine_boot "$1"
+}
+
+# Creates the pod and the Service "on-NODE".
+start_pod() { # NODE
+        poll 120 k get serviceaccount default || true
+        sed "s/NODE/$1/" "$lab_dir/vm/pod.yaml" | k apply -f - >/dev/null
+}
+
+# The pod reaches itself through cluster DNS and its Service. After a power cut, the API reports the pod as ready before it runs.
+pod_works() { # NODE [NODE OF ANOTHER POD]
+        local target=on-${2:-$1}
+
+        k --request-timeout 20s exec "on-$1" -- wget -q -T 5 -O - "http://$target.default.svc.cluster.local./hostname" | grep -x "$target"
+}
+
+is_healthy() { # MASTER
+        grep -q '^Control plane is healthy' <(on "$1" triarch status)
+}
+
+# Like expect with poll, but ends the test on a failure, and leaves the slow machine time to work.
+require() { # MACHINE TEXT COMMAND...
+        local begin=$SECONDS
+
+        until "${@:3}" >/dev/null 2>&1; do
+                [ $((SECONDS - begin)) -lt 420 ] || give_up "$1" "$2"
+                sleep 3
+        done
+        say "  ok: $2 (after $((SECONDS - begin)) s)"
+}
+
+# Runs a triarch command, and cuts the power when it prints a line that matches PATTERN. The machine then boots again.
+cut_at_line() { # MACHINE PATTERN WORD...
+        local line lines=
+
+        while IFS= read -r line && [[ ! $line =~ $2 ]]; do
+                lines+=$'\n'$line
+        done < <(on "$1" env --ignore-signal=PIPE stdbuf -oL triarch "${@:3}" 2>&1 </dev/null)
+        [ -n "$line" ] || give_up "$1" "$3 ended before it printed \"$2\":$lines"
+        say "power cut: $3, after \"$line\""
+        power_cycle "$1"
+}
+
+# The same, as soon as a test of bash succeeds in the machine. Files can be compared with /run/start.
+cut_when() { # MACHINE TEST WORD...
+        local line
+
+        # shellcheck disable=SC2016
+        read -r line < <(on "$1" bash -c 'exec 3<> <(:); touch /run/start; triarch "$@" &>/run/output & renice -n -20 $$ >/dev/null
+                until eval "$0"; do kill -0 $! || { tail -n 1 /run/output; exit; }; read -t 0.01 -u 3; done; echo reached' "${@:2}" </dev/null)
+        [ "$line" = reached ] || give_up "$1" "$3 $4 ended before \"$2\": $line"
+        say "power cut: $3 $4, when $2"
+        power_cycle "$1"
+}
+
+# The same, right after the command has succeeded.
+cut_after() { # MACHINE WORD...
+        type_in "$1" "triarch ${*:2}"
+        say "power cut: right after $2"
+        power_cycle "$1"
+}
+
+expect_working_master() { # MASTER
+        require "$1" "a pod on $1 reaches its Service by name" pod_works "$1"
+        require "$1" "the control plane is healthy" is_healthy "$1"
+}
+
+# The arguments of triarch in the README's offline init.
+read -ra readme_init <<<"$(readme_command 'triarch init --bundle' | cut -d' ' -f2-) ${few_cpus[*]}"
+
+# Runs the README's init on host1, and starts a pod.
+vm_init() {
+        type_in host1 "triarch ${readme_init[*]}"
+        use_kubeconfig_of host1
+        start_pod host1
+        expect_working_master host1
+}

@@ -185,6 +185,14 @@ int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, st
         return 0;
 }
 
+int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e) {
+        (void)b;
+        (void)unit;
+        (void)e;
+        *ret = 0;
+        return 0;
+}
+
 int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e) {
         (void)b;
         (void)e;

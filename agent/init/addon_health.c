@@ -143,15 +143,18 @@ static int get_page(const struct addon_query *q, const struct addon *a, const ch
         return *ret ? 0 : error_file(e, -EBADMSG, NULL, "the response for %s is not valid JSON", path);
 }
 
-/* Appends the object's newest warning, such as a sandbox that cannot be created or a probe that fails. */
+/* Appends the object's newest warning, such as a sandbox that cannot be created or a probe that fails. A
+ * normal start causes such warnings too, so they are shown only for an add-on that is failing. */
 static int append_event(const struct addon_query *q, const struct addon *a, const char *object,
                         struct addon_health *h, struct error *e) {
         CLEANUP(jread_decref) json_t *page = NULL;
         const json_t *event, *newest = NULL;
         size_t i, used = strlen(h->cause);
-        int r = get_page(q, a, "events?fieldSelector=type%3DWarning,involvedObject.name%3D", object, &page,
-                         e);
+        int r;
 
+        if (h->state != ADDON_FAILING)
+                return 0;
+        r = get_page(q, a, "events?fieldSelector=type%3DWarning,involvedObject.name%3D", object, &page, e);
         json_array_foreach(json_object_get(page, "items"), i, event) {
                 if (strcmp(json_text(event, "lastTimestamp"), json_text(newest, "lastTimestamp")) >= 0)
                         newest = event;

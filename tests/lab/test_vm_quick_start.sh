@@ -8,7 +8,7 @@ source "$lab_dir/vm.sh"
 lab_enter "$@"
 
 was_killed_for_memory() {
-        k get pod on-host1 -o 'jsonpath={.status.containerStatuses}' | grep OOMKilled
+        k get pod -l app=on-host1 -o 'jsonpath={.items[0].status.containerStatuses}' | grep OOMKilled
 }
 
 machines_wipe
@@ -23,8 +23,8 @@ expect "the runtime is containerd 2" said 'containerd.* v?2\.[0-9]+\.'
 use_kubeconfig_of host1
 start_pod host1
 require host1 "a pod reaches its Service by name" pod_works host1
-expect "it has its memory limit" [ "$(k exec on-host1 -- cat /sys/fs/cgroup/memory.max)" = $((64 << 20)) ]
-expect "and more than 1,024 open files" [ "$(k exec on-host1 -- sh -c 'ulimit -n')" -gt 1024 ]
+expect "it has its memory limit" [ "$(k exec daemonset/on-host1 -- cat /sys/fs/cgroup/memory.max)" = $((64 << 20)) ]
+expect "and more than 1,024 open files" [ "$(k exec daemonset/on-host1 -- sh -c 'ulimit -n')" -gt 1024 ]
 
 say "power cut"
 on host1 sh -c 'echo data >/root/unsynced'
@@ -33,7 +33,7 @@ expect "data that was not synced is lost" on host1 test ! -s /root/unsynced
 require host1 "the pod runs again" pod_works host1
 require host1 "the control plane is healthy" is_healthy host1
 type_in host1 'triarch status'
-expect "a process that exceeds the memory limit fails" eval '! k exec on-host1 -- dd if=/dev/zero of=/dev/null bs=100M count=1'
+expect "a process that exceeds the memory limit fails" eval '! k exec daemonset/on-host1 -- dd if=/dev/zero of=/dev/null bs=100M count=1'
 require host1 "because the kernel killed it" was_killed_for_memory
 machines_wipe
 finish

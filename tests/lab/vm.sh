@@ -140,17 +140,16 @@ power_cycle() { # MACHINE
         machine_boot "$1"
 }
 
-# Creates the pod and the Service "on-NODE".
+# Creates the DaemonSet and the Service "on-NODE".
 start_pod() { # NODE
-        poll 120 k get serviceaccount default || true
-        sed "s/NODE/$1/" "$lab_dir/vm/pod.yaml" | k apply -f - >/dev/null
+        sed "s/NODE/$1/" "$lab_dir/vm/web.yaml" | k apply -f - >/dev/null
 }
 
 # The pod reaches itself through cluster DNS and its Service. After a power cut, the API reports the pod as ready before it runs.
 pod_works() { # NODE [NODE OF ANOTHER POD]
         local target=on-${2:-$1}
 
-        k --request-timeout 20s exec "on-$1" -- wget -q -T 5 -O - "http://$target.default.svc.cluster.local./hostname" | grep -x "$target"
+        k --request-timeout 20s exec "daemonset/on-$1" -- wget -q -T 5 -O - "http://$target.default.svc.cluster.local./hostname" | grep -x "$target"
 }
 
 is_healthy() { # MASTER

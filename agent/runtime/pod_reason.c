@@ -51,17 +51,24 @@ static const char *error_value(const char *line) {
         return NULL;
 }
 
-/* Copies without the backslashes of nested quoting. `quoted`: the first unescaped quote ends the text. */
+/* Copies without the backslashes of nested quoting. `quoted`: the first unescaped quote ends the text.
+ * A long text loses its middle, because a chain of Go errors ends with the cause. */
 static void copy_plain(const char *s, bool quoted, char out[LOG_TAIL_SIZE]) {
+        enum { HEAD = 60, TAIL = LOG_TAIL_SIZE - HEAD - sizeof " ... " };
+        char text[LINE_MAX_SIZE];
         size_t n = 0;
 
-        for (bool escaped = false; *s && n < LOG_TAIL_SIZE - 1; escaped = *s++ == '\\') {
+        for (bool escaped = false; *s && n < sizeof text - 1; escaped = *s++ == '\\') {
                 if (*s == '"' && quoted && !escaped)
                         break;
                 if (*s != '\\')
-                        out[n++] = escaped && *s == 'n' ? ' ' : *s;
+                        text[n++] = escaped && *s == 'n' ? ' ' : *s;
         }
-        out[n] = '\0';
+        text[n] = '\0';
+        if (n < LOG_TAIL_SIZE)
+                memcpy(out, text, n + 1);
+        else
+                snprintf(out, LOG_TAIL_SIZE, "%.*s ... %.*s", HEAD, text, TAIL, text + n - TAIL);
         clean_blank(out);
 }
 

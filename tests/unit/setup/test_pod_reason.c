@@ -58,8 +58,22 @@ static void test_lines(void **state) {
         }
 }
 
+static void test_long_error_keeps_its_cause(void **state) {
+        char line[2000], shown[LOG_TAIL_SIZE];
+        int n = snprintf(line, sizeof line,
+                         "E0102 \"Error syncing pod\" err=\"no sandbox %0900d: runc failed\" "
+                         "pod=\"kube-system/etcd-a\"",
+                         0);
+
+        (void)state;
+        assert_int_equal(pod_reason_of_line("etcd", line, (size_t)n, shown), POD_REASON_ERROR);
+        assert_ptr_equal(strstr(shown, "no sandbox"), shown);
+        assert_string_equal(strchr(shown, ':'), ": runc failed");
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { cmocka_unit_test(test_lines) };
+        const struct CMUnitTest tests[] = { cmocka_unit_test(test_lines),
+                                            cmocka_unit_test(test_long_error_keeps_its_cause) };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

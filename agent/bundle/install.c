@@ -1,5 +1,7 @@
 #include "agent/bundle/install.h"
+#include "agent/base/clean.h"
 #include "agent/base/jread.h"
+#include "agent/base/program.h"
 #include "agent/base/progress.h"
 #include "agent/bundle/installed.h"
 #include "agent/bundle/units.h"
@@ -11,7 +13,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-enum { UNIT_TIMEOUT_S = 90 };
+enum { UNIT_TIMEOUT_S = 90, VERSION_TIMEOUT_MS = 10000 };
 
 /* The components that go to INSTALLED_BIN_DIR. Each is named after its main program. */
 static const struct component_rule {
@@ -234,6 +236,25 @@ static void extend_path(void) {
                 setenv("PATH", path, 1);
 }
 
+/* A program from `bundle create --from` may need libraries that this machine lacks. With such a runc,
+ * containerd starts, but no pod does. */
+static void try_runtime(const struct installed *x) {
+        for (const struct component_rule *c = components; c < components + ARRAY_SIZE(components); c++) {
+                char path[PATH_MAX], version[1024] = "";
+
+                if (!c->runtime || !owns(x, c->name) || root_path(path, INSTALLED_BIN_DIR "/", c->name) < 0)
+                        continue;
+                if (program_output((const char *[]){ path, "--version", NULL }, VERSION_TIMEOUT_MS, version,
+                                   sizeof version) != -ETIMEDOUT &&
+                    !*version)
+                        clean_line(stderr,
+                                   "triarch: warning: the bundle's %s does not run on this machine, so no "
+                                   "pod can start. `%s --version` shows why. Run `triarch reset`, and use a "
+                                   "bundle whose programs were built for this distribution",
+                                   c->name, path);
+        }
+}
+
 int bundle_install(struct phase_ctx *ctx, const struct bundle *b, struct error *e) {
         CLEANUP(selection_done) struct selection s = { 0 };
         int r;
@@ -248,6 +269,7 @@ int bundle_install(struct phase_ctx *ctx, const struct bundle *b, struct error *
             *ctx->root || phase_is_dry(ctx))
                 return r;
         extend_path();
+        try_runtime(&s.installed);
         return ctx->worker ? 0 : bundle_service_start(e);
 }
 

@@ -57,7 +57,7 @@ create_cluster() {
         done
         bundle_give host1 "$first" /root/bundle.tar
         must host1 init --bundle /root/bundle.tar --schedule-on-masters "${init_options[@]}"
-        expect "init finds nothing to warn about" eval '! said "WARNING (Service-kubelet|KubeletVersion|CNIPlugins)"'
+        expect "init finds nothing to warn about" eval '! said "WARNING (Service-kubelet|KubeletVersion|CNIPlugins)|does not run"'
         expect "init ends with the use of kubectl" said 'kubectl get nodes'
         for name in host2 host3; do
                 read -ra words <<<"$(join_words host1)"
@@ -122,6 +122,18 @@ reset_is_complete() { # MACHINE
         expect "and leaves no container running" wait_until 10 eval "! on $1 pgrep 'containerd|kube|python3'"
 }
 
+install_unusable_runc() { # MACHINE
+        local dir=$lab_state/bundles/unusable
+
+        cp -aT "$lab_state/bundles/$kube_minor" "$dir"
+        LC_ALL=C sed -i 's/libc\.so\.6/libx.so.6/' "$dir/runc" # replaces the link
+        workstation_triarch bundle create --from "$dir" --images "$dir/images.tar" --config "$lab_dir/node/cluster.yaml" \
+                "$lab_state/$1/root/root/unusable.tar" >/dev/null
+        must "$1" init phase install --bundle /root/unusable.tar
+        expect "a runc that needs a missing library is reported at once" said "runc does not run on this machine"
+        must "$1" reset --force
+}
+
 use_bare_machines
 use_profile "$([ "${TEST_LONG:-0}" = 1 ] && echo default || echo hardened)"
 first=$([ "${TEST_LONG:-0}" = 1 ] && echo "$kube_old_minor" || echo "$kube_minor")
@@ -136,6 +148,7 @@ bundle_give "$worker" "$kube_minor" /root/next.tar
 must "$worker" config images load /root/next.tar
 expect "a worker loads the images of a bundle file" said "(loaded|kept) registry.k8s.io/kube-proxy:$kube_version"
 reset_is_complete "$worker"
+install_unusable_runc "$worker"
 if [ "$first" != "$kube_minor" ]; then
         k delete node "$worker" >/dev/null
         upgrade_and_undo

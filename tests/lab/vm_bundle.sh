@@ -15,8 +15,8 @@ vm_bundle() { # MINOR
         options=(--kubernetes-version "$(kube_version_of "$1")")
         mkdir -p "$dir"
         ln -sf "$(kube_dir "$1")"/* "$("$lab_source/tests/containerd" sid)"/usr/bin/{containerd,containerd-shim-runc-v2,ctr} \
-                "$vm_tree/node/usr/sbin/runc" "$dir/"
-        ln -sfn "$vm_tree/node/usr/lib/cni" "$dir/cni"
+                "$lab_state/layer.node/usr/sbin/runc" "$dir/"
+        ln -sfn "$lab_state/layer.node/usr/lib/cni" "$dir/cni"
         [ -z "${LAB_PROGRAMS:-}" ] || ln -sf "$LAB_PROGRAMS"/* "$dir/"
         mapfile -t images < <(workstation_triarch config images list "${options[@]}")
         "$lab_dir/vm_images.py" "$dir/images.tar" "$vm_tree/image" "$dir" "${images[@]}" lab.invalid/busybox:1

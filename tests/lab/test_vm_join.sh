@@ -14,7 +14,7 @@ join_with_cuts() { # MACHINE PATTERN [OPTION OF token create]
         read -ra words <<<"join $(join_words host1 "${@:3}") ${few_cpus[*]}"
         cut_at_line "$1" "$2" "${words[@]}"
         cut_after "$1" "${words[@]}"
-        start_pod "$1"
+        require "$1" "the API accepts a pod" start_pod "$1" # with two masters, etcd has no quorum until the second is back
         require "$1" "a pod on $1 reaches a Service on host1 by name" pod_works "$1" host1
         require "$1" "and the other way round" pod_works host1 "$1"
 }

@@ -34,7 +34,7 @@ k delete node "$worker" >/dev/null
 join_with_cuts host2 'learner'
 expect "etcd has both masters as voters" [ "$(voters)" = "host1 host2" ]
 require host2 "the control plane is healthy" is_healthy host2
-type_in host2 'triarch vip move host2'
+! machine_has_vip host1 || type_in host2 'triarch vip move host2'
 expect "host2 has the VIP" grep -q "inet $vip/" <(on host2 ip address)
 expect "and serves the API there" livez
 machines_wipe

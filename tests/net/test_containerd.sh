@@ -104,7 +104,7 @@ judge_all() { # PROGRAM CASE...
 export -f judge_all judge goes_by phase
 
 chosen=$*
-[ $# -gt 0 ] || set -- default none $(ls "$here/containerd.d")
+[ $# -gt 0 ] || set -- default $(ls "$here/containerd.d")
 export dir here triarch cristatus chosen
 failed=0 runs=()
 for program in $IN_NAMESPACE; do # each with mounts of its own

@@ -42,6 +42,8 @@ has() {
 install_extras() {
         on host1 sh -c "DEBIAN_FRONTEND=noninteractive dpkg -i $extras/*.deb" >"$lab_out/extras.log" 2>&1 ||
                 die "containerd and firewalld are not installed: $(tail -n 20 "$lab_out/extras.log")"
+        on host1 systemctl start firewalld
+        wait_until 120 on host1 firewall-cmd --state # stopped while it starts, it leaves its rules behind
         on host1 systemctl stop firewalld
         on host1 systemctl disable firewalld 2>/dev/null
 }

@@ -7,8 +7,9 @@ source "$(dirname "$0")/changes.sh"
 source "$lab_dir/vm.sh"
 lab_enter "$@"
 
+# containerd sometimes misses the event, and then reports the reason Error instead of OOMKilled.
 was_killed_for_memory() {
-        k get pod -l app=on-host1 -o 'jsonpath={.items[0].status.containerStatuses}' | grep OOMKilled
+        on host1 dmesg | grep 'Memory cgroup out of memory: Killed process [0-9]* (dd)'
 }
 
 machines_wipe

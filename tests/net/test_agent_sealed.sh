@@ -24,6 +24,8 @@ make_key "$dir/vip.key"
 for i in $hosts; do configure_default $i </dev/null; done
 observe 10.77.0.100 $hosts
 settle
+# Health reports can arrive before the first lease message, which a move needs too.
+wait_for 5 field_is $owner 'sum(p.get("ageMs") is not None for p in s["peers"])' 2 || bad "lease peers" "$(field $owner 's["peers"]')"
 moved() { # WHAT WHERE-TO I ARGUMENTS: the command returns when it is there
 	ctl "${@:3}" >"$dir/text" && $2 && ok "$1" "$(cat "$dir/text")" || bad "$1" "$(cat "$dir/text") $(owners)"
 }

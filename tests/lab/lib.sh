@@ -411,6 +411,19 @@ machine_wipe() {
         rm -rf "${lab_state:?}/$1"
 }
 
+# Copies the journal and the pods' logs of each container, because the next test may wipe it.
+machines_save_logs() { # DIRECTORY
+        local name root
+
+        mkdir -p "$1"
+        for name in "${machines[@]}" "${workers[@]}"; do
+                root=$lab_state/$name/root
+                [ -d "$root/var/log" ] || continue
+                { on "$name" journalctl -q -o short-precise || journalctl -q -o short-precise -D "$root/var/log/journal"; } >"$1/$name.journal" || true
+                [ ! -d "$root/var/log/pods" ] || cp -rT "$root/var/log/pods" "$1/$name.pods" || true
+        done 2>/dev/null
+}
+
 # Whether the machine runs and has the virtual address, by its kernel and without a process.
 machine_has_vip() {
         local pid table=

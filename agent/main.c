@@ -1,6 +1,6 @@
-#include "agent/base/error.h"
-#include "agent/base/jread.h"
-#include "agent/base/opt_front.h"
+#include "agent/base/common/error.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/opt_front.h"
 #include "agent/cli/command.h"
 #include "agent/cli/help.h"
 #include <stdio.h>

@@ -1,5 +1,5 @@
 #include "pki/admin.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/conf.h"
 #include "pki/fail.h"
 #include "pki/key.h"

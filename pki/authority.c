@@ -1,5 +1,5 @@
 #include "pki/authority.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
 #include "pki/fail.h"
 #include "pki/key.h"

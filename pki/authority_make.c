@@ -1,5 +1,5 @@
 /* The successor of a CA or of the service account key. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
 #include "pki/check.h"
 #include "pki/fail.h"

@@ -1,6 +1,6 @@
 #include "pki/base64.h"
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include <errno.h>
 #include <limits.h>
 #include <openssl/err.h>

@@ -1,5 +1,5 @@
 #include "pki/conf.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/check.h"
 #include "pki/credential.h"
 #include "pki/fail.h"

@@ -1,5 +1,5 @@
 #include "pki/crypt.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/ossl.h"
 #include <errno.h>
 #include <limits.h>

@@ -1,5 +1,5 @@
 #include "pki/expiry.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/cert.h"
 #include "pki/pair.h"
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef PKI_FAIL_H
 #define PKI_FAIL_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "pki/pki.h"
 
 /* Returns r. file and remedy may be NULL. */

@@ -1,4 +1,4 @@
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/fail.h"
 #include "pki/install_priv.h"
 #include "pki/renew_priv.h"

@@ -1,5 +1,5 @@
 /* The leaves and kubeconfigs during a rotation. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/fail.h"
 #include "pki/install_priv.h"
 #include "pki/key.h"

@@ -1,5 +1,5 @@
 #include "pki/item.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
 #include "pki/check.h"
 #include "pki/conf.h"

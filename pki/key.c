@@ -1,5 +1,5 @@
 #include "pki/key.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include <errno.h>
 #include <limits.h>
 #include <openssl/err.h>

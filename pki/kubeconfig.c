@@ -1,5 +1,5 @@
 #include "pki/kubeconfig.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/base64.h"
 #include "pki/key.h"
 #include <errno.h>

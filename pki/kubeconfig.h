@@ -2,7 +2,7 @@
 #ifndef PKI_KUBECONFIG_H
 #define PKI_KUBECONFIG_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include <stdint.h>
 
 /* The cluster and user of one context. All strings are owned; the key and the token are secrets. */

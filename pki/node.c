@@ -1,5 +1,5 @@
 #include "pki/node.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/check.h"
 #include "pki/conf.h"
 #include "pki/csr.h"

@@ -2,7 +2,7 @@
 #ifndef PKI_OSSL_H
 #define PKI_OSSL_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>

@@ -1,5 +1,5 @@
 #include "pki/pair.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/check.h"
 #include "pki/fail.h"
 #include "pki/key.h"

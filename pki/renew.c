@@ -1,5 +1,5 @@
 #include "pki/renew.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/fail.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"

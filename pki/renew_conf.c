@@ -1,5 +1,5 @@
 /* Renewal of a kubeconfig: its copy of the CA certificate, and its client certificate in any form. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/fail.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
@@ -29,7 +29,7 @@ static int edit(const struct renewal *r, const struct pki_kubeconfig_edit *chang
 }
 
 /* Updates the modification time of the kubeconfig, which decides whether its component must restart
- * (agent/maintenance/restart.h). */
+ * (agent/lifecycle/maintenance/restart.h). */
 static int touch_conf(const struct renewal *r, struct pki_error *e) {
         return utimensat(AT_FDCWD, r->want.path, NULL, 0) < 0
                        ? pki_fail_errno(e, -errno, r->want.path, "update the modification time")

@@ -1,5 +1,5 @@
 /* Replacement of renewed files, and backups of their previous versions. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/fail.h"
 #include "pki/renew_priv.h"
 #include "pki/signer.h"

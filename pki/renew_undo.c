@@ -1,4 +1,4 @@
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/check.h"
 #include "pki/fail.h"
 #include "pki/pair.h"

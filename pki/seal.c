@@ -1,6 +1,6 @@
 #include "pki/seal.h"
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "pki/x25519.h"
 #include <errno.h>
 #include <openssl/crypto.h>

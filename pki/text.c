@@ -1,6 +1,6 @@
 #include "pki/text.h"
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Reads like file_read() (agent/util/file.h), and strips a leading UTF-8 byte-order mark. Returns -EILSEQ
- * for UTF-16, which is not supported. */
+/* Reads like file_read() (agent/base/util/file.h), and strips a leading UTF-8 byte-order mark. Returns
+ * -EILSEQ for UTF-16, which is not supported. */
 int pki_text_read(const char *path, size_t max, char **ret, size_t *ret_size);
 /* Reads like pki_text_read(), for a path from the command line. "-" means standard input. A pipe is also
  * accepted, and the call blocks until its end. */

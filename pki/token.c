@@ -1,4 +1,4 @@
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/crypt.h"
 #include "pki/proof.h"
 #include <ctype.h>

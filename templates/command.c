@@ -1,5 +1,5 @@
 #include "templates/command.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/gates.h"
 #include "templates/removed.h"
 #include "templates/words.h"

@@ -1,5 +1,5 @@
 #include "templates/kubelet_flags.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/args.h"
 #include "templates/check.h"
 #include "templates/images.h"

@@ -1,5 +1,5 @@
 #include "templates/lists.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/args.h"
 #include "templates/etcd_dirs.h"
 #include "templates/yaml.h"

@@ -2,7 +2,7 @@
 #ifndef TEMPLATES_PATH_H
 #define TEMPLATES_PATH_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 
 struct tmpl_path {
         char text[256]; /* truncated if too long */

@@ -1,5 +1,5 @@
 #include "templates/render.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/check.h"
 #include "templates/component.h"
 #include "templates/expand.h"

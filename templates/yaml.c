@@ -1,5 +1,5 @@
 #include "templates/yaml.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "templates/scalar.h"
 #include <errno.h>
 

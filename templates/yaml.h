@@ -1,14 +1,14 @@
 /* A small mutable tree for YAML and JSON values. Every parsed node records its line and column.
  *
  * Two readers build it (templates/yaml_read.h). The configuration reader rejects constructs that obscure
- * the meaning (agent/base/yaml.h), and the manifest reader accepts what Kubernetes' decoder accepts
+ * the meaning (agent/base/common/yaml.h), and the manifest reader accepts what Kubernetes' decoder accepts
  * (templates/manifest.h). We have our own tree because libyaml cannot remove a node from a document, no C
  * library implements strategic merge, and the JSON patch libraries require JSON and do not report the
  * file, line and path. */
 #ifndef TEMPLATES_YAML_H
 #define TEMPLATES_YAML_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include <stdbool.h>
 
 enum ynode_kind { YNODE_SCALAR, YNODE_LIST, YNODE_MAP };

@@ -1,4 +1,5 @@
-/* A builder of trees (templates/yaml.h) from libyaml's events. Internal; agent/base/yaml.c also uses it. */
+/* A builder of trees (templates/yaml.h) from libyaml's events. Internal; agent/base/common/yaml.c also uses
+ * it. */
 #ifndef TEMPLATES_YAML_READ_H
 #define TEMPLATES_YAML_READ_H
 

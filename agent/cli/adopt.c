@@ -1,10 +1,10 @@
-#include "agent/adopt/finish.h"
-#include "agent/adopt/master.h"
-#include "agent/base/clean.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/common/clean.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/clients/curl.h"
-#include "agent/init/phase_kube.h"
+#include "agent/lifecycle/adopt/finish.h"
+#include "agent/lifecycle/adopt/master.h"
+#include "agent/setup/init/phase_kube.h"
 #include <errno.h>
 
 static bool describes_master(const struct adopt_input *in) {

@@ -1,5 +1,5 @@
-#include "agent/daemon/agent.h"
-#include "agent/base/paths.h"
+#include "agent/failover/daemon/agent.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 

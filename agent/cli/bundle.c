@@ -1,14 +1,14 @@
-#include "agent/base/clean.h"
-#include "agent/base/paths.h"
-#include "agent/bundle/claims.h"
-#include "agent/bundle/create.h"
-#include "agent/bundle/digests.h"
-#include "agent/bundle/serve.h"
-#include "agent/bundle/tar.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/runtime/images.h"
+#include "agent/machine/bundle/claims.h"
+#include "agent/machine/bundle/create.h"
+#include "agent/machine/bundle/digests.h"
+#include "agent/machine/bundle/serve.h"
+#include "agent/machine/bundle/tar.h"
+#include "agent/machine/runtime/images.h"
 
 /* The parsed command line. The strings point into argv. */
 struct input {

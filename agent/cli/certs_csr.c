@@ -1,7 +1,7 @@
-#include "agent/base/rootpath.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/init/phase.h"
+#include "agent/setup/init/phase.h"
 #include <errno.h>
 #include <time.h>
 

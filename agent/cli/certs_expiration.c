@@ -1,10 +1,10 @@
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/expiration.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/render/values.h"
+#include "agent/state/render/values.h"
 #include <errno.h>
 
 enum { MAX_CERTIFICATES = 32 };

@@ -1,11 +1,11 @@
 #include "agent/cli/certs_kubeconfig.h"
-#include "agent/base/duration.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
-#include "agent/base/time_text.h"
-#include "agent/certs/leaves.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/common/time_text.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/parse.h"
-#include "agent/util/file.h"
+#include "agent/lifecycle/certs/leaves.h"
 #include "pki/admin.h"
 #include <errno.h>
 

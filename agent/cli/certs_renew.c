@@ -1,13 +1,13 @@
 /* triarch certs renew */
-#include "agent/base/clean.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
-#include "agent/certs/renewal.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/config/context.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/config/context.h"
-#include "agent/rollout/rotation_resume.h"
+#include "agent/lifecycle/certs/renewal.h"
+#include "agent/lifecycle/rollout/rotation_resume.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 

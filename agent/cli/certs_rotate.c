@@ -1,11 +1,11 @@
 #include "agent/cli/certs_rotate.h"
-#include "agent/certs/leaves.h"
 #include "agent/cli/change.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/cli/rotation_status.h"
-#include "agent/generation/keys.h"
-#include "agent/rollout/rotation_route.h"
+#include "agent/lifecycle/certs/leaves.h"
+#include "agent/lifecycle/rollout/rotation_route.h"
+#include "agent/state/generation/keys.h"
 
 struct input {
         struct change_flags flags;

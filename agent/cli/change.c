@@ -1,14 +1,14 @@
 #include "agent/cli/change.h"
-#include "agent/base/duration.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/common/duration.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/workers_follow.h"
-#include "agent/clients/curl.h"
-#include "agent/generation/files.h"
-#include "agent/rollout/survey.h"
+#include "agent/lifecycle/rollout/survey.h"
+#include "agent/state/generation/files.h"
 #include <errno.h>
 
 #define SETTLE_MIN_US UINT64_C(1000000)

@@ -1,7 +1,7 @@
 #include "agent/cli/change_follow.h"
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
 #include "agent/cli/change_preview.h"
-#include "agent/rollout/workers.h"
+#include "agent/lifecycle/rollout/workers.h"
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 

@@ -4,7 +4,7 @@
 #define AGENT_CLI_CHANGE_FOLLOW_H
 
 #include "agent/cli/reporter.h"
-#include "agent/rollout/status.h"
+#include "agent/lifecycle/rollout/status.h"
 
 /* Returns rollout_status_json() for `triarch status`, or JSON null if the record is missing or cannot be
  * read. */

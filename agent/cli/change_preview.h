@@ -4,13 +4,13 @@
  *       "kubernetesVersion", "etcd", "masters": [ANSWER], "addons": TEXT, "workers": [...],
  *       "findings": [...], "wayBack": TEXT, "steps": [...]}
  *
- * The masters are listed in rollout order. agent/rollout/preview_local.h and agent/rollout/survey.h
- * describe the nested objects. */
+ * The masters are listed in rollout order. agent/lifecycle/rollout/preview_local.h and
+ * agent/lifecycle/rollout/survey.h describe the nested objects. */
 #ifndef AGENT_CLI_CHANGE_PREVIEW_H
 #define AGENT_CLI_CHANGE_PREVIEW_H
 
-#include "agent/rollout/preview.h"
-#include "agent/rollout/session.h"
+#include "agent/lifecycle/rollout/preview.h"
+#include "agent/lifecycle/rollout/session.h"
 
 /* Builds the preview. `findings` contains the findings so far, and new ones are appended to it. */
 int preview_make(const struct session *s, const struct preview_request *q, json_t *findings, json_t **ret,

@@ -5,7 +5,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
-#include "agent/init/phase.h"
+#include "agent/setup/init/phase.h"
 #include "completion_scripts.h"
 
 static void offer(const char *current, const char *candidate, const char *description) {

@@ -1,6 +1,6 @@
+#include "agent/base/config/settings.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/config/settings.h"
 
 int cmd_config(int argc, char **argv) {
         const char *old_file = NULL, *new_file = NULL;

@@ -4,7 +4,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/rollout/route.h"
+#include "agent/lifecycle/rollout/route.h"
 
 struct input {
         struct change_flags flags;

@@ -1,8 +1,8 @@
 /* triarch config migrate */
+#include "agent/base/config/migrate.h"
+#include "agent/base/config/settings.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/command.h"
-#include "agent/config/migrate.h"
-#include "agent/config/settings.h"
-#include "agent/util/file.h"
 #include <errno.h>
 
 static int write_output(const char *file, const char *text, size_t size, struct error *e) {

@@ -1,11 +1,11 @@
 /* `triarch config validate`: the checks that init or the agent would run on a configuration file. */
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/config/validate.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
-#include "agent/config/validate.h"
-#include "agent/init/phase.h"
-#include "agent/render/named_files.h"
-#include "agent/util/file.h"
+#include "agent/setup/init/phase.h"
+#include "agent/state/render/named_files.h"
 #include <errno.h>
 
 struct report {

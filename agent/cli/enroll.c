@@ -1,7 +1,7 @@
-#include "agent/base/decimal.h"
+#include "agent/base/common/decimal.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/enroll/service.h"
+#include "agent/setup/enroll/service.h"
 
 enum { IDLE_S = 60, MAX_IDLE_S = 86400 };
 

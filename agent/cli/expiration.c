@@ -1,6 +1,6 @@
 #include "agent/cli/expiration.h"
-#include "agent/base/jread.h"
-#include "agent/util/macros.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/macros.h"
 #include <stdlib.h>
 #include <string.h>
 

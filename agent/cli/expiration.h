@@ -4,7 +4,7 @@
 #ifndef AGENT_CLI_EXPIRATION_H
 #define AGENT_CLI_EXPIRATION_H
 
-#include "agent/clients/served.h"
+#include "agent/base/clients/served.h"
 #include "pki/leaf.h"
 #include <jansson.h>
 #include <stdio.h>

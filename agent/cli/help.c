@@ -1,6 +1,6 @@
 #include "agent/cli/help.h"
 #include "agent/cli/command.h"
-#include "agent/init/phase.h"
+#include "agent/setup/init/phase.h"
 
 enum { WIDTH = 100, LABEL_MAX = 32 };
 

@@ -1,13 +1,13 @@
-#include "agent/runtime/images.h"
-#include "agent/base/clean.h"
-#include "agent/base/paths.h"
-#include "agent/bundle/source.h"
+#include "agent/machine/runtime/images.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/preflight/checks.h"
-#include "agent/render/live_config.h"
-#include "agent/runtime/oci.h"
+#include "agent/machine/bundle/source.h"
+#include "agent/machine/runtime/oci.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/live_config.h"
 #include <errno.h>
 
 /* The parsed command line. The strings point into argv. */

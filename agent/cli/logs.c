@@ -1,13 +1,13 @@
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/logs/merge.h"
-#include "agent/logs/server.h"
-#include "agent/logs/stamp.h"
-#include "agent/logs/text.h"
-#include "agent/logs/window.h"
-#include "agent/report/masters.h"
+#include "agent/diagnostics/logs/merge.h"
+#include "agent/diagnostics/logs/server.h"
+#include "agent/diagnostics/logs/stamp.h"
+#include "agent/diagnostics/logs/text.h"
+#include "agent/diagnostics/logs/window.h"
+#include "agent/diagnostics/report/masters.h"
 #include <errno.h>
 #include <signal.h>
 

@@ -1,15 +1,15 @@
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_status.h"
-#include "agent/maintenance/command.h"
-#include "agent/maintenance/control.h"
-#include "agent/maintenance/loop.h"
-#include "agent/rollout/step.h"
-#include "agent/rollout/vacate.h"
+#include "agent/lifecycle/maintenance/command.h"
+#include "agent/lifecycle/maintenance/control.h"
+#include "agent/lifecycle/maintenance/loop.h"
+#include "agent/lifecycle/rollout/step.h"
+#include "agent/lifecycle/rollout/vacate.h"
 #include <errno.h>
 
 struct maintenance {

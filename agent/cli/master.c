@@ -1,16 +1,16 @@
-#include "agent/base/clean.h"
-#include "agent/base/duration.h"
-#include "agent/base/paths.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/master_list.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/token.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/enroll/token_command.h"
-#include "agent/members/retired.h"
-#include "agent/remove/target.h"
-#include "agent/render/named_files.h"
+#include "agent/lifecycle/remove/target.h"
+#include "agent/setup/enroll/token_command.h"
+#include "agent/state/members/retired.h"
+#include "agent/state/render/named_files.h"
 #include <errno.h>
 
 struct master {

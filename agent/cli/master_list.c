@@ -1,5 +1,5 @@
 #include "agent/cli/master_list.h"
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
 #include <inttypes.h>
 #include <sys/param.h>
 

@@ -2,8 +2,8 @@
 #ifndef AGENT_CLI_MASTER_LIST_H
 #define AGENT_CLI_MASTER_LIST_H
 
-#include "agent/members/gone.h"
-#include "agent/remove/removal.h"
+#include "agent/lifecycle/remove/removal.h"
+#include "agent/state/members/gone.h"
 
 void master_list_text(const struct removal *r, const struct gone *lost);
 json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL if out of memory */

@@ -1,7 +1,8 @@
 /* `triarch node`. */
-#include "agent/base/clean.h"
-#include "agent/base/duration.h"
-#include "agent/base/paths.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/node_approve.h"
@@ -11,9 +12,8 @@
 #include "agent/cli/tree.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/workers_follow.h"
-#include "agent/clients/curl.h"
-#include "agent/node/sync.h"
-#include "agent/rollout/workers_run.h"
+#include "agent/lifecycle/node/sync.h"
+#include "agent/lifecycle/rollout/workers_run.h"
 
 struct input {
         struct common common;

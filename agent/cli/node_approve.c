@@ -1,9 +1,9 @@
 #include "agent/cli/node_approve.h"
-#include "agent/approver/claims.h"
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
 #include "agent/cli/change.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/rollout/rendered.h"
+#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/setup/approver/claims.h"
 
 static int wider(int width, const char *text) {
         return (int)strlen(text) > width ? (int)strlen(text) : width;

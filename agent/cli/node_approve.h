@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_NODE_APPROVE_H
 #define AGENT_CLI_NODE_APPROVE_H
 
-#include "agent/base/error.h"
+#include "agent/base/common/error.h"
 #include <stdbool.h>
 
 /* Approves the addresses of the named nodes, or of all nodes, after a confirmation. Without names and `all`,

@@ -1,6 +1,6 @@
 #include "agent/cli/node_list.h"
-#include "agent/base/clean.h"
-#include "agent/host/identity.h"
+#include "agent/base/common/clean.h"
+#include "agent/machine/host/identity.h"
 #include <sys/param.h>
 
 enum { COLUMNS = 7 };

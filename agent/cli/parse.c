@@ -1,6 +1,6 @@
 #include "agent/cli/parse.h"
-#include "agent/base/clean.h"
-#include "agent/base/scrub.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/scrub.h"
 #include "agent/cli/help.h"
 #include <assert.h>
 

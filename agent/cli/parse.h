@@ -3,7 +3,7 @@
 #ifndef AGENT_CLI_PARSE_H
 #define AGENT_CLI_PARSE_H
 
-#include "agent/base/opt.h"
+#include "agent/base/common/opt.h"
 
 struct binding {
         const char *name; /* an option of the command or of one of its subcommands */

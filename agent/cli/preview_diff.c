@@ -1,6 +1,6 @@
 #include "agent/cli/preview_diff.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include <string.h>
 
 void preview_print_masters(const json_t *masters, uint64_t mask, FILE *f) {
@@ -28,7 +28,7 @@ static const char *section_end(const char *s) {
         return s;
 }
 
-/* Returns the length of the sign and the number that begin a line of agent/base/diff.h, or 0. */
+/* Returns the length of the sign and the number that begin a line of agent/base/common/diff.h, or 0. */
 static size_t number_length(const char *line) {
         size_t n = strspn(line, " ");
 

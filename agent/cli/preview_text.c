@@ -1,6 +1,6 @@
 #include "agent/cli/preview_text.h"
-#include "agent/base/clean.h"
-#include "agent/base/step_progress.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/step_progress.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/preview_diff.h"
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_PRINT_JSON_H
 #define AGENT_CLI_PRINT_JSON_H
 
-#include "agent/base/error.h"
+#include "agent/base/common/error.h"
 #include <jansson.h>
 
 /* Prints `o` to standard output, indented and followed by a newline. Takes ownership of the reference. `o`

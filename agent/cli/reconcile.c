@@ -1,12 +1,12 @@
-#include "agent/members/reconcile.h"
-#include "agent/base/clean.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/state/members/reconcile.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/host/parts.h"
-#include "agent/join/retire.h"
-#include "agent/maintenance/reconcile_loop.h"
+#include "agent/lifecycle/maintenance/reconcile_loop.h"
+#include "agent/machine/host/parts.h"
+#include "agent/setup/join/retire.h"
 #include <errno.h>
 
 static void say(void *userdata, const char *text) {

@@ -1,13 +1,13 @@
 /* The `triarch recover` command. */
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/config/context.h"
+#include "agent/base/config/profile.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/config/context.h"
-#include "agent/config/profile.h"
-#include "agent/recover/encryption.h"
-#include "agent/recover/job.h"
+#include "agent/lifecycle/recover/encryption.h"
+#include "agent/lifecycle/recover/job.h"
 #include <errno.h>
 #include <inttypes.h>
 

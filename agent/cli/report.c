@@ -1,10 +1,10 @@
-#include "agent/base/clean.h"
-#include "agent/base/decimal.h"
-#include "agent/base/paths.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/decimal.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/logs/wire.h"
-#include "agent/report/masters.h"
+#include "agent/diagnostics/logs/wire.h"
+#include "agent/diagnostics/report/masters.h"
 #include <signal.h>
 #include <time.h>
 

@@ -1,8 +1,8 @@
 #include "agent/cli/reporter.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
-#include "agent/base/progress.h"
-#include "agent/base/time_text.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/progress.h"
+#include "agent/base/common/time_text.h"
 
 enum { REPEAT_S = 30 };
 /* A longer reason is an instruction or an error. It must not be cut off, so a terminal keeps it. */

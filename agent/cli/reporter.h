@@ -4,9 +4,9 @@
 #ifndef AGENT_CLI_REPORTER_H
 #define AGENT_CLI_REPORTER_H
 
-#include "agent/base/step_progress.h"
-#include "agent/base/wait.h"
-#include "agent/util/macros.h"
+#include "agent/base/common/step_progress.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/util/macros.h"
 #include <stdio.h>
 
 struct reporter {

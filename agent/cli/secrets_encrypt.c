@@ -4,9 +4,9 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/cli/secrets_status.h"
-#include "agent/generation/keys.h"
-#include "agent/render/encryption.h"
-#include "agent/rollout/encryption.h"
+#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/state/generation/keys.h"
+#include "agent/state/render/encryption.h"
 
 struct input {
         struct change_flags flags;

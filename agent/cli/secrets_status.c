@@ -1,12 +1,12 @@
 #include "agent/cli/secrets_status.h"
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/print_json.h"
-#include "agent/generation/keys.h"
-#include "agent/keys/census.h"
-#include "agent/render/encryption.h"
-#include "agent/rollout/encryption.h"
-#include "agent/rollout/encryption_purge.h"
+#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/rollout/encryption_purge.h"
+#include "agent/state/generation/keys.h"
+#include "agent/state/keys/census.h"
+#include "agent/state/render/encryption.h"
 #include <errno.h>
 #include <inttypes.h>
 

@@ -1,13 +1,13 @@
 /* `triarch services`, and the internal commands of triarch-services.service. */
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
+#include "agent/base/clients/agent.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_services.h"
-#include "agent/clients/agent.h"
-#include "agent/services/allocator.h"
-#include "agent/services/supervisor.h"
+#include "agent/failover/services/allocator.h"
+#include "agent/failover/services/supervisor.h"
 
 static int show(const char *socket_path, bool json, struct error *e) {
         CLEANUP(jread_decref) json_t *report = NULL;

@@ -1,14 +1,14 @@
 /* The `triarch snapshot` command: save, list, check, unseal and new-key. */
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/snapshot/daily.h"
-#include "agent/snapshot/save.h"
+#include "agent/lifecycle/snapshot/daily.h"
+#include "agent/lifecycle/snapshot/save.h"
 #include <errno.h>
 #include <sys/stat.h>
 

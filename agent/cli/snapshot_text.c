@@ -1,7 +1,7 @@
 #include "agent/cli/snapshot_text.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
-#include "agent/config/settings.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/config/settings.h"
 #include "pki/text.h"
 #include <ctype.h>
 #include <errno.h>

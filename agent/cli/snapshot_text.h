@@ -2,9 +2,9 @@
 #ifndef AGENT_CLI_SNAPSHOT_TEXT_H
 #define AGENT_CLI_SNAPSHOT_TEXT_H
 
-#include "agent/snapshot/check.h"
-#include "agent/snapshot/size.h"
-#include "agent/snapshot/store.h"
+#include "agent/lifecycle/snapshot/check.h"
+#include "agent/lifecycle/snapshot/size.h"
+#include "agent/lifecycle/snapshot/store.h"
 
 /* Formats an age ("3 hours") and returns `out`. The age is negative ("-3 hours") if time_s is in the future,
  * which means that one of the two clocks was wrong. */

@@ -1,6 +1,10 @@
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
+#include "agent/base/clients/agent.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
@@ -13,12 +17,8 @@
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_text.h"
 #include "agent/cli/status_voters.h"
-#include "agent/clients/agent.h"
-#include "agent/clients/etcd_maintenance.h"
-#include "agent/clients/etcd_own.h"
-#include "agent/health/summary.h"
-#include "agent/members/retired.h"
-#include "agent/util/file.h"
+#include "agent/failover/health/summary.h"
+#include "agent/state/members/retired.h"
 #include <errno.h>
 
 enum { ETCD_TIMEOUT_MS = 3000, MEMBER_MS = 1000 };

@@ -1,8 +1,8 @@
 #include "agent/cli/status_addons.h"
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
-#include "agent/config/settings.h"
-#include "agent/init/addon_health.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/config/settings.h"
+#include "agent/setup/init/addon_health.h"
 
 enum { CALL_MS = 2000 };
 

@@ -1,6 +1,6 @@
 #include "agent/cli/status_capacity.h"
-#include "agent/base/jread.h"
-#include "agent/maintenance/capacity.h"
+#include "agent/base/common/jread.h"
+#include "agent/lifecycle/maintenance/capacity.h"
 
 #define MANUAL "/usr/share/doc/triarch/docs/operations/large-clusters.md"
 

@@ -1,6 +1,6 @@
 #include "agent/cli/status_certs.h"
-#include "agent/base/jread.h"
-#include "agent/base/time_text.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/time_text.h"
 #include "pki/leaf.h"
 
 enum { DAY_S = 86400, SOON_DAYS = 30, CA_SOON_DAYS = 365 };

@@ -1,12 +1,12 @@
 #include "agent/cli/status_masters.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_voters.h"
-#include "agent/members/vip_record.h"
+#include "agent/state/members/vip_record.h"
 #include <sys/param.h>
 
 static bool is(const json_t *o, const char *key) {

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_STATUS_MASTERS_H
 #define AGENT_CLI_STATUS_MASTERS_H
 
-#include "agent/health/verdict.h"
+#include "agent/failover/health/verdict.h"
 #include <jansson.h>
 #include <stdio.h>
 

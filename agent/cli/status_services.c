@@ -1,6 +1,6 @@
 #include "agent/cli/status_services.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 
 enum { ADDRESS, SERVICE, POLICY, OWNER, COLUMNS };
 

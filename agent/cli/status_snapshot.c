@@ -1,8 +1,8 @@
 #include "agent/cli/status_snapshot.h"
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/health/summary.h"
+#include "agent/failover/health/summary.h"
 #include <errno.h>
 #include <time.h>
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_STATUS_SNAPSHOT_H
 #define AGENT_CLI_STATUS_SNAPSHOT_H
 
-#include "agent/config/settings.h"
+#include "agent/base/config/settings.h"
 #include <jansson.h>
 #include <stdio.h>
 

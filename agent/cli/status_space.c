@@ -1,10 +1,10 @@
 #include "agent/cli/status_space.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/snapshot_text.h"
-#include "agent/clients/etcd_maintenance.h"
-#include "agent/maintenance/facts.h"
-#include "agent/maintenance/nospace_alarm.h"
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/maintenance/nospace_alarm.h"
 
 enum { QUERY_TIMEOUT_MS = 1000 };
 

@@ -1,6 +1,6 @@
 #include "agent/cli/status_text.h"
-#include "agent/base/clean.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"

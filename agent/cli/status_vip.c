@@ -1,5 +1,5 @@
 #include "agent/cli/status_vip.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/status_voters.h"
 #include <string.h>
 

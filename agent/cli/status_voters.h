@@ -4,7 +4,7 @@
 #ifndef AGENT_CLI_STATUS_VOTERS_H
 #define AGENT_CLI_STATUS_VOTERS_H
 
-#include "agent/clients/etcd.h"
+#include "agent/base/clients/etcd.h"
 #include <jansson.h>
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_TOKEN_H
 #define AGENT_CLI_TOKEN_H
 
-#include "agent/base/error.h"
+#include "agent/base/common/error.h"
 
 /* Parses the value of --ttl into seconds. NULL selects the default. */
 int token_parse_ttl(const char *text, unsigned *ret, struct error *e);

@@ -1,4 +1,4 @@
-#include "agent/base/suggest.h"
+#include "agent/base/common/suggest.h"
 #include "agent/cli/tree_priv.h"
 
 const struct command tree_root = {

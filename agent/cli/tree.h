@@ -4,7 +4,7 @@
 #ifndef AGENT_CLI_TREE_H
 #define AGENT_CLI_TREE_H
 
-#include "agent/base/opt.h"
+#include "agent/base/common/opt.h"
 
 struct command_option {
         const char *name; /* without "--" */

@@ -1,6 +1,6 @@
 /* The commands for the cluster's configuration, its images and Kubernetes upgrades. */
 #include "agent/cli/tree_priv.h"
-#include "agent/runtime/registry_auth.h"
+#include "agent/machine/runtime/registry_auth.h"
 
 // clang-format off
 #define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }

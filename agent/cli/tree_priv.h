@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_TREE_PRIV_H
 #define AGENT_CLI_TREE_PRIV_H
 
-#include "agent/base/paths.h"
+#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/tree.h"
 

@@ -1,5 +1,5 @@
 /* The commands that add machines to a cluster and remove them. */
-#include "agent/base/ports.h"
+#include "agent/base/common/ports.h"
 #include "agent/cli/tree_priv.h"
 
 #define PATCHES                                                                                              \

@@ -2,10 +2,10 @@
 #include "agent/cli/change_preview.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/render/live_config.h"
-#include "agent/rollout/bundle.h"
-#include "agent/rollout/rendered.h"
-#include "agent/rollout/route.h"
+#include "agent/lifecycle/rollout/bundle.h"
+#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/route.h"
+#include "agent/state/render/live_config.h"
 
 enum { SKEW = 3 };
 

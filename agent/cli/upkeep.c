@@ -1,14 +1,14 @@
-#include "agent/approver/service.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/upkeep_common.h"
 #include "agent/cli/upkeep_defragment.h"
 #include "agent/cli/upkeep_status.h"
-#include "agent/dns/service.h"
-#include "agent/maintenance/control.h"
-#include "agent/maintenance/loop.h"
-#include "agent/remove/forget.h"
-#include "agent/rollout/watch.h"
+#include "agent/failover/dns/service.h"
+#include "agent/lifecycle/maintenance/control.h"
+#include "agent/lifecycle/maintenance/loop.h"
+#include "agent/lifecycle/remove/forget.h"
+#include "agent/lifecycle/rollout/watch.h"
+#include "agent/setup/approver/service.h"
 #include <errno.h>
 
 static int run(const struct config *c, struct error *e) {

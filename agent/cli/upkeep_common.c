@@ -1,7 +1,7 @@
 #include "agent/cli/upkeep_common.h"
-#include "agent/base/paths.h"
-#include "agent/rollout/step.h"
-#include "agent/rollout/steps.h"
+#include "agent/base/common/paths.h"
+#include "agent/lifecycle/rollout/step.h"
+#include "agent/lifecycle/rollout/steps.h"
 #include <errno.h>
 
 int upkeep_config(struct config **ret, struct error *e) {

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_UPKEEP_COMMON_H
 #define AGENT_CLI_UPKEEP_COMMON_H
 
-#include "agent/maintenance/runner.h"
+#include "agent/lifecycle/maintenance/runner.h"
 
 /* Loads this master's configuration. Requires root. Returns -ENOENT if the machine does not run
  * Kubernetes. */

@@ -1,10 +1,10 @@
 #include "agent/cli/upkeep_defragment.h"
-#include "agent/base/clean.h"
+#include "agent/base/common/clean.h"
 #include "agent/cli/upkeep_common.h"
-#include "agent/maintenance/control.h"
-#include "agent/maintenance/defrag.h"
-#include "agent/maintenance/loop.h"
-#include "agent/maintenance/runner_text.h"
+#include "agent/lifecycle/maintenance/control.h"
+#include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/loop.h"
+#include "agent/lifecycle/maintenance/runner_text.h"
 #include <errno.h>
 #include <time.h>
 

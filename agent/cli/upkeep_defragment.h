@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_UPKEEP_DEFRAGMENT_H
 #define AGENT_CLI_UPKEEP_DEFRAGMENT_H
 
-#include "agent/config/settings.h"
+#include "agent/base/config/settings.h"
 
 /* Defragments the local etcd member under the maintenance lock. With `force`, if etcd is full, it does not
  * wait for members that are down. */

@@ -3,7 +3,7 @@
 #ifndef AGENT_CLI_UPKEEP_STATUS_H
 #define AGENT_CLI_UPKEEP_STATUS_H
 
-#include "agent/config/settings.h"
+#include "agent/base/config/settings.h"
 #include <jansson.h>
 
 /* Returns the status in *ret, which the caller owns:

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_UPKEEP_WATCH_H
 #define AGENT_CLI_UPKEEP_WATCH_H
 
-#include "agent/base/error.h"
+#include "agent/base/common/error.h"
 #include <stdbool.h>
 
 /* Reports the progress of a rollout, or else that of the master that holds the maintenance lock, until it

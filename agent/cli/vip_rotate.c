@@ -1,7 +1,7 @@
-#include "agent/members/vip_rotate.h"
-#include "agent/base/paths.h"
-#include "agent/config/settings.h"
-#include "agent/members/reconcile.h"
+#include "agent/state/members/vip_rotate.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/config/settings.h"
+#include "agent/state/members/reconcile.h"
 #include <errno.h>
 
 static void print_line(void *userdata, const char *text) {

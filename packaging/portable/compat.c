@@ -1,6 +1,6 @@
 /* The portable release's adapters to the system that it runs on. Other builds do not contain this file. */
-#include "agent/clients/curl.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/util/macros.h"
 #include <errno.h>
 #include <systemd/sd-event.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /* How long the complete PKI of a first master takes: 10 certificates, the service-account pair and
  * 5 kubeconfigs (16 keys), on disk and synced. Prints "name median unit". */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "pki/pki.h"
 #include <fts.h>
 #include <time.h>

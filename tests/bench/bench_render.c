@@ -1,5 +1,5 @@
 /* Time to render the four static pods, as init and reconcile do. Prints "name median unit". */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/render.h"
 #include "tests/unit/templates_values.h"
 #include <stdint.h>

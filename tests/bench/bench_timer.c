@@ -1,8 +1,8 @@
 /* How late a timer of 10 ms is while others want all processors: the agent's event loop, clock and locked
  * memory, without its real-time policy and with it. Prints "name figure unit"; asserts nothing. */
-#include "agent/daemon/memory.h"
-#include "agent/daemon/realtime.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/failover/daemon/memory.h"
+#include "agent/failover/daemon/realtime.h"
 #include "vrrp/link/clock.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 /* A bundle's manifest, a kubelet, a registry's challenge, a file of digests, a request to the bundle service
  * and a mirror's address: no name that is accepted can leave its directory. */
-#include "agent/bundle/challenge.h"
-#include "agent/bundle/claims.h"
-#include "agent/bundle/digests.h"
-#include "agent/bundle/mirror.h"
-#include "agent/bundle/wire.h"
+#include "agent/machine/bundle/challenge.h"
+#include "agent/machine/bundle/claims.h"
+#include "agent/machine/bundle/digests.h"
+#include "agent/machine/bundle/mirror.h"
+#include "agent/machine/bundle/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

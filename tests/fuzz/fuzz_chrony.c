@@ -1,5 +1,5 @@
 /* chronyd's reply, from whoever sits on the port; the captured replies carry this sequence number. */
-#include "agent/clients/chrony.h"
+#include "agent/base/clients/chrony.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

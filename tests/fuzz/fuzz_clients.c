@@ -1,5 +1,5 @@
 /* Decodes any bytes as a CLIENTS message. An accepted message must encode to the same bytes. */
-#include "agent/daemon/clients_wire.h"
+#include "agent/failover/daemon/clients_wire.h"
 #include "tests/fuzz/exact.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

@@ -1,7 +1,7 @@
 /* Whatever is read must be written and read back to the same, what is migrated must be read and stay as it is
  * when migrated again, what join takes must be read over a cluster's; and nothing may crash. */
-#include "agent/config/join.h"
-#include "agent/config/migrate.h"
+#include "agent/base/config/join.h"
+#include "agent/base/config/migrate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,10 +1,10 @@
 /* The record of what is declared, a question, a plan, a kubelet's flags, and configurations that are merged.
  * What is accepted as a record can be gone on with, and is read again as the same. */
-#include "agent/generation/merge.h"
-#include "agent/generation/progress.h"
-#include "agent/rollout/inspect.h"
-#include "agent/rollout/plan.h"
-#include "agent/rollout/preview.h"
+#include "agent/lifecycle/rollout/inspect.h"
+#include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/preview.h"
+#include "agent/state/generation/merge.h"
+#include "agent/state/generation/progress.h"
 #include "tests/fuzz/exact.h"
 
 static void again(struct declared *d) {

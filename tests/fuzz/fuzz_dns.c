@@ -1,9 +1,9 @@
 /* Reads any JSON as the pods, nodes, ReplicaSet and EndpointSlices of CoreDNS, and plans with them. No plan
  * may evict the last ready pod. */
-#include "agent/base/jread.h"
-#include "agent/dns/failover.h"
-#include "agent/dns/monitor.h"
-#include "agent/dns/move.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/dns/failover.h"
+#include "agent/failover/dns/monitor.h"
+#include "agent/failover/dns/move.h"
 #include "tests/fuzz/exact.h"
 
 enum { NOW = 1800000000 };

@@ -1,6 +1,6 @@
 /* What a peer may send: an enrolment message and a bundle; and a token as it is kept. What decodes must
  * encode to what decodes to the same. */
-#include "agent/enroll/token.h"
+#include "agent/setup/enroll/token.h"
 #include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>

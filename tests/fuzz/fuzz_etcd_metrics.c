@@ -1,6 +1,6 @@
 /* What the port that should be etcd's metrics listener answers: as metrics, and as the reply of /health. */
-#include "agent/clients/etcd_space.h"
-#include "agent/health/probe.h"
+#include "agent/base/clients/etcd_space.h"
+#include "agent/failover/health/probe.h"
 #include <stdlib.h>
 #include <string.h>
 

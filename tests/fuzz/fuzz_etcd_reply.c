@@ -1,7 +1,7 @@
 /* Replies of etcd, by its gateway and by gRPC: what is accepted fits its fields. */
-#include "agent/clients/etcd_kv.h"
-#include "agent/clients/etcd_pb.h"
-#include "agent/clients/etcd_reply.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_pb.h"
+#include "agent/base/clients/etcd_reply.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

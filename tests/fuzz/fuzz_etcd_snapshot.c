@@ -1,6 +1,6 @@
 /* What etcd answers when it is asked for its database: each input is a row of messages, with a byte for the
  * length before each. No more comes out than was announced. */
-#include "agent/clients/etcd_snapshot.h"
+#include "agent/base/clients/etcd_snapshot.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* Messages between agents. They are authentic by the time they are read; a peer may still be broken. What is
  * understood must come out of the encoder, and be understood again. */
-#include "agent/health/exchange.h"
+#include "agent/failover/health/exchange.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Files that flags name: the input as a manifest, as a file that names other files, as a path and as a set of
  * shared files. */
-#include "agent/render/file_set.h"
-#include "agent/render/references.h"
+#include "agent/state/render/file_set.h"
+#include "agent/state/render/references.h"
 #include "tests/fuzz/exact.h"
 
 /* A resolved path is absolute, and resolving it again does not change it. */

@@ -1,5 +1,5 @@
 /* What a server may send: frames cut out of a stream of bytes, and the messages in them. */
-#include "agent/clients/grpc.h"
+#include "agent/base/clients/grpc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

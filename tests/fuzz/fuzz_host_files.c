@@ -1,6 +1,6 @@
 /* The host's resolv.conf and unit files. A copy for pods keeps every usable server and no other. */
-#include "agent/host/software.h"
-#include "agent/render/resolver.h"
+#include "agent/machine/host/software.h"
+#include "agent/state/render/resolver.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* Archives of images and what is in them: what is accepted is whole. */
-#include "agent/base/archive_lib.h"
-#include "agent/runtime/image_archive.h"
+#include "agent/base/common/archive_lib.h"
+#include "agent/machine/runtime/image_archive.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

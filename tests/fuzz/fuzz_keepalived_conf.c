@@ -1,5 +1,5 @@
 /* keepalived.conf, as administrators write it. What is accepted keeps its own rules. */
-#include "agent/adopt/keepalived_conf.h"
+#include "agent/lifecycle/adopt/keepalived_conf.h"
 #include <stdint.h>
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* The encryption of Secrets: the input as the path of a state, a key file, a ring, both messages of a
  * transfer, a stored Secret, and a page of etcd's keys. The rotation of CAs: the input as a record, a token
  * and a caBundle. */
-#include "agent/generation/keys.h"
-#include "agent/keys/census.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/state/generation/keys.h"
+#include "agent/state/keys/census.h"
 #include "pki/probe.h"
 #include "tests/fuzz/exact.h"
 

@@ -1,9 +1,9 @@
 /* What an API server answers, and the texts of objects: a verdict always says why, a patch for a node names
  * the version that it is for, objects have a name. */
-#include "agent/base/jread.h"
-#include "agent/clients/kube_node.h"
-#include "agent/clients/kube_priv.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/kube_node.h"
+#include "agent/base/clients/kube_priv.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/macros.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

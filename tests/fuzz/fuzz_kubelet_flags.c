@@ -1,7 +1,7 @@
 /* kubeadm-flags.env as it is on machines: two files with a zero byte between them. A file has no difference
  * from itself. */
-#include "agent/base/differences.h"
-#include "agent/util/macros.h"
+#include "agent/base/common/differences.h"
+#include "agent/base/util/macros.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* Whatever a container wrote, one line comes of it, and nothing that a terminal obeys. */
-#include "agent/runtime/log_tail.h"
-#include "agent/runtime/pod_reason.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/machine/runtime/log_tail.h"
+#include "agent/machine/runtime/pod_reason.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,9 +1,9 @@
 /* The parsers of `triarch logs`: container logs, typed times, component names and the messages between
  * masters. */
-#include "agent/logs/cri_format.h"
-#include "agent/logs/text.h"
-#include "agent/logs/window.h"
-#include "agent/logs/wire.h"
+#include "agent/diagnostics/logs/cri_format.h"
+#include "agent/diagnostics/logs/text.h"
+#include "agent/diagnostics/logs/window.h"
+#include "agent/diagnostics/logs/wire.h"
 #include "tests/fuzz/exact.h"
 
 static int on_line(void *userdata, const struct log_line *line) {

@@ -1,8 +1,8 @@
 /* Lists of members: what is accepted is a valid list, and written again it is the same. */
-#include "agent/members/gone.h"
-#include "agent/members/list.h"
-#include "agent/members/retired.h"
-#include "agent/members/vip_record.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/retired.h"
+#include "agent/state/members/vip_record.h"
 #include "tests/unit/lease_look.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 /* Reads any input as the workers' ConfigMap, as a kubelet's files, as a Node, and as a worker's report. What
  * a worker writes must never reach a terminal raw, or make the coordinator's record unreadable. */
-#include "agent/base/clean.h"
-#include "agent/node/kubelet_files.h"
-#include "agent/rollout/workers_batch.h"
+#include "agent/base/common/clean.h"
+#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/rollout/workers_batch.h"
 #include "tests/fuzz/exact.h"
 
 static void read_as_worker(const char *text, size_t size) {

@@ -1,6 +1,6 @@
 /* Patches of all three kinds on a pod: the first byte picks the kind, the rest is the patch. Whatever it is,
  * it is applied or refused; what was applied can be read again and is still a Pod. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/manifest.h"
 #include "templates/patch.h"
 #include <stdint.h>

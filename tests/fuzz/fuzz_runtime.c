@@ -1,7 +1,7 @@
 /* containerd's configuration, two files with a NUL between them: what was edited can be read, has what is
  * wanted, and another run changes nothing. */
-#include "agent/runtime/containerd_config.h"
-#include "agent/runtime/files.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/machine/runtime/files.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

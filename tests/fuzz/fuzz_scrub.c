@@ -1,6 +1,6 @@
 /* Any text: nothing is read beyond its end, and what is left has no whole private key. */
-#include "agent/base/scrub.h"
-#include "agent/util/macros.h"
+#include "agent/base/common/scrub.h"
+#include "agent/base/util/macros.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,5 +1,5 @@
 /* Sealed streams and keys as text: what opens again was sealed to this key. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "pki/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

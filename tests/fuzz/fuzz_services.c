@@ -1,8 +1,8 @@
 /* Reads any input as the agent's table, and any JSON as a pool, claims and Services. No plan may give an
  * address to two Services that cannot share it, and the agent must accept every table of the allocator. */
-#include "agent/base/jread.h"
-#include "agent/services/placement.h"
-#include "agent/services/plan.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/services/placement.h"
+#include "agent/failover/services/plan.h"
 #include "tests/fuzz/exact.h"
 
 static void check_unique(const struct services *all) {

@@ -1,8 +1,8 @@
 /* Reads any input as a kubelet's request for a serving certificate, and as a CertificateSigningRequest. An
  * input that begins like DER is encoded as PEM first, so that mutations reach the ASN.1 parser. With the one
  * recorded address, nothing but that address and the node's name may be approved. */
-#include "agent/approver/review.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
+#include "agent/setup/approver/review.h"
 #include "pki/base64.h"
 #include "pki/key.h"
 #include "tests/fuzz/exact.h"

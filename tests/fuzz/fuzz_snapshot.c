@@ -1,7 +1,7 @@
 /* Snapshots, whole or not, sealed or not: what is accepted has only names that lie below a directory, and a
  * verdict. */
-#include "agent/base/archive_lib.h"
-#include "agent/snapshot/check.h"
+#include "agent/base/common/archive_lib.h"
+#include "agent/lifecycle/snapshot/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

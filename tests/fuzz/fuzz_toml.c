@@ -1,7 +1,7 @@
 /* What can be set is then read back, setting it again changes nothing, and the bytes around it stay. So for
  * lists and names. */
-#include "agent/runtime/toml.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/machine/runtime/toml.h"
 #include <stdint.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,9 +1,9 @@
 /* The turn's record and journal, and the trial of a certificate: what is accepted is written again, and read
  * as the same. */
-#include "agent/base/jread.h"
-#include "agent/certs/verify_file.h"
-#include "agent/maintenance/lock_journal.h"
-#include "agent/rollout/step.h"
+#include "agent/base/common/jread.h"
+#include "agent/lifecycle/certs/verify_file.h"
+#include "agent/lifecycle/maintenance/lock_journal.h"
+#include "agent/lifecycle/rollout/step.h"
 #include "tests/fuzz/exact.h"
 
 static void again_record(const struct lock_record *r) {

@@ -1,6 +1,6 @@
 /* The virtual address's keys as etcd has them: read without a fault, and opened only by whom they are for. */
-#include "agent/members/vip_envelope.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/state/members/vip_envelope.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

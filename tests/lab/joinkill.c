@@ -8,9 +8,9 @@
  *   joinkill added join ...                etcd has added the learner, and the answer is lost
  *   joinkill change join --undo            one more thing is gone
  *   joinkill promoting join ...            no kill: it stops itself just before it asks for its vote */
+#include "agent/base/clients/unit.h"
 #include "agent/cli/command.h"
-#include "agent/clients/unit.h"
-#include "agent/join/run.h"
+#include "agent/setup/join/run.h"
 #include <signal.h>
 
 #define WRAP(name, ...)                                                                                      \

@@ -58,7 +58,7 @@ not_listening() {
         ! listening "$1"
 }
 
-# By its own account, which all machines share: then chronyd is not the only one to know the time (see agent/clients/clock.c).
+# By its own account, which all machines share: then chronyd is not the only one to know the time (see agent/base/clients/clock.c).
 kernel_synchronised() {
         python3 - <<'PYTHON'
 import ctypes, sys

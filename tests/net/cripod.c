@@ -1,12 +1,12 @@
 /* A static pod's container as the kubelet has it made, by a real container runtime, and what
- * agent/runtime/cri_container.h finds and stops.
+ * agent/machine/runtime/cri_container.h finds and stops.
  *
  * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id
  * cripod SOCKET find NAME NODE                    "ID MICROSECONDS", or "none"
  * cripod SOCKET exec ID COMMAND...                "status N"
  * cripod SOCKET stop ID SECONDS */
-#include "agent/runtime/cri_container.h"
-#include "agent/runtime/cri_priv.h"
+#include "agent/machine/runtime/cri_container.h"
+#include "agent/machine/runtime/cri_priv.h"
 #include <errno.h>
 
 enum { TIMEOUT_S = 60, NODE_NAMESPACE = 2 };

@@ -1,5 +1,5 @@
-/* What a container runtime goes by, as agent/runtime/cri.h understands it: cristatus SOCKET. */
-#include "agent/runtime/cri.h"
+/* What a container runtime goes by, as agent/machine/runtime/cri.h understands it: cristatus SOCKET. */
+#include "agent/machine/runtime/cri.h"
 #include <stdio.h>
 
 int main(int argc, char **argv) {

@@ -1,5 +1,5 @@
-/* agent/clients/etcd.h from the command line, and the certificates that an etcd needs, for tests with a real
- * one.
+/* agent/base/clients/etcd.h from the command line, and the certificates that an etcd needs, for tests with a
+ * real one.
  *
  * etcdclient certs DIR NODE ADDRESS
  * etcdclient reconcile ROOT once | fetch | enter | leave | return | rotate
@@ -14,11 +14,11 @@
  *     delete KEY | put KEY REVISION VALUE | watch PREFIX AFTER MS
  *
  * Members come one a line: ID NAME PEER-URL voter|learner. A failure comes as its errno and message. */
-#include "agent/clients/etcd_kv.h"
-#include "agent/join/reset.h"
-#include "agent/join/run.h"
-#include "agent/members/gone.h"
-#include "agent/members/reconcile.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/setup/join/reset.h"
+#include "agent/setup/join/run.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/reconcile.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <time.h>
@@ -113,7 +113,7 @@ static int give_others_up(struct reconcile *x, struct error *e) {
         return gone_recover(x->root, x->config, NULL, e);
 }
 
-/* One call of agent/members/reconcile.h: what it changed, then its answer. */
+/* One call of agent/state/members/reconcile.h: what it changed, then its answer. */
 static int run_reconcile(const char *root, const char *verb, struct error *e) {
         static const struct {
                 const char *verb;

@@ -5,13 +5,13 @@
  * keystage purge        rewrites the Secrets and compacts etcd for the last generation; prints the numbers of
  *                       Secrets and seconds, and the peak memory in KiB
  * keystage publish      does what `recover` does to kubeadm-config, which it skips with --root */
-#include "agent/base/wait.h"
+#include "agent/base/common/wait.h"
 #include "agent/cli/change.h"
-#include "agent/generation/keys.h"
-#include "agent/recover/priv.h"
-#include "agent/rollout/encryption.h"
-#include "agent/rollout/encryption_purge.h"
-#include "agent/rollout/rendered.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/rollout/encryption_purge.h"
+#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/state/generation/keys.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <sys/resource.h>

@@ -4,12 +4,12 @@
  * podcheck drain                  the result of one drain_node() on this node
  * podcheck publish FILE STALL_S   updates the add-ons for a change from this master's configuration to FILE,
  *                                 and prints what it waits for, its notes, and "ready" or "failed" */
-#include "agent/base/paths.h"
-#include "agent/base/wait.h"
-#include "agent/rollout/drain.h"
-#include "agent/rollout/publish.h"
-#include "agent/rollout/readiness.h"
-#include "agent/rollout/rendered.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/wait.h"
+#include "agent/lifecycle/rollout/drain.h"
+#include "agent/lifecycle/rollout/publish.h"
+#include "agent/lifecycle/rollout/readiness.h"
+#include "agent/lifecycle/rollout/rendered.h"
 #include <errno.h>
 
 static int ready(const struct config *c, const char *pod, unsigned baseline, struct error *e) {

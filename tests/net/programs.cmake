@@ -1,16 +1,16 @@
-# Membership of a real etcd, through agent/clients/etcd.h.
+# Membership of a real etcd, through agent/base/clients/etcd.h.
 add_executable(etcdclient net/etcdclient.c)
 target_link_libraries(etcdclient PRIVATE triarch-agent-cli)
 
-# Tokens in a real etcd, through agent/enroll/token_store.h.
+# Tokens in a real etcd, through agent/setup/enroll/token_store.h.
 add_executable(tokenclient net/tokenclient.c)
 target_link_libraries(tokenclient PRIVATE triarch-agent-cli)
 
-# What a container runtime goes by, through agent/runtime/cri.h.
+# What a container runtime goes by, through agent/machine/runtime/cri.h.
 add_executable(cristatus net/cristatus.c)
 target_link_libraries(cristatus PRIVATE triarch-agent-cli)
 
-# A static pod's container, made by a real runtime and found through agent/runtime/cri_container.h.
+# A static pod's container, made by a real runtime and found through agent/machine/runtime/cri_container.h.
 add_executable(cripod net/cripod.c)
 target_link_libraries(cripod PRIVATE triarch-agent-cli)
 
@@ -23,15 +23,15 @@ set_target_properties(clockshift PROPERTIES PREFIX "")
 add_executable(flood net/flood.c)
 target_link_libraries(flood PRIVATE triarch-flags)
 
-# A full etcd, through agent/clients/etcd_maintenance.h.
+# A full etcd, through agent/base/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
 target_link_libraries(etcdcare PRIVATE triarch-agent-remove)
 
-# Probes and a drain against a real API server, through agent/rollout.
+# Probes and a drain against a real API server, through agent/lifecycle/rollout.
 add_executable(podcheck net/podcheck.c)
 target_link_libraries(podcheck PRIVATE triarch-agent-cli)
 
-# Workers for a real API server, through agent/node.
+# Workers for a real API server, through agent/lifecycle/node.
 add_executable(simworkers net/simworkers.c)
 target_link_libraries(simworkers PRIVATE triarch-agent-cli)
 

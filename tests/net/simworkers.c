@@ -6,16 +6,16 @@
  *      simworkers once DIR N       runs the code of `triarch node sync` once for each
  *      simworkers timers DIR N     runs it as triarch-node-sync.timer does, in a thread for each, and
  *                                  prints "NAME has run" after each run */
-#include "agent/base/paths.h"
-#include "agent/base/time_text.h"
-#include "agent/base/wait.h"
-#include "agent/clients/curl.h"
-#include "agent/clients/kube.h"
-#include "agent/node/kubelet_files.h"
-#include "agent/node/spec.h"
-#include "agent/node/sync.h"
-#include "agent/render/values.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/clients/kube.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/time_text.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/spec.h"
+#include "agent/lifecycle/node/sync.h"
+#include "agent/state/render/values.h"
 #include "pki/kubeconfig.h"
 #include "pki/node.h"
 #include <pthread.h>

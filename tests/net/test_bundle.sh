@@ -63,7 +63,7 @@ make_site() {
         local kube=www/dl.k8s.io/release/$version/bin/linux/$arch name images
         local containerd runc cni
 
-        read -r containerd runc cni < <(sed -n 's/^#define BUNDLE_.*_VERSION *"\(.*\)"/\1/p' "$here/../../agent/bundle/digests.h" | xargs)
+        read -r containerd runc cni < <(sed -n 's/^#define BUNDLE_.*_VERSION *"\(.*\)"/\1/p' "$here/../../agent/machine/bundle/digests.h" | xargs)
         for name in kubelet kubectl; do
                 program "$kube/$name"
                 sha256sum <"$kube/$name" | head -c 64 >"$kube/$name.sha256"

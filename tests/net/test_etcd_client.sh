@@ -1,5 +1,5 @@
 #!/bin/bash
-# agent/clients/etcd.h against a real etcd: mutual TLS with certificates of our own PKI, one voter, a learner that
+# agent/base/clients/etcd.h against a real etcd: mutual TLS with certificates of our own PKI, one voter, a learner that
 # is added, refused, started, promoted and removed. In a network namespace of its own.
 set -u
 . "$(dirname "$0")/alone.sh"

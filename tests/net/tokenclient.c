@@ -2,7 +2,7 @@
  *
  * usage: tokenclient PKI ROOT create COUNT TTL USES | use ID NAME | delete ID | list | any | place NAME
  * ADDRESS */
-#include "agent/enroll/position.h"
+#include "agent/setup/enroll/position.h"
 #include <errno.h>
 #include <time.h>
 

@@ -1,4 +1,4 @@
-/* One master in a rollout, in the order of agent/rollout/stage.c. */
+/* One master in a rollout, in the order of agent/lifecycle/rollout/stage.c. */
 #include "tests/sim/key_world.h"
 #include <stdarg.h>
 

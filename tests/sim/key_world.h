@@ -1,13 +1,13 @@
-/* A cluster whose encryption of Secrets changes, for the claims of agent/keys/rules.h. The rules, the
+/* A cluster whose encryption of Secrets changes, for the claims of agent/state/keys/rules.h. The rules, the
  * record's progress and the messages that carry keys are the product's. Each event makes at most one write to
  * a disk or to etcd, so a power loss can fall between any two writes. The claims are checked after every
  * event. */
 #ifndef TESTS_SIM_KEY_WORLD_H
 #define TESTS_SIM_KEY_WORLD_H
 
-#include "agent/generation/keys.h"
-#include "agent/generation/progress.h"
-#include "agent/keys/rules.h"
+#include "agent/state/generation/keys.h"
+#include "agent/state/generation/progress.h"
+#include "agent/state/keys/rules.h"
 #include "tests/sim/random.h"
 
 #define KS_CLAIMS(X)                                                                                         \

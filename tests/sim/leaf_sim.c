@@ -1,6 +1,7 @@
-/* The claims of agent/certs/leaf_rules.h in random histories, then with each rule left out. Exit status 0:
- * they hold, all kinds of trouble have happened, and each rule is missed; 1: not so; 3: wrong use. */
-#include "agent/certs/leaf_rules.h"
+/* The claims of agent/lifecycle/certs/leaf_rules.h in random histories, then with each rule left out. Exit
+ * status 0: they hold, all kinds of trouble have happened, and each rule is missed; 1: not so; 3: wrong use.
+ */
+#include "agent/lifecycle/certs/leaf_rules.h"
 #include "tests/sim/leaf_world.h"
 
 uint64_t leaf_rules_off;

@@ -21,7 +21,7 @@ add_executable(lease_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/lease_mutants.c ${s
 target_compile_definitions(lease_mutants PRIVATE VRRP_LEASE_SWITCHES)
 target_link_libraries(lease_mutants PRIVATE triarch-flags)
 
-# Upkeep's turn on virtual time (agent/maintenance/lock_rules.h), in the same two forms.
+# Upkeep's turn on virtual time (agent/lifecycle/maintenance/lock_rules.h), in the same two forms.
 set(turn_world batch fate history look oracle orders perform person rollout space world)
 list(TRANSFORM turn_world PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_)
 list(TRANSFORM turn_world APPEND .c)
@@ -31,24 +31,24 @@ add_test(NAME turn_sim COMMAND turn_sim --no-orders --seeds 1-200)
 set_tests_properties(turn_sim PROPERTIES LABELS unit TIMEOUT 300)
 
 set(turn_sources lock lock_budget lock_hold lock_journal lock_reason lock_record lock_rescue lock_verify)
-list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/maintenance/)
+list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/lifecycle/maintenance/)
 list(TRANSFORM turn_sources APPEND .c)
 add_executable(turn_mutants ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_mutants.c ${turn_world} ${turn_sources})
 target_compile_definitions(turn_mutants PRIVATE LOCK_SWITCHES)
 target_link_libraries(turn_mutants PRIVATE triarch-flags)
 
-# The renewal of leaves (agent/certs/leaf_rules.h): so small that one program does both.
-add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/certs/due.c ../agent/certs/verify_state.c)
+# The renewal of leaves (agent/lifecycle/certs/leaf_rules.h): so small that one program does both.
+add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/lifecycle/certs/due.c ../agent/lifecycle/certs/verify_state.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
 target_link_libraries(leaf_sim PRIVATE triarch-flags)
 
-# The encryption of Secrets (agent/keys/rules.h). The two files with rules replace those in the libraries.
-add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent/keys/rules.c ../agent/generation/keys_wire.c)
+# The encryption of Secrets (agent/state/keys/rules.h). The two files with rules replace those in the libraries.
+add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent/state/keys/rules.c ../agent/state/generation/keys_wire.c)
 target_compile_definitions(key_sim PRIVATE KEY_SWITCHES)
 target_link_libraries(key_sim PRIVATE triarch-agent-generation)
 
-# The rotation of CAs (agent/keys/rotation.h), likewise.
-add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotation_machine.c sim/rotation_claims.c ../agent/keys/rotation.c
-               ../agent/generation/keys_wire.c)
+# The rotation of CAs (agent/state/keys/rotation.h), likewise.
+add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotation_machine.c sim/rotation_claims.c ../agent/state/keys/rotation.c
+               ../agent/state/generation/keys_wire.c)
 target_compile_definitions(rotation_sim PRIVATE ROTATION_SWITCHES KEY_SWITCHES)
 target_link_libraries(rotation_sim PRIVATE triarch-agent-generation)

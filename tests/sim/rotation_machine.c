@@ -1,5 +1,6 @@
-/* One master in the order of agent/rollout/stage.c, and one worker in that of agent/node/ca.c. */
-#include "agent/generation/keys.h"
+/* One master in the order of agent/lifecycle/rollout/stage.c, and one worker in that of
+ * agent/lifecycle/node/ca.c. */
+#include "agent/state/generation/keys.h"
 #include "tests/sim/rotation_world.h"
 #include <stdarg.h>
 

@@ -1,9 +1,9 @@
-/* Checks the claims of agent/keys/rotation.h in random histories, and then that leaving out any rule violates
- * one.
+/* Checks the claims of agent/state/keys/rotation.h in random histories, and then that leaving out any rule
+ * violates one.
  *
  *      rotation_sim SEED HISTORIES    exit status 0 if the claims hold and every rule is needed
  *      rotation_sim SEED              prints one history */
-#include "agent/keys/rules.h"
+#include "agent/state/keys/rules.h"
 #include "tests/sim/rotation_world.h"
 
 uint64_t rotation_rules_off, rs_rules_off, key_rules_off;

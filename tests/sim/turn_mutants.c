@@ -1,8 +1,8 @@
 /* Shows that the simulation can fail: the same sources of the turn, compiled so that their rules can be left
- * out (agent/maintenance/lock_rules.h), go through random histories with each rule left out in turn, or with
- * those together that mask one another. For each, some histories must violate a claim. Exit status 0: so it
- * is; 1: a rule that nobody misses; 3: wrong use. */
-#include "agent/maintenance/lock_rules.h"
+ * out (agent/lifecycle/maintenance/lock_rules.h), go through random histories with each rule left out in
+ * turn, or with those together that mask one another. For each, some histories must violate a claim. Exit
+ * status 0: so it is; 1: a rule that nobody misses; 3: wrong use. */
+#include "agent/lifecycle/maintenance/lock_rules.h"
 #include "tests/sim/turn_batch.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* The claims, judged by what is true, not by what a master believes. */
-#include "agent/maintenance/lock_rules.h"
+#include "agent/lifecycle/maintenance/lock_rules.h"
 #include "tests/sim/turn_world.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The person who comes when the faults have stopped, and does what the masters say that they wait for. */
-#include "agent/maintenance/lock_rules.h"
+#include "agent/lifecycle/maintenance/lock_rules.h"
 #include "tests/sim/turn_world.h"
 
 #include <stdlib.h>

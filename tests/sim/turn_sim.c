@@ -1,6 +1,6 @@
-/* The claims of agent/maintenance/lock_rules.h in each order of three masters' steps towards one change, and
- * in random histories of everything that can go wrong in years. Exit status 0: they hold, and all kinds of
- * trouble have happened; 1: not so; 3: wrong use. */
+/* The claims of agent/lifecycle/maintenance/lock_rules.h in each order of three masters' steps towards one
+ * change, and in random histories of everything that can go wrong in years. Exit status 0: they hold, and all
+ * kinds of trouble have happened; 1: not so; 3: wrong use. */
 #include "tests/sim/turn_batch.h"
 
 #include <stdlib.h>

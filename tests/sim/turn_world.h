@@ -1,10 +1,10 @@
-/* Masters on virtual time that run the turn (agent/maintenance/lock.h), and all that goes wrong around them.
- * The world knows the truth; masters know what they look at. One step of a master is either "look and decide"
- * or "do what was decided": whatever else happens comes in between. */
+/* Masters on virtual time that run the turn (agent/lifecycle/maintenance/lock.h), and all that goes wrong
+ * around them. The world knows the truth; masters know what they look at. One step of a master is either
+ * "look and decide" or "do what was decided": whatever else happens comes in between. */
 #ifndef SIM_TURN_WORLD_H
 #define SIM_TURN_WORLD_H
 
-#include "agent/maintenance/lock.h"
+#include "agent/lifecycle/maintenance/lock.h"
 #include <stdio.h>
 
 enum { TS_NODES = 6, TS_CHANGES = 6, TS_PAST = 8 };

@@ -14,9 +14,9 @@ ALL_SOURCE = "\n".join(SOURCES.values())
 JSON_PAGE = (TOP / "docs/reference/json.md").read_text()
 JSON_TABLES = {heading: {row[0].strip("`"): row[1:] for row in rows} for heading, rows in tables("json.md").items() if heading != "The agent's socket"}
 # The files that build JSON output.
-WRITERS = ["agent/cli/*.c", "agent/daemon/*.c", "agent/certs/renewal.c", "agent/clients/etcd_space.c", "agent/generation/document.c",
-           "agent/rollout/finding.c", "agent/rollout/inspect.c", "agent/rollout/preview_local.c", "agent/rollout/survey.c",
-           "agent/rollout/survey_workers.c", "agent/rollout/workers.c", "agent/rollout/status.c", "agent/base/step_progress.c"]
+WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/lifecycle/certs/renewal.c", "agent/base/clients/etcd_space.c", "agent/state/generation/document.c",
+           "agent/lifecycle/rollout/finding.c", "agent/lifecycle/rollout/inspect.c", "agent/lifecycle/rollout/preview_local.c", "agent/lifecycle/rollout/survey.c",
+           "agent/lifecycle/rollout/survey_workers.c", "agent/lifecycle/rollout/workers.c", "agent/lifecycle/rollout/status.c", "agent/base/common/step_progress.c"]
 TYPES = {dict: "object", list: "list", str: "string", bool: "boolean", int: "number", float: "number", type(None): "null"}
 
 
@@ -105,7 +105,7 @@ class Json(unittest.TestCase):
                 self.assertEqual([word for word in words if f'"{word}"' not in ALL_SOURCE], [], f"{heading}: {path}")
 
     def test_routes(self):
-        routes = {" ".join(route) for route in re.findall(r'\{ "(GET|POST)", "(/[^"]*)"', SOURCES[TOP / "agent/daemon/pages.c"])}
+        routes = {" ".join(route) for route in re.findall(r'\{ "(GET|POST)", "(/[^"]*)"', SOURCES[TOP / "agent/failover/daemon/pages.c"])}
         self.assertEqual(routes, {text for text in quoted(JSON_PAGE) if re.match("(GET|POST) ", text)})
 
 
@@ -114,8 +114,8 @@ class PortsAndFiles(unittest.TestCase):
     macros = string_macros()
 
     def test_ports(self):
-        ports = set(re.findall(r"#define PORT_\w+ +(\d+)", SOURCES[TOP / "agent/base/ports.h"]))
-        ports |= set(re.findall(r"add_port\(out, &n, (\d+)", SOURCES[TOP / "agent/host/firewall.c"]))
+        ports = set(re.findall(r"#define PORT_\w+ +(\d+)", SOURCES[TOP / "agent/base/common/ports.h"]))
+        ports |= set(re.findall(r"add_port\(out, &n, (\d+)", SOURCES[TOP / "agent/machine/host/firewall.c"]))
         self.assertEqual(ports, {row[0] for row in self.tables["Ports"] if row[0]})
 
     def test_files(self):

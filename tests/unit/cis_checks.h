@@ -3,7 +3,7 @@
 #ifndef TESTS_CIS_CHECKS_H
 #define TESTS_CIS_CHECKS_H
 
-#include "agent/base/paths.h"
+#include "agent/base/common/paths.h"
 #include <stdbool.h>
 
 enum cis_test {

@@ -2,7 +2,7 @@
 #ifndef TESTS_CONFIG_EQUAL_H
 #define TESTS_CONFIG_EQUAL_H
 
-#include "agent/config/settings.h"
+#include "agent/base/config/settings.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
 #ifndef TESTS_CONFIG_REFERENCE_H
 #define TESTS_CONFIG_REFERENCE_H
 
-#include "agent/base/duration.h"
-#include "agent/config/fields.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/config/fields.h"
 #include "templates/versions.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/doc_page.h"

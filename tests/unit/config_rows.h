@@ -1,8 +1,8 @@
-/* The configuration fields as rows, from the tables in agent/config/tables*.c. */
+/* The configuration fields as rows, from the tables in agent/base/config/tables*.c. */
 #ifndef TESTS_CONFIG_ROWS_H
 #define TESTS_CONFIG_ROWS_H
 
-#include "agent/config/fields.h"
+#include "agent/base/config/fields.h"
 #include <stdlib.h>
 
 enum { ROWS_MAX = 320 };

@@ -2,7 +2,7 @@
 #ifndef TESTS_CONFIG_WRONG_H
 #define TESTS_CONFIG_WRONG_H
 
-#include "agent/config/settings.h"
+#include "agent/base/config/settings.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

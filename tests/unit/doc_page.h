@@ -3,8 +3,8 @@
 #ifndef TESTS_DOC_PAGE_H
 #define TESTS_DOC_PAGE_H
 
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,15 +5,15 @@
 
 #include "tests/unit/tmpdir.h"
 
-#include "agent/base/jread.h"
-#include "agent/base/paths.h"
-#include "agent/enroll/client.h"
-#include "agent/enroll/clock.h"
-#include "agent/enroll/server.h"
-#include "agent/enroll/token_file.h"
-#include "agent/init/phase.h"
-#include "agent/members/vip_key.h"
-#include "agent/util/file.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/enroll/client.h"
+#include "agent/setup/enroll/clock.h"
+#include "agent/setup/enroll/server.h"
+#include "agent/setup/enroll/token_file.h"
+#include "agent/setup/init/phase.h"
+#include "agent/state/members/vip_key.h"
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>

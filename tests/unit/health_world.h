@@ -6,8 +6,8 @@
 #ifndef TESTS_HEALTH_WORLD_H
 #define TESTS_HEALTH_WORLD_H
 
-#include "agent/health/node.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/failover/health/node.h"
 #include <inttypes.h>
 #include <math.h>
 #include <setjmp.h>

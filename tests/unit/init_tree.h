@@ -2,9 +2,9 @@
 #ifndef TESTS_INIT_TREE_H
 #define TESTS_INIT_TREE_H
 
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "agent/cli/command.h"
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/tmpdir.h"
 #include <sys/wait.h>

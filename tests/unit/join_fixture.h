@@ -2,16 +2,16 @@
 #ifndef TESTS_JOIN_FIXTURE_H
 #define TESTS_JOIN_FIXTURE_H
 
-#include "agent/base/monotonic.h"
+#include "agent/base/common/monotonic.h"
 #include "tests/unit/enroll_service.h"
 
-#include "agent/join/run.h"
+#include "agent/setup/join/run.h"
 #include <fts.h>
 #include <sys/prctl.h>
 
 enum {
         EMPTY = 2,     /* var, var/lib: what the tree has before */
-        STEP_ETCD = 7, /* in the table of agent/join/steps.c */
+        STEP_ETCD = 7, /* in the table of agent/setup/join/steps.c */
         PATIENCE_US = 100000000,
 };
 

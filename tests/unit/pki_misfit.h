@@ -3,8 +3,8 @@
 #ifndef TESTS_PKI_MISFIT_H
 #define TESTS_PKI_MISFIT_H
 
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/pki_fixture.h"
 
 enum { DAY = 86400, SET = 31 };

@@ -2,7 +2,7 @@
 #ifndef TESTS_PROBE_SERVER_H
 #define TESTS_PROBE_SERVER_H
 
-#include "agent/health/probe.h"
+#include "agent/failover/health/probe.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>

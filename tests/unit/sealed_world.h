@@ -3,7 +3,7 @@
 #ifndef TESTS_SEALED_WORLD_H
 #define TESTS_SEALED_WORLD_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/router/sealed.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_SNAPSHOT_SAMPLE_H
 #define TESTS_SNAPSHOT_SAMPLE_H
 
-#include "agent/snapshot/check.h"
+#include "agent/lifecycle/snapshot/check.h"
 #include "pki/key.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_TEMPLATES_GOLDEN_H
 #define TESTS_TEMPLATES_GOLDEN_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/templates_values.h"
 #include <setjmp.h>
 #include <stdarg.h>

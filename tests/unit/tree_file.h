@@ -2,7 +2,7 @@
 #ifndef TESTS_TREE_FILE_H
 #define TESTS_TREE_FILE_H
 
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "tests/unit/tmpdir.h"
 #include <libgen.h>
 

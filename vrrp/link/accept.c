@@ -1,5 +1,5 @@
 #include "vrrp/link/accept.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/nlmsg.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/port_socket.h"
 #include "vrrp/link/wait.h"
 

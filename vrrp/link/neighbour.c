@@ -1,5 +1,5 @@
 #include "vrrp/link/neighbour.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/arp.h"
 #include "vrrp/link/filter.h"
 #include "vrrp/link/nd.h"

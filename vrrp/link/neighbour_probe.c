@@ -1,4 +1,4 @@
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/arp.h"
 #include "vrrp/link/nd.h"
 #include "vrrp/link/neighbour.h"

@@ -1,5 +1,5 @@
 #include "vrrp/link/netlink.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/filter.h"
 

@@ -1,5 +1,5 @@
 #include "vrrp/link/port.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/port_socket.h"
 
 #include <errno.h>

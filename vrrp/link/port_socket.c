@@ -1,5 +1,5 @@
 #include "vrrp/link/port_socket.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/filter.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "vrrp/link/tickle.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/diagmsg.h"
 
 #include <errno.h>

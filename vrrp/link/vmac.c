@@ -1,5 +1,5 @@
 #include "vrrp/link/vmac.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/nlraw.h"
 
 #include <errno.h>

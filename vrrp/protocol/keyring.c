@@ -1,5 +1,5 @@
 #include "vrrp/protocol/keyring.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 
 #include <errno.h>
 #include <openssl/core_names.h>

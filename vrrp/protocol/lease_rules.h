@@ -15,7 +15,7 @@
  *   4, 5 and 11: replies   lease_vote.c
  *   5, 8: sending probes   lease_probe.c
  *   6, 7, 9, 10, 14, 15    lease_owner.c
- *   12, 16                 lease_members.c, list.h; publishing a list: agent/members/reconcile.h
+ *   12, 16                 lease_members.c, list.h; publishing a list: agent/state/members/reconcile.h
  *   13                     vrrp/router/guard.h; before each add: vrrp/router/group_address.c
  *   15, each repetition    vrrp/router/group_announce.c
  *
@@ -203,7 +203,7 @@
  *
  * 16. Gone. A recovery creates a list that contains only the survivor, with a generation higher than any
  *     that the lost machines can have. The operator confirms that they are switched off. They stay
- *     recorded in the list `gone` (agent/members/gone.h).
+ *     recorded in the list `gone` (agent/state/members/gone.h).
  *     - Every A/2, a member sends NACK to each lost machine, using the id that the lost machine knows for
  *       the member's address. It does not wait for a request, because a machine that starts is silent and
  *       must learn the list before its silent period is over.

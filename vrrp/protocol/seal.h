@@ -65,7 +65,7 @@ enum vrrp_seal_type {
         VRRP_SEAL_CHALLENGE = 0x02, /* 8 random bytes, not 0; group 0 */
         VRRP_SEAL_RESPONSE = 0x03,  /* the bytes of the CHALLENGE; group 0 */
         VRRP_SEAL_LEASE = 0x10,     /* + enum vrrp_lease_type: vrrp/protocol/lease_wire.h */
-        VRRP_SEAL_HEALTH = 0x20,    /* between agents, group 0: agent/health/exchange_wire.h */
+        VRRP_SEAL_HEALTH = 0x20,    /* between agents, group 0: agent/failover/health/exchange_wire.h */
         VRRP_SEAL_PACK = 0x30,      /* messages of several groups, group 0: vrrp/protocol/pack.h */
 };
 struct vrrp_seal_header {

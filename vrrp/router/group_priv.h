@@ -4,7 +4,7 @@
 #ifndef VRRP_ROUTER_GROUP_PRIV_H
 #define VRRP_ROUTER_GROUP_PRIV_H
 
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/accept.h"
 #include "vrrp/link/announce.h"
 #include "vrrp/link/clock.h"

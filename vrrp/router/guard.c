@@ -1,5 +1,5 @@
 #include "vrrp/router/guard.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/clock.h"
 #include "vrrp/link/netlink.h"
 

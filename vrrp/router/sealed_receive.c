@@ -1,4 +1,4 @@
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/link/clock.h"
 #include "vrrp/protocol/bytes.h"
 #include "vrrp/router/sealed_priv.h"

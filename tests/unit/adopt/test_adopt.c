@@ -1,6 +1,6 @@
 /* Adoption: what keepalived does as a configuration of ours, what runs against what would be, the journal. */
-#include "agent/adopt/master.h"
-#include "agent/base/differences.h"
+#include "agent/base/common/differences.h"
+#include "agent/lifecycle/adopt/master.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 /* Static pods that have to do with the address: which they are, where their configuration is, and their
  * manifests on the way out of the kubelet's folder and back. */
-#include "agent/adopt/pod.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/pod.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

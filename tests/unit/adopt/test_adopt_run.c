@@ -1,11 +1,11 @@
 /* The hand-over from keepalived, and back, on a machine that is a directory: systemd and the running agent
- * are stand-ins, functions of this file in the place of agent/clients/unit.c's and agent.c's. A story
+ * are stand-ins, functions of this file in the place of agent/base/clients/unit.c's and agent.c's. A story
  * has a line for each thing done to a unit, which begins with how far the journal on disk had come by then.
  */
-#include "agent/adopt/master.h"
-#include "agent/clients/agent.h"
-#include "agent/clients/unit.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/agent.h"
+#include "agent/base/clients/unit.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/master.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* The plan of a drill: which way the address goes, and everything that must not be wrong before. */
-#include "agent/adopt/drill.h"
+#include "agent/lifecycle/adopt/drill.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

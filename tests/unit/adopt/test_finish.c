@@ -1,10 +1,10 @@
 /* The switch from VRRP to the lease: its rules, its record, the converted configuration and the port test. */
-#include "agent/adopt/finish.h"
-#include "agent/adopt/finish_probe.h"
-#include "agent/adopt/finish_record.h"
-#include "agent/base/wait.h"
-#include "agent/init/phase.h"
-#include "agent/rollout/plan.h"
+#include "agent/base/common/wait.h"
+#include "agent/lifecycle/adopt/finish.h"
+#include "agent/lifecycle/adopt/finish_probe.h"
+#include "agent/lifecycle/adopt/finish_record.h"
+#include "agent/lifecycle/rollout/plan.h"
+#include "agent/setup/init/phase.h"
 #include "tests/unit/tmpdir.h"
 #include <arpa/inet.h>
 #include <errno.h>

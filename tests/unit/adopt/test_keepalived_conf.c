@@ -1,6 +1,6 @@
 /* keepalived.conf: what is taken from it, what is said of the rest, and where mistakes are. */
-#include "agent/adopt/keepalived_conf.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/keepalived_conf.h"
 #include "tests/unit/tmpdir.h"
 
 static struct keepalived_conf *parse(const char *text) {

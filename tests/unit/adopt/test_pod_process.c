@@ -1,7 +1,7 @@
 /* Which processes are a static pod's: the kernel's files are stand-ins below a root of the test's own, the
  * process is a child of it. */
-#include "agent/adopt/pod.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/pod.h"
 #include "tests/unit/tmpdir.h"
 #include <signal.h>
 #include <sys/wait.h>

@@ -1,7 +1,7 @@
 /* Which requests for kubelet serving certificates are approved, and which addresses the operator may approve.
  */
-#include "agent/approver/claims.h"
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
+#include "agent/setup/approver/claims.h"
 #include "pki/base64.h"
 #include "pki/cert.h"
 #include "pki/key.h"

@@ -3,7 +3,7 @@
 #define TESTS_UNIT_CLI_REFERENCE_H
 
 #include "agent/cli/help.h"
-#include "agent/init/phase.h"
+#include "agent/setup/init/phase.h"
 
 /* Writes prose or a table cell. Outside backticks, characters that Markdown interprets are escaped. */
 static void markdown_text(FILE *f, const char *text) {

@@ -1,6 +1,6 @@
 /* `triarch certs renew` and `certs kubeconfig` on a tree, as people run it. */
-#include "agent/base/jread.h"
-#include "agent/util/macros.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/macros.h"
 #include "pki/key.h"
 #include "pki/kubeconfig.h"
 #include "pki/signer.h"

@@ -1,5 +1,5 @@
 /* The program itself: exit statuses, where output goes, and that bad input leaves nothing behind. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* `triarch certs check-expiration`: the table and the document are kubeadm's, byte for byte and field by
  * field, where kubeadm has them. */
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/expiration.h"
-#include "agent/util/file.h"
 #include "tests/unit/pki_fixture.h"
 #include "tests/unit/program.h"
 #include <time.h>

@@ -1,5 +1,5 @@
 /* How long certificates are still good for, as status tells it. */
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/status_certs.h"
 #include "pki/expiry.h"
 #include "tests/unit/pki_fixture.h"

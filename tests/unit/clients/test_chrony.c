@@ -1,6 +1,6 @@
 /* chronyd's protocol and the verdict, on replies captured from chronyd 4.3. */
-#include "agent/clients/chrony.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/chrony.h"
+#include "agent/base/util/macros.h"
 #include <errno.h>
 #include <math.h>
 #include <setjmp.h>

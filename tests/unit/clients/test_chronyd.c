@@ -1,9 +1,9 @@
 /* The codec and the verdict against a real chronyd (always -x: it never sets the clock), compared with
  * what chronyc says of the same daemon. Runs in a network namespace of its own. */
-#include "agent/clients/chrony.h"
-#include "agent/init/phase.h"
-#include "agent/preflight/checks.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/chrony.h"
+#include "agent/base/util/macros.h"
+#include "agent/setup/init/phase.h"
+#include "agent/setup/preflight/checks.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* Replies of etcd's JSON gateway to reading and writing keys. */
-#include "agent/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_kv.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

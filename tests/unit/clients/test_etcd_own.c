@@ -1,8 +1,8 @@
 /* Which etcd is asked, and with which files. */
-#include "agent/clients/etcd_own.h"
-#include "agent/members/masters.h"
-#include "agent/preflight/checks.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/util/macros.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/members/masters.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <pthread.h>

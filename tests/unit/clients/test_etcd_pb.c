@@ -1,6 +1,6 @@
 /* etcd's gRPC interface in the JSON of its gateway: bytes as etcd 3.4 sent and took them. */
-#include "agent/base/jread.h"
-#include "agent/clients/etcd_pb.h"
+#include "agent/base/clients/etcd_pb.h"
+#include "agent/base/common/jread.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Replies of etcd 3.4, 3.5 and 3.6 to the calls about members. */
-#include "agent/clients/etcd_reply.h"
+#include "agent/base/clients/etcd_reply.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* etcd's database as it comes, message by message: whole, cut short, altered, too long. */
-#include "agent/clients/etcd_snapshot.h"
-#include "agent/clients/pb.h"
+#include "agent/base/clients/etcd_snapshot.h"
+#include "agent/base/clients/pb.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <openssl/sha.h>

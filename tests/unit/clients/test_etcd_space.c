@@ -1,5 +1,5 @@
-#include "agent/base/jread.h"
-#include "agent/clients/etcd_space.h"
+#include "agent/base/clients/etcd_space.h"
+#include "agent/base/common/jread.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

@@ -1,5 +1,5 @@
 /* A member's word about itself, as etcd 3.4, 3.5 and 3.6 write it, and who is in step. */
-#include "agent/clients/etcd_status.h"
+#include "agent/base/clients/etcd_status.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

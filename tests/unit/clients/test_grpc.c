@@ -1,5 +1,5 @@
 /* Protocol buffers and gRPC's framing; the call itself is tried against a containerd (tests/net). */
-#include "agent/clients/grpc.h"
+#include "agent/base/clients/grpc.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 /* The Kubernetes client against a server that plays replies from a script: what it sends, what it takes, when
  * it tries again, what it says. */
-#include "agent/base/jread.h"
-#include "agent/clients/kube_apply.h"
-#include "agent/clients/kube_priv.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/kube_apply.h"
+#include "agent/base/clients/kube_priv.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
 #include "tests/unit/kube_server.h"
 
 #include <errno.h>

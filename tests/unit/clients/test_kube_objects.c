@@ -1,11 +1,11 @@
 /* kubeadm's objects as they are rendered here, against those that kubeadm 1.36.2 made (measured: the file
  * kubeadm-objects-1.36.2.json, without what the API server adds); tokens, the node's marks, what the texts of
  * objects may hold. */
-#include "agent/base/jread.h"
-#include "agent/clients/kube_node.h"
-#include "agent/clients/kube_token.h"
-#include "agent/config/settings.h"
-#include "agent/util/macros.h"
+#include "agent/base/clients/kube_node.h"
+#include "agent/base/clients/kube_token.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/config/settings.h"
+#include "agent/base/util/macros.h"
 #include "templates/cluster_config.h"
 #include "templates/objects.h"
 

@@ -1,7 +1,7 @@
 /* Addresses of objects, and what is made of the API server's refusals. The corpus of the fuzz target has
  * those of kube-apiserver 1.36.2 as they came. */
-#include "agent/clients/kube_priv.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/kube_priv.h"
+#include "agent/base/util/file.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Which certificate a port serves, asked of servers that the test starts. */
-#include "agent/clients/served.h"
+#include "agent/base/clients/served.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/pki_leaf.h"
 #include <poll.h>

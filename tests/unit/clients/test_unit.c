@@ -1,6 +1,6 @@
-/* agent/clients/unit.c against a stand-in for systemd: a process that speaks D-Bus on a socket of its own and
- * answers by the unit's name ("fails.service": the job fails; "slow.service": it never ends; ...). */
-#include "agent/clients/unit.h"
+/* agent/base/clients/unit.c against a stand-in for systemd: a process that speaks D-Bus on a socket of its
+ * own and answers by the unit's name ("fails.service": the job fails; "slow.service": it never ends; ...). */
+#include "agent/base/clients/unit.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 /* What holds where nothing is said: of a cluster, of an agent alone, and as print-defaults shows it. */
-#include "agent/config/fields.h"
+#include "agent/base/config/fields.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_text.h"
 #include <arpa/inet.h>

@@ -1,8 +1,8 @@
 /* Every field of every kind, by the tables that read it: a value comes back as it was, does what it says in
  * the files that init makes, and what is refused is refused at its place. */
-#include "agent/base/yaml.h"
+#include "agent/base/common/yaml.h"
+#include "agent/base/util/file.h"
 #include "agent/cli/command.h"
-#include "agent/util/file.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_rows.h"
 #include "tests/unit/seed.h"

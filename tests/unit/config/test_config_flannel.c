@@ -1,5 +1,5 @@
 /* The repository of flannel's images, as the operator gives it and after triarch has stored it. */
-#include "agent/config/flannel.h"
+#include "agent/base/config/flannel.h"
 #include "tests/unit/tmpdir.h"
 
 #define AGENT    "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"

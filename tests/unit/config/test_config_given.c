@@ -1,6 +1,6 @@
 /* What people write in several ways, and how it is read: networks, sockets, flags, warnings beside them. */
-#include "agent/base/lookalike.h"
-#include "agent/config/settings.h"
+#include "agent/base/common/lookalike.h"
+#include "agent/base/config/settings.h"
 #include "pki/text.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Arguments that go against what everything else is made from: refused by name, or followed. */
-#include "agent/config/fields.h"
+#include "agent/base/config/fields.h"
 #include "tests/unit/config_wrong.h"
 
 #define AT "nodeRegistration: {name: n1}\nlocalAPIEndpoint: {advertiseAddress: 172.18.0.154}\n"

@@ -1,5 +1,5 @@
 /* What is said of one node: its InitConfiguration, and what a JoinConfiguration changes of it. */
-#include "agent/config/join.h"
+#include "agent/base/config/join.h"
 #include "tests/unit/config_text.h"
 
 #define PIN "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

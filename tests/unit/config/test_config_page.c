@@ -1,6 +1,6 @@
 /* Checks that the tables of docs/reference/configuration.md match the tables of the configuration reader. To
  * document a new field, add the row "| `PATH` | MEANING |" to the page, and run with TRIARCH_WRITE_DOCS=1. */
-#include "agent/generation/fields.h"
+#include "agent/state/generation/fields.h"
 #include "tests/unit/config_reference.h"
 #include "tests/unit/config_rows.h"
 

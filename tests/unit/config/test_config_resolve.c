@@ -1,5 +1,5 @@
 /* Which interface and address are this host's, from made-up lists of addresses. */
-#include "agent/config/fields.h"
+#include "agent/base/config/fields.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>

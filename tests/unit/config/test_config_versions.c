@@ -1,5 +1,5 @@
 /* What differs by version: kubeadm's v1beta3 and what migrate makes of it, gates, arguments that are gone. */
-#include "agent/config/migrate.h"
+#include "agent/base/config/migrate.h"
 #include "tests/unit/config_text.h"
 
 /* ---- v1beta3 ---- */

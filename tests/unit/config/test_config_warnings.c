@@ -1,5 +1,5 @@
 /* Warnings about ports, pools and settings without effect, and the verdict on a file of unknown purpose. */
-#include "agent/config/validate.h"
+#include "agent/base/config/validate.h"
 #include "tests/unit/config_text.h"
 
 #define IN_CLUSTER(fields) HAS_VIP fields "\n---\n" CLUSTER

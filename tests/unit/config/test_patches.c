@@ -1,6 +1,6 @@
 /* The directory of patches: which files are read, in which order, what is ignored, what is refused. */
-#include "agent/config/patches.h"
-#include "agent/util/macros.h"
+#include "agent/base/config/patches.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* When etcd's disk counts as full. */
-#include "agent/daemon/priv.h"
+#include "agent/failover/daemon/priv.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

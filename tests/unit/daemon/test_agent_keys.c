@@ -1,6 +1,6 @@
 /* A key file is read again, off the loop. */
-#include "agent/daemon/priv.h"
-#include "agent/members/vip_key.h"
+#include "agent/failover/daemon/priv.h"
+#include "agent/state/members/vip_key.h"
 #include "tests/unit/tmpdir.h"
 #include <semaphore.h>
 

@@ -1,6 +1,6 @@
 /* The list of members that the configuration gives, what may follow which, and the key file. */
-#include "agent/daemon/priv.h"
-#include "agent/members/keyfile.h"
+#include "agent/failover/daemon/priv.h"
+#include "agent/state/members/keyfile.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* What the agent tells: the report as JSON and metrics from a made-up snapshot, the history, journald's
  * datagram. */
-#include "agent/daemon/journal.h"
+#include "agent/failover/daemon/journal.h"
 #include "tests/unit/report_world.h"
 
 /* Literals of several parts, which inside a list would look like a forgotten comma. */

@@ -1,5 +1,5 @@
 /* What the kernel is told about spreading connections, word for word. */
-#include "agent/daemon/balance_rules.h"
+#include "agent/failover/daemon/balance_rules.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* What the kernel is left with when it does not take what it is given. In a network namespace of our own. */
-#include "agent/daemon/balance_rules.h"
+#include "agent/failover/daemon/balance_rules.h"
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>

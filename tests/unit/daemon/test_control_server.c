@@ -1,6 +1,6 @@
 /* The server of the control socket and of the loopback port, with clients that are processes of their own:
  * routes, rights, bodies, answers that come later. */
-#include "agent/daemon/server.h"
+#include "agent/failover/daemon/server.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <netinet/in.h>

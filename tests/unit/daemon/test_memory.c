@@ -1,5 +1,5 @@
 /* What is locked when the memory is locked, as the kernel tells it in /proc/self/smaps. */
-#include "agent/daemon/memory.h"
+#include "agent/failover/daemon/memory.h"
 #include <gnu/libc-version.h>
 #include <libmnl/libmnl.h>
 #include <openssl/crypto.h>

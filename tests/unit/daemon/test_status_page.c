@@ -1,8 +1,8 @@
 /* The parts of the status page that the browser test cannot reach: escaping of every text, the timeline's
  * limits and reasons, the INFO message and the file of events. */
-#include "agent/daemon/events_file.h"
-#include "agent/daemon/html_page.h"
-#include "agent/daemon/timeline_observe.h"
+#include "agent/failover/daemon/events_file.h"
+#include "agent/failover/daemon/html_page.h"
+#include "agent/failover/daemon/timeline_observe.h"
 #include "tests/unit/report_world.h"
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* Work in the thread, its end in the loop, in order; and what becomes of work that is still there at the end.
  */
-#include "agent/daemon/thread.h"
+#include "agent/failover/daemon/thread.h"
 #include <errno.h>
 #include <pthread.h>
 #include <setjmp.h>

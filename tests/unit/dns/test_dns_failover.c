@@ -1,8 +1,8 @@
 /* Tests when a machine counts as down, and what a failover may change. tests/net/test_dns.sh uses real
  * probes. */
-#include "agent/base/jread.h"
-#include "agent/dns/failover.h"
-#include "agent/dns/monitor.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/dns/failover.h"
+#include "agent/failover/dns/monitor.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

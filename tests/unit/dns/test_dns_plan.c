@@ -1,6 +1,6 @@
 /* Tests the placement rules for CoreDNS, and the surge pod that carries out a move. */
-#include "agent/base/jread.h"
-#include "agent/dns/move.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/dns/move.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

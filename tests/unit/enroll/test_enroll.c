@@ -1,5 +1,5 @@
 /* Enrolment, server and joiner in one process: what is granted, and every reason to refuse. */
-#include "agent/base/monotonic.h"
+#include "agent/base/common/monotonic.h"
 #include "tests/unit/enroll_pair.h"
 
 static void expect_refusal(struct setup *s, enum enroll_code code, const char *words) {

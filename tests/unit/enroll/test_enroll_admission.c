@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "agent/enroll/clock.h"
-#include "agent/enroll/position.h"
-#include "agent/enroll/sources.h"
+#include "agent/setup/enroll/clock.h"
+#include "agent/setup/enroll/position.h"
+#include "agent/setup/enroll/sources.h"
 #include <arpa/inet.h>
 
 static void test_clocks_are_compared_with_an_interval(void **state) {

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "agent/base/jread.h"
-#include "agent/enroll/proto.h"
-#include "agent/util/file.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/enroll/proto.h"
 #include <errno.h>
 
 static struct enroll_bundle a_bundle(bool external) {

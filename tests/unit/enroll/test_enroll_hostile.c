@@ -1,6 +1,6 @@
 /* Enrolment with a peer that is not ours: a server that tampers with the bundle, a joiner whose proof is
  * another's, whose messages are wrong or who speaks no TLS. */
-#include "agent/base/monotonic.h"
+#include "agent/base/common/monotonic.h"
 #include "tests/unit/enroll_pair.h"
 
 /* ---- servers ---- */

@@ -1,6 +1,6 @@
 /* The listening service on the loopback of a network namespace of its own: one source's wrong tries and
  * silence do not keep others waiting, and it leaves when nobody asks. */
-#include "agent/base/monotonic.h"
+#include "agent/base/common/monotonic.h"
 #include "agent/cli/command.h"
 #include "tests/unit/enroll_service.h"
 

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "agent/base/jread.h"
-#include "agent/enroll/proto.h"
+#include "agent/base/common/jread.h"
+#include "agent/setup/enroll/proto.h"
 #include <errno.h>
 
 static struct enroll_message a_request(void) {

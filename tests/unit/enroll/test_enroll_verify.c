@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "agent/enroll/tls.h"
+#include "agent/setup/enroll/tls.h"
 #include "pki/pin.h"
 #include <openssl/x509v3.h>
 #include <time.h>

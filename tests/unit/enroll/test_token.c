@@ -1,9 +1,9 @@
 /* The token store and `triarch token`'s promises: never the secret on disk, compare-and-set, limits. */
 #include "tests/unit/tmpdir.h"
 
-#include "agent/base/jread.h"
-#include "agent/enroll/token_store.h"
-#include "agent/util/file.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/enroll/token_store.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>

@@ -1,5 +1,5 @@
 /* Stories of three masters: which faults move the address, when, and which do not; as exact traces. */
-#include "agent/health/probe.h"
+#include "agent/failover/health/probe.h"
 
 #include "tests/unit/health_world.h"
 

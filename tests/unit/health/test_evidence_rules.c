@@ -1,6 +1,6 @@
 /* The rules about other masters' evidence, one by one: who is fit to be named, and which clock is wrong. */
-#include "agent/health/evidence.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/failover/health/evidence.h"
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>

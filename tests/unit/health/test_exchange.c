@@ -1,7 +1,7 @@
 /* What agents tell one another: every field through the codec, what is refused, and conversations of two
  * tables on virtual time with clocks of their own. */
-#include "agent/health/exchange.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/failover/health/exchange.h"
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -100,7 +100,7 @@ static void test_report_field_by_field(void **state) {
         assert_int_equal(g->check[HEALTH_CLOCK].class, VRRP_DEGRADED);
 }
 
-/* The bytes of agent/health/exchange_wire.h. */
+/* The bytes of agent/failover/health/exchange_wire.h. */
 static void test_vectors(void **state) {
         static const uint8_t measure[] = { 1, 3, 0, 0, 0, 0, 0, 0, 0, 1, 0x1f };
         static const uint8_t move[] = {

@@ -1,6 +1,6 @@
 /* The file from which the agent knows when certificates end, and what it tells of them. */
-#include "agent/health/expiry.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/failover/health/expiry.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 

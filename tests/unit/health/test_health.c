@@ -1,7 +1,7 @@
 /* Every row of the table of checks, and the damping, on virtual time: a story is a list of results, what
  * comes out is a trace of the published classes. */
-#include "agent/health/checks.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/failover/health/checks.h"
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-#include "agent/host/managed.h"
-#include "agent/host/parts.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
-#include "agent/host/managed.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/host/managed.h"
 #include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The detection of blocking chains, with real rules in a new network namespace for each case. */
-#include "agent/host/parts.h"
+#include "agent/machine/host/parts.h"
 #include "tests/unit/tmpdir.h"
 #include <sched.h>
 

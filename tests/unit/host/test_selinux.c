@@ -1,7 +1,7 @@
 /* SELinux labels, in a tree with a fake selinuxfs. Without SELinux, root can store any label. */
-#include "agent/config/settings.h"
-#include "agent/host/parts.h"
-#include "agent/util/file.h"
+#include "agent/base/config/settings.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/host/parts.h"
 #include "tests/unit/program.h"
 #include <sys/xattr.h>
 

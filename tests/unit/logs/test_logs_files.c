@@ -1,10 +1,10 @@
 /* Reading a time window from the static pods' log files, and keeping a log at a rollback. */
-#include "agent/base/paths.h"
-#include "agent/logs/keep.h"
-#include "agent/logs/local.h"
-#include "agent/logs/pod_file.h"
-#include "agent/logs/stamp.h"
-#include "agent/logs/text.h"
+#include "agent/base/common/paths.h"
+#include "agent/diagnostics/logs/keep.h"
+#include "agent/diagnostics/logs/local.h"
+#include "agent/diagnostics/logs/pod_file.h"
+#include "agent/diagnostics/logs/stamp.h"
+#include "agent/diagnostics/logs/text.h"
 #include "tests/unit/tree_file.h"
 #include <zlib.h>
 

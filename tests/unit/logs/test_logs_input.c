@@ -1,7 +1,7 @@
 /* Times, component names, timestamps and messages: everything that `triarch logs` parses except the files. */
-#include "agent/logs/stamp.h"
-#include "agent/logs/window.h"
-#include "agent/logs/wire.h"
+#include "agent/diagnostics/logs/stamp.h"
+#include "agent/diagnostics/logs/window.h"
+#include "agent/diagnostics/logs/wire.h"
 #include "tests/unit/tree_file.h"
 #include <errno.h>
 

@@ -1,9 +1,9 @@
 /* Lists of members of the virtual address: the file, and the record in etcd with its rules (lease rule 12).
  */
+#include "agent/base/util/file.h"
 #include "agent/cli/status_voters.h"
-#include "agent/members/list.h"
-#include "agent/members/vip_record.h"
-#include "agent/util/file.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/vip_record.h"
 #include "tests/unit/lease_look.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* The virtual address's keys as etcd has them: each listed master opens them, nobody else does. */
-#include "agent/members/vip_envelope.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/state/members/vip_envelope.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -1,8 +1,8 @@
 /* The key file of the sealed transport: made once with its mode and group, never overwritten, refused when it
  * is not whole or not the agent's to read. */
-#include "agent/members/keyfile.h"
-#include "agent/members/vip_key.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/state/members/keyfile.h"
+#include "agent/state/members/vip_key.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

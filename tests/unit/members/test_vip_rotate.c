@@ -1,5 +1,5 @@
 /* Rotation step by step: what each step does to the keys, and who can stop it. */
-#include "agent/members/vip_rotate.h"
+#include "agent/state/members/vip_rotate.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

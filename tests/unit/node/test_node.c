@@ -1,11 +1,11 @@
 /* What a worker reads, writes and edits, and the rules of the rollout over the workers. */
-#include "agent/base/text_file.h"
-#include "agent/node/kubelet_files.h"
-#include "agent/node/sync_priv.h"
-#include "agent/rollout/rendered.h"
-#include "agent/rollout/survey.h"
-#include "agent/rollout/workers_api.h"
-#include "agent/util/file.h"
+#include "agent/base/common/text_file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/sync_priv.h"
+#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/survey.h"
+#include "agent/lifecycle/rollout/workers_api.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

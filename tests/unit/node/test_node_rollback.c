@@ -1,13 +1,13 @@
 /* The rollback of a change on a worker and on a master. Each test has a small file system that it can fill.
  */
-#include "agent/base/disk_reserve.h"
-#include "agent/host/checkpoint.h"
-#include "agent/host/managed.h"
-#include "agent/host/parts.h"
-#include "agent/node/sync_priv.h"
-#include "agent/rollout/step_priv.h"
-#include "agent/runtime/containerd_config.h"
-#include "agent/util/file.h"
+#include "agent/base/common/disk_reserve.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/node/sync_priv.h"
+#include "agent/lifecycle/rollout/step_priv.h"
+#include "agent/machine/host/checkpoint.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
+#include "agent/machine/runtime/containerd_config.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>

@@ -1,7 +1,7 @@
 /* A CA that is elsewhere: its certificate is here, its key is not. Requests are made, signed by that CA as a
  * program of the operator's would, and init goes on with the certificates. */
+#include "agent/base/util/file.h"
 #include "agent/cli/command.h"
-#include "agent/util/file.h"
 #include "pki/cert.h"
 #include "pki/key.h"
 #include "tests/unit/pki_fixture.h"

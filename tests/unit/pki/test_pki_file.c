@@ -1,7 +1,7 @@
 /* pki/file: modes from the first byte, no part of a file is ever seen, what a power cut left is no obstacle.
  */
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

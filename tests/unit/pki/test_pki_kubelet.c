@@ -1,6 +1,6 @@
 /* kubelet.conf in both of its forms, and the way from the one to the other. */
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 

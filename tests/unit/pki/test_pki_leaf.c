@@ -1,5 +1,5 @@
 /* The certificates of a machine, one after the other, as they are. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/leaf.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>

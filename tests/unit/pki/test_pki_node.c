@@ -1,5 +1,5 @@
 /* A worker's certificate: what the issuer signs, what it refuses, and what is installed on the node. */
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
 #include "pki/key.h"
 #include "pki/kubeconfig.h"
 #include "pki/kubelet.h"

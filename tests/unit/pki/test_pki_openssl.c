@@ -1,6 +1,6 @@
 /* What the openssl program says of every file: a reader that shares no code with this tree. */
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>
 #include <fcntl.h>

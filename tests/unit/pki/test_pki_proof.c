@@ -1,7 +1,7 @@
 /* The cryptography of enrolment: vectors of the bytes in pki/proof.h (computed by another implementation),
  * and that nothing that was tampered with is taken. */
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "pki/proof.h"
 #include "pki/transcript.h"
 #include "pki/x25519.h"

@@ -1,7 +1,7 @@
 /* A second run keeps every file; a deleted file is made again, alone, or its loss is refused; what a
  * power cut leaves is completed. */
-#include "agent/util/file.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/macros.h"
 #include "pki/table.h"
 #include "tests/unit/pki_fixture.h"
 #include "tests/unit/seed.h"

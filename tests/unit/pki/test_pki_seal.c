@@ -1,6 +1,6 @@
 /* Streams sealed to a public key: of every length, cut short, altered, with another key; and one that an
  * earlier release has made. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "pki/seal.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

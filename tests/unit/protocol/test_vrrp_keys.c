@@ -1,5 +1,5 @@
 /* The key file, and the steps of a rotation on the value. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "vrrp/protocol/keyring.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The sealed datagram and the lease's messages in it: test vectors, and all that must be refused. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "tests/unit/lease_look.h"
 #include "tests/unit/seal_vectors.h"
 

@@ -1,5 +1,5 @@
 /* The live keys of a database are the same however few names fit into memory at once. */
-#include "agent/recover/database_priv.h"
+#include "agent/lifecycle/recover/database_priv.h"
 #include "tests/unit/tmpdir.h"
 #include <endian.h>
 #include <sys/mman.h>

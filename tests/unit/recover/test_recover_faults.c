@@ -1,9 +1,9 @@
 /* `triarch recover --root`, killed or without room at each of its writes, and repeated. */
 #include "agent/cli/command.h"
-#include "agent/members/gone.h"
-#include "agent/recover/database_priv.h"
-#include "agent/recover/job.h"
-#include "agent/render/static_pod.h"
+#include "agent/lifecycle/recover/database_priv.h"
+#include "agent/lifecycle/recover/job.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/render/static_pod.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/tmpdir.h"
 #include <glob.h>

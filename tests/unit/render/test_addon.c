@@ -1,9 +1,9 @@
 /* The add-ons' objects against golden files, and what the configuration changes in them. UPDATE_GOLDEN=1
  * rewrites the golden files. CoreDNS and kube-proxy are also compared with what kubeadm 1.36.2 makes of the
  * same configuration: kubeadm-addons-1.36.2.json is its `init phase addon ... --print-manifest`. */
-#include "agent/render/addon.h"
-#include "agent/runtime/containerd_config.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/state/render/addon.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

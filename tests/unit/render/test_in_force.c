@@ -1,10 +1,10 @@
 /* What joiners are sent, and what a second run makes, after `kubeadm upgrade`: the ConfigMaps as
  * kubeadm 1.36.2 wrote them (measured, kubeadm-objects-1.36.2.json), and the static pods that run. */
-#include "agent/base/jread.h"
-#include "agent/clients/kube.h"
-#include "agent/render/live_config.h"
-#include "agent/render/static_pod.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/kube.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include "agent/state/render/live_config.h"
+#include "agent/state/render/static_pod.h"
 #include "tests/unit/kube_server.h"
 
 #include <errno.h>

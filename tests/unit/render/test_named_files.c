@@ -1,5 +1,5 @@
 /* Which files a pod needs, where they are on the host, and what is reported when one is unusable. */
-#include "agent/render/named_files.h"
+#include "agent/state/render/named_files.h"
 #include "tests/unit/tree_file.h"
 #include <errno.h>
 

@@ -1,5 +1,5 @@
-#include "agent/runtime/layer_tree.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/runtime/layer_tree.h"
 #include "tests/unit/program.h"
 
 static void put(void *state, const char *name, mode_t mode, const char *text) {

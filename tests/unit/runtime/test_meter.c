@@ -1,4 +1,4 @@
-#include "agent/runtime/meter.h"
+#include "agent/machine/runtime/meter.h"
 #include "tests/unit/program.h"
 
 /* Returns the output for 8 MiB that arrive after `seconds`. */

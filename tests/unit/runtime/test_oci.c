@@ -1,7 +1,7 @@
 /* Names of images, indexes and manifests; archives of images, whole and damaged. */
-#include "agent/base/archive_lib.h"
-#include "agent/runtime/image_archive.h"
-#include "agent/runtime/registry_auth.h"
+#include "agent/base/common/archive_lib.h"
+#include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/registry_auth.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -1,4 +1,4 @@
-#include "agent/runtime/run.h"
+#include "agent/machine/runtime/run.h"
 #include "tests/unit/tmpdir.h"
 
 static void test_only_plain_pods_run_without_a_kubelet(void **state) {

@@ -1,7 +1,7 @@
-#include "agent/runtime/containerd_config.h"
-#include "agent/runtime/cri_priv.h"
-#include "agent/runtime/files.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/machine/runtime/cri_priv.h"
+#include "agent/machine/runtime/files.h"
 #include "tests/unit/program.h"
 #include <errno.h>
 

@@ -1,11 +1,11 @@
 /* The pure parts of serviceAddresses: the pool, the allocator's plan, the agent's table and the placement. */
-#include "agent/base/jread.h"
-#include "agent/rollout/pool.h"
-#include "agent/rollout/pool_forecast.h"
-#include "agent/services/availability.h"
-#include "agent/services/objects.h"
-#include "agent/services/placement.h"
-#include "agent/services/plan.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/services/availability.h"
+#include "agent/failover/services/objects.h"
+#include "agent/failover/services/placement.h"
+#include "agent/failover/services/plan.h"
+#include "agent/lifecycle/rollout/pool.h"
+#include "agent/lifecycle/rollout/pool_forecast.h"
 #include "tests/unit/config_text.h"
 #include <errno.h>
 #include <regex.h>

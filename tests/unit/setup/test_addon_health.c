@@ -1,5 +1,5 @@
 /* The state and the cause that init and status show for an add-on, from scripted API responses. */
-#include "agent/init/addon_health.h"
+#include "agent/setup/init/addon_health.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/tree_file.h"
 #include <signal.h>

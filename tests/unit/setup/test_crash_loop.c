@@ -1,5 +1,5 @@
 /* Which restarts end a wait of init or join, and which belong to a normal start. */
-#include "agent/init/crash_loop.h"
+#include "agent/setup/init/crash_loop.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

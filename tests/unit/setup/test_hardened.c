@@ -1,9 +1,9 @@
 /* The hardened profile: the files of a new master against the CIS Benchmark and its manual page, and the
  * operator's own settings. */
-#include "agent/config/profile.h"
-#include "agent/generation/fields.h"
-#include "agent/render/encryption.h"
-#include "agent/render/values.h"
+#include "agent/base/config/profile.h"
+#include "agent/state/generation/fields.h"
+#include "agent/state/render/encryption.h"
+#include "agent/state/render/values.h"
 #include "pki/kubelet.h"
 #include "templates/words.h"
 #include "tests/unit/cis_checks.h"

@@ -1,7 +1,7 @@
 /* `triarch init --dry-run`: everything that would be made is printed, no secret is, and the tree is the same
  * before and after: names, inodes, sizes, times of content and of inode. */
+#include "agent/base/util/macros.h"
 #include "agent/cli/command.h"
-#include "agent/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <fcntl.h>
 #include <sys/wait.h>

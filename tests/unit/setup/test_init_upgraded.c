@@ -1,8 +1,8 @@
 /* A master that `kubeadm upgrade` moved on, while its configuration is still that of init: a second init and
  * its phases put nothing back, what is missing is made for the version that runs, and joiners are sent that
  * one. */
-#include "agent/enroll/server.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/enroll/server.h"
 #include "tests/unit/program.h"
 
 #define MANIFESTS "/etc/kubernetes/manifests/"

@@ -1,6 +1,6 @@
 /* How join gets to a master, and in: what it must be told, by words or in a file, how long it tries, and what
  * a refusal leaves. The tree is under a root; the enrolment service is real. */
-#include "agent/join/options.h"
+#include "agent/setup/join/options.h"
 #include "tests/unit/join_fixture.h"
 
 #include "agent/cli/command.h"

@@ -1,5 +1,5 @@
 /* The token of `triarch join`: what people put into files, what they type, and who sees it. */
-#include "agent/join/token.h"
+#include "agent/setup/join/token.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 /* What a witness gets and what not. The tree is under a root; the enrolment service is real. */
 #include "tests/unit/join_fixture.h"
 
-#include "agent/base/paths.h"
-#include "agent/base/rootpath.h"
-#include "agent/preflight/checks.h"
-#include "agent/runtime/images.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/machine/runtime/images.h"
+#include "agent/setup/preflight/checks.h"
 #include <sys/sysinfo.h>
 
 static unsigned long memory_mb = 4096;

@@ -1,9 +1,9 @@
 /* What the phases and tokens ask of the API server, and in which order; what a dry run prints. */
-#include "agent/base/jread.h"
-#include "agent/clients/kube_node.h"
-#include "agent/clients/kube_token.h"
-#include "agent/init/phase_kube.h"
-#include "agent/util/file.h"
+#include "agent/base/clients/kube_node.h"
+#include "agent/base/clients/kube_token.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/init/phase_kube.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/program.h"
 

@@ -1,5 +1,5 @@
 /* Which cause is told when several things are wrong at once, and which line of a log. */
-#include "agent/join/learner_cause.h"
+#include "agent/setup/join/learner_cause.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-#include "agent/base/wait.h"
-#include "agent/init/phase.h"
-#include "agent/util/file.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/init/phase.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <sys/wait.h>

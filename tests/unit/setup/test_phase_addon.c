@@ -1,7 +1,7 @@
 /* The phase `addon`: which objects come of which settings, as a dry run says them, and how they are put into
  * a cluster, as a server that plays a script is asked. */
-#include "agent/init/phase_kube.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/init/phase_kube.h"
 #include "tests/unit/kube_server.h"
 #include <errno.h>
 #include <sched.h>

@@ -1,6 +1,6 @@
 /* The kubelet's reason for a pod is told apart from the other lines that name the pod. */
-#include "agent/runtime/pod_reason.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/machine/runtime/pod_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

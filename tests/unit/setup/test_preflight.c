@@ -1,5 +1,5 @@
-#include "agent/base/program.h"
-#include "agent/preflight/checks.h"
+#include "agent/base/common/program.h"
+#include "agent/setup/preflight/checks.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>

@@ -1,6 +1,6 @@
-#include "agent/adopt/master.h"
-#include "agent/join/reset.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/master.h"
+#include "agent/setup/join/reset.h"
 #include "tests/unit/kube_server.h"
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 /* What `init` and `config validate` do with files.directory and with the files that flags name. */
-#include "agent/render/file_set.h"
+#include "agent/state/render/file_set.h"
 #include "tests/unit/program.h"
 #include "tests/unit/tree_file.h"
 

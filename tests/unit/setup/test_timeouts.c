@@ -1,8 +1,8 @@
 /* Each of kubeadm's `timeouts` reaches the wait it names: it alone is a second, the others are an hour, and
  * what is waited for never comes. Of `discovery` see test_join.c, for its wait needs a master that is busy.
  */
-#include "agent/init/phase_kube.h"
-#include "agent/join/run.h"
+#include "agent/setup/init/phase_kube.h"
+#include "agent/setup/join/run.h"
 #include "tests/unit/enroll_service.h"
 #include "tests/unit/kube_server.h"
 #include <sys/mman.h>

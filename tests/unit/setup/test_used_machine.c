@@ -1,9 +1,9 @@
 /* Preflight and the phase host on machines that are used, hardened or offline. */
-#include "agent/base/jread.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/node_list.h"
-#include "agent/host/identity.h"
-#include "agent/preflight/checks.h"
-#include "agent/render/resolver.h"
+#include "agent/machine/host/identity.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/resolver.h"
 #include "tests/unit/program.h"
 #include "tests/unit/tree_file.h"
 #include <sched.h>

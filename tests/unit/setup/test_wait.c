@@ -1,6 +1,6 @@
 /* wait-control-plane: each component is asked where its manifest makes it listen, and the one that does not
  * come is named. The phase runs in a child whose root is the test's directory. */
-#include "agent/init/phase.h"
+#include "agent/setup/init/phase.h"
 #include "tests/unit/enroll_service.h"
 #include "tests/unit/kube_server.h"
 #include <sys/mman.h>

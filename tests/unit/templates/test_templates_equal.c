@@ -1,5 +1,5 @@
 /* "The same pod": equality of two texts as trees of values. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/difference.h"
 #include "templates/render.h"
 #include "tests/unit/templates_values.h"

@@ -1,6 +1,6 @@
 /* Whatever is in a value arrives at the program as that value: rendered, read back by libyaml and by
  * Python's reader, compared byte by byte. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/render.h"
 #include "templates/scalar.h"
 #include "tests/unit/seed.h"

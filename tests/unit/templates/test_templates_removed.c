@@ -1,5 +1,5 @@
 /* Arguments with which a component of that version would not start, and the new names that are told. */
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
 #include "templates/gates.h"
 #include "templates/removed.h"
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* When a leaf is signed again, and whether this clock may sign it. */
-#include "agent/certs/due.h"
-#include "agent/certs/leaves.h"
-#include "agent/util/macros.h"
+#include "agent/base/util/macros.h"
+#include "agent/lifecycle/certs/due.h"
+#include "agent/lifecycle/certs/leaves.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* What a master tells about its upkeep: as text and back, and how it follows the journal; and which restart
  * is due. */
-#include "agent/maintenance/node_state.h"
+#include "agent/lifecycle/maintenance/node_state.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

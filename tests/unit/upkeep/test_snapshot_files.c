@@ -1,6 +1,6 @@
 /* Which files of a master belong into a snapshot. */
-#include "agent/snapshot/files.h"
-#include "agent/util/file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/snapshot/files.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

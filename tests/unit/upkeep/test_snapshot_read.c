@@ -1,7 +1,7 @@
 /* Snapshots read back: whole ones; cut short and altered everywhere; foreign, hostile and later ones; what is
  * missing in them. */
-#include "agent/base/archive_lib.h"
-#include "agent/util/file.h"
+#include "agent/base/common/archive_lib.h"
+#include "agent/base/util/file.h"
 #include "tests/unit/snapshot_sample.h"
 
 struct bytes {

@@ -1,5 +1,5 @@
 /* How often a member is defragmented. */
-#include "agent/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/defrag.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

@@ -1,8 +1,8 @@
 /* The trial of a new certificate, with real files and a TLS server that the test starts: taken, refused, and
  * killed or out of disk at each write. */
-#include "agent/certs/verify.h"
-#include "agent/certs/verify_file.h"
-#include "agent/maintenance/state.h"
+#include "agent/lifecycle/certs/verify.h"
+#include "agent/lifecycle/certs/verify_file.h"
+#include "agent/lifecycle/maintenance/state.h"
 #include "pki/renew.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/kube_server.h"

@@ -1,6 +1,6 @@
 /* One master's way through a step, as the story of its actions, and the budgets. The simulation has the rest
  * (tests/sim/turn_sim.c). "turn master-0" in the middle of a step: the holder is not silent. */
-#include "agent/maintenance/lock.h"
+#include "agent/lifecycle/maintenance/lock.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-#include "agent/maintenance/probe.h"
-#include "agent/maintenance/witness.h"
+#include "agent/lifecycle/maintenance/probe.h"
+#include "agent/lifecycle/maintenance/witness.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

@@ -1,0 +1,163 @@
+/* Error responses of the API server (meta/v1 Status). */
+#include "agent/base/clients/kube_priv.h"
+#include "agent/base/common/jread.h"
+#include <errno.h>
+#include <stdarg.h>
+
+/* Results and remedies. Rows with a reason are special cases, and the others match by HTTP status. */
+static const struct verdict {
+        const char *reason; /* NULL: match by status */
+        long status;
+        int result;
+        const char *remedy;
+} verdicts[] = {
+        { "AlreadyExists", 409, -EEXIST, "" },
+        { "Conflict", 409, -EBUSY, ". Another client wrote to it at the same time. Run the command again" },
+        { NULL, 401, -EACCES,
+          ". Authentication failed. Check whether the certificate or token has expired or belongs to another "
+          "cluster" },
+        { NULL, 403, -EPERM, ". Grant this user the permission, or use a kubeconfig that has it" },
+        { NULL, 404, -ENOENT, "" },
+        { NULL, 409, -EBUSY, ". Run the command again" },
+        { NULL, 410, -ESTALE, ". Run the command again" },
+        /* rollout/drain.c cuts the message about a disruption budget at this semicolon. */
+        { NULL, 429, -EAGAIN, "; the API server is overloaded. Run the command again later" },
+        { NULL, 504, -EAGAIN, ". The API server timed out waiting for etcd. Check its logs" },
+};
+
+static const struct verdict *verdict_of(const char *reason, long status) {
+        for (size_t i = 0; i < ARRAY_SIZE(verdicts); i++)
+                if (verdicts[i].reason ? !strcmp(verdicts[i].reason, reason) : verdicts[i].status == status)
+                        return &verdicts[i];
+        return NULL;
+}
+
+static bool is_status(const json_t *o) {
+        return !strcmp(json_text(o, "kind"), "Status");
+}
+
+struct line {
+        char v[900];
+        size_t n;
+};
+
+static void PRINTF_LIKE(2, 3) add(struct line *l, const char *fmt, ...) {
+        size_t room = sizeof l->v - l->n;
+        va_list ap;
+        int n;
+
+        va_start(ap, fmt);
+        n = vsnprintf(l->v + l->n, room, fmt, ap);
+        va_end(ap);
+        if (n > 0)
+                l->n += (size_t)n < room ? (size_t)n : room - 1;
+}
+
+/* Lists the conflicts of a server-side apply. The other manager is named only inside the message: conflict
+ * with "kubectl-edit" using v1. */
+static bool add_conflicts(struct line *l, const json_t *causes) {
+        const json_t *cause;
+        unsigned n = 0;
+        size_t i;
+
+        json_array_foreach(causes, i, cause) {
+                if (strcmp(json_text(cause, "reason"), "FieldManagerConflict") != 0)
+                        continue;
+                add(l, "%s%s (%s)", n++ ? ", " : "", json_text(cause, "field"), json_text(cause, "message"));
+        }
+        return n > 0;
+}
+
+static void add_causes(struct line *l, const json_t *causes) {
+        const json_t *cause;
+        size_t i;
+
+        json_array_foreach(causes, i, cause) {
+                if (*json_text(cause, "field"))
+                        add(l, "%s%s: %s", i ? "; " : "", json_text(cause, "field"),
+                            json_text(cause, "message"));
+                else
+                        add(l, "%s%s", i ? "; " : "", json_text(cause, "message"));
+        }
+}
+
+static int conflict(const char *subject, const struct line *fields, struct error *e) {
+        error_set(e, EXIT_FAILED,
+                  "%s: another field manager has changed fields that triarch sets: %s. Revert those changes, "
+                  "or remove the fields from what the other manager applies",
+                  subject, fields->v);
+        return -EBUSY;
+}
+
+static int refused(const char *server, const char *subject, const json_t *status, long code,
+                   struct error *e) {
+        const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");
+        const char *reason = json_text(status, "reason");
+        const struct verdict *v = verdict_of(reason, code);
+        struct line why = { .n = 0 };
+
+        if (code == 409 && add_conflicts(&why, causes))
+                return conflict(subject, &why, e);
+        if (*json_text(status, "message"))
+                add(&why, "%s", json_text(status, "message"));
+        else
+                add_causes(&why, causes);
+        if (!strcmp(json_text(json_array_get(causes, 0), "reason"),
+                    "DisruptionBudget")) /* names the budget */
+                add(&why, " %s", json_text(json_array_get(causes, 0), "message"));
+        error_set(e, EXIT_FAILED, "%s: the API server at %s returned %s (HTTP %ld)%s%s%s", subject, server,
+                  *reason ? reason : "an error", code, why.n ? ": " : "", why.v, v ? v->remedy : "");
+        if (v)
+                return v->result;
+        return code >= 500 ? -EAGAIN : -EINVAL;
+}
+
+static int no_status(const char *server, const char *subject, const struct kube_reply *reply,
+                     struct error *e) {
+        const struct verdict *v = verdict_of("", reply->status);
+
+        if (reply->status >= 300 && reply->status < 400)
+                error_set(e, EXIT_FAILED,
+                          "%s: %s returned a redirect (HTTP %ld), which an API server never does. Check that "
+                          "this is the API server's address",
+                          subject, server, reply->status);
+        else
+                error_set(e, EXIT_FAILED, "%s: %s returned HTTP %ld without a Status object: \"%.*s\"%s",
+                          subject, server, reply->status, (int)strnlen(reply->body ? reply->body : "", 200),
+                          reply->body ? reply->body : "", v ? v->remedy : "");
+        if (v)
+                return v->result;
+        return reply->status >= 500 ? -EAGAIN : -EBADMSG;
+}
+
+int kube_status_error(const char *server, const char *subject, const struct kube_reply *reply,
+                      struct error *e) {
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
+
+        if (!is_status(status))
+                return no_status(server, subject, reply, e);
+        return refused(server, subject, status, reply->status, e);
+}
+
+/* Tests whether the namespace is missing. The API server creates kube-system and kube-public itself,
+ * shortly after it reports that it is ready, so an object can arrive before its namespace. */
+static bool lacks_namespace(const struct kube_reply *reply) {
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
+
+        return is_status(status) &&
+               !strcmp(json_text(json_object_get(status, "details"), "kind"), "namespaces");
+}
+
+/* Tests whether a disruption budget blocked an eviction. That also returns 429, but may last for hours. */
+static bool violates_budget(const struct kube_reply *reply) {
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
+        const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");
+
+        return !strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget");
+}
+
+bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply) {
+        if (reply->status == 404)
+                return q->body && lacks_namespace(reply);
+        return (reply->status == 429 && !violates_budget(reply)) || reply->status >= 500;
+}

@@ -1,0 +1,16 @@
+/* Detection of a pending system shutdown. It queries systemd over its private socket, because the system
+ * bus may be among the first services to stop. Requires root, and blocks briefly. */
+#ifndef AGENT_CLIENTS_SHUTDOWN_H
+#define AGENT_CLIENTS_SHUTDOWN_H
+
+#include "agent/base/common/error.h"
+
+/* Returns 1 if a halt, reboot or kexec has begun or a shutdown is scheduled, 0 if not, or a negative errno
+ * with *e if systemd does not respond. */
+int shutdown_pending(struct error *e);
+
+enum { BOOT_ID_SIZE = 37 };
+/* Reads the boot ID, which changes on every boot. Returns 0 or a negative errno. */
+int boot_id(char out[BOOT_ID_SIZE]);
+
+#endif

@@ -1,0 +1,68 @@
+/* A blocking systemd client that uses the system bus (sd-bus, org.freedesktop.systemd1) instead of
+ * systemctl. All calls return 0, or a negative errno with *e (e may be NULL). Nothing here is called under
+ * --root. */
+#ifndef AGENT_CLIENTS_UNIT_H
+#define AGENT_CLIENTS_UNIT_H
+
+#include "agent/base/common/error.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#define UNIT_AGENT           "triarch-agent.service"
+#define UNIT_RECONCILE       "triarch-reconcile.service"
+#define UNIT_RETIRE          "triarch-retire.service"
+#define UNIT_ENROLL          "triarch-enroll.service"
+#define UNIT_ENROLL_SOCKET   "triarch-enroll.socket"
+#define UNIT_BUNDLE_SOCKET   "triarch-bundle.socket"
+#define UNIT_LOGS_SOCKET     "triarch-logs.socket"
+#define UNIT_UPKEEP          "triarch-upkeep.service"
+#define UNIT_WATCH           "triarch-watch.service"
+#define UNIT_CERTS           "triarch-certs.service"
+#define UNIT_WORKERS         "triarch-workers.service"
+#define UNIT_NODE_SYNC       "triarch-node-sync.service"
+#define UNIT_NODE_SYNC_TIMER "triarch-node-sync.timer"
+#define UNIT_KUBELET         "kubelet.service"
+
+struct unit_bus;
+int unit_bus_open(struct unit_bus **ret, struct error *e);
+void unit_bus_free(struct unit_bus *b);
+int unit_daemon_reload(struct unit_bus *b, struct error *e);
+/* Enable or disable a unit, and reload the unit files if a link was created or removed. */
+int unit_enable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+/* Enables a unit without the slow reload, so that the caller can reload once for several units. */
+int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct error *e);
+/* Start, restart or stop a unit, and wait for the job to complete. A failed job is an error that names the
+ * job's result. */
+int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+/* unit_start_all() starts or restarts several units concurrently. It reports the first failure, and the
+ * other jobs continue. */
+struct unit_order {
+        const char *unit;
+        bool restart;
+};
+int unit_start_all(struct unit_bus *b, const struct unit_order *v, size_t n, unsigned timeout_s,
+                   struct error *e);
+/* Masks a unit so that it cannot be started. A running unit keeps running. A unit whose file is in /etc
+ * cannot be masked and is disabled instead. Unmasking a unit that is not masked is not an error. */
+int unit_mask(struct unit_bus *b, const char *unit, struct error *e);
+int unit_unmask(struct unit_bus *b, const char *unit, struct error *e);
+/* Adds an IP address to the unit's IPAddressAllow=, effective immediately and until the next boot. */
+int unit_allow_address(struct unit_bus *b, const char *unit, const char *address, struct error *e);
+/* Sends a signal to all processes of the unit. */
+int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e);
+/* Reads the state: "active", "inactive", "failed", ..., or "not-found" if the unit file does not exist. */
+int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e);
+/* Reads when the unit last became active, in wall-clock microseconds, or 0 if it never did. Comparing this
+ * with a file's modification time shows whether the running process can have read that file. */
+int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, struct error *e);
+/* Counts how often a service has exited and been restarted automatically by systemd. A manual restart is
+ * not counted, and may reset the count to 0. */
+int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e);
+/* Tests whether the unit is enabled. *ret is also false if the unit file does not exist. */
+int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e);
+DEFINE_CLEANUP(struct unit_bus *, unit_bus_free)
+
+#endif

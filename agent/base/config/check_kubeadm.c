@@ -1,0 +1,188 @@
+/* Validation of the constraints between the fields of kubeadm's kinds: feature gates, external etcd,
+ * validity periods, bootstrap tokens and registries. */
+#include "agent/base/common/paths.h"
+#include "agent/base/config/fields.h"
+#include "templates/versions.h"
+
+/* ---- feature gates ---- */
+
+/* The kubeadm gates for which triarch's behavior is fixed. templates/versions.c lists the gates of each
+ * version. */
+static const struct {
+        const char *name;
+        bool on;
+        const char *reason;
+} always[] = {
+        { "EtcdLearnerMode", true, "an etcd member always joins as a learner" },
+        { "RootlessControlPlane", false, "the control plane pods run as root" },
+        { "UpgradeAddonsBeforeControlPlane", false,
+          "triarch does not upgrade add-ons before the control plane" },
+        { "WaitForAllControlPlaneComponents", true, "init always waits for all control plane components" },
+};
+
+/* Recognizes the machine's own configuration file. It may contain a gate that an older release accepted.
+ * Such a gate has no effect, and the agent must still start. */
+static bool is_own_file(const struct config_reader *r) {
+        size_t n = strlen(r->file), m = strlen(TRIARCH_CONFIG_FILE);
+
+        return n >= m && !strcmp(r->file + n - m, TRIARCH_CONFIG_FILE);
+}
+
+static int check_known(struct config_reader *r, const struct feature_gate *given,
+                       const struct tmpl_gate_rule *g, unsigned minor) {
+        if (g && minor >= g->first && (minor <= g->last || is_own_file(r)))
+                return 0;
+        return config_blame(
+                r, BLAME(&given->name), "featureGates: kubeadm 1.%u does not have the feature gate \"%s\"%s",
+                minor, given->name,
+                !strcmp(given->name, "PublicKeysECDSA") ? ". Use encryptionAlgorithm: ECDSA-P256 instead"
+                : g && minor > g->last                  ? " anymore. Remove it"
+                                                        : "");
+}
+
+static int check_gate(struct config_reader *r, const struct feature_gate *given) {
+        const struct tmpl_gate_rule *g = tmpl_gate_find(given->name);
+        unsigned minor = tmpl_version_find(r->c->kubernetes_version)->minor;
+        int k = check_known(r, given, g, minor);
+
+        if (k < 0)
+                return k;
+        for (size_t i = 0; i < ARRAY_SIZE(always); i++)
+                if (!strcmp(always[i].name, given->name) && always[i].on != given->on)
+                        return config_blame(r, BLAME(&given->on), "featureGates: %s cannot be %s: %s",
+                                            given->name, given->on ? "true" : "false", always[i].reason);
+        if (g->locked && minor >= g->locked && !given->on)
+                return config_blame(r, BLAME(&given->on),
+                                    "featureGates: %s cannot be false in Kubernetes 1.%u", g->name, minor);
+        return 0;
+}
+
+static int check_gates(struct config_reader *r) {
+        const struct config *c = r->c;
+        int k;
+
+        for (size_t i = 0; i < c->feature_gates.n; i++)
+                if ((k = check_gate(r, &c->feature_gates.items[i])) < 0)
+                        return k;
+        if (config_place(r, &c->alg) && config_gate(c, "PublicKeysECDSA", false) &&
+            c->alg != ALG_ECDSA_P256 && c->alg != ALG_ECDSA_P384)
+                return config_blame(r, BLAME(&c->alg),
+                                    "encryptionAlgorithm: RSA conflicts with the feature gate "
+                                    "PublicKeysECDSA. Remove the gate");
+        return 0;
+}
+
+/* ---- external etcd ---- */
+
+static bool has(const struct str_list *list, const char *word) {
+        for (size_t i = 0; i < list->n; i++)
+                if (!strcmp(list->items[i], word))
+                        return true;
+        return false;
+}
+
+/* Requires httpEndpoints to be among the endpoints, because preflight queries those for version and
+ * health. */
+static int check_http_endpoints(struct config_reader *r, const struct external_etcd *x) {
+        for (size_t i = 0; i < x->http_endpoints.n; i++)
+                if (!has(&x->endpoints, x->http_endpoints.items[i]))
+                        return config_blame(r, BLAME(&x->http_endpoints),
+                                            "etcd.external.httpEndpoints: \"%s\" is not listed in endpoints, "
+                                            "and triarch queries only those. Remove it",
+                                            x->http_endpoints.items[i]);
+        return 0;
+}
+
+static int check_external_etcd(struct config_reader *r) {
+        const struct external_etcd *x = &r->c->etcd_external;
+
+        if (!x->endpoints.n)
+                return 0;
+        if (!x->cert_file != !x->key_file)
+                return config_blame(r, BLAME(&x->cert_file, &x->key_file),
+                                    "etcd.external: certFile and keyFile must be set together");
+        if (x->cert_file && !x->ca_file)
+                return config_blame(
+                        r, BLAME(&x->cert_file),
+                        "etcd.external: certFile and keyFile require caFile, to verify the server");
+        for (size_t i = 0; x->ca_file && i < x->endpoints.n; i++)
+                if (strncmp(x->endpoints.items[i], "https://", 8) != 0)
+                        return config_blame(r, BLAME(&x->endpoints),
+                                            "etcd.external.endpoints: \"%s\" must begin with https:// "
+                                            "because caFile is set",
+                                            x->endpoints.items[i]);
+        return check_http_endpoints(r, x);
+}
+
+/* ---- other fields ---- */
+
+static int check_validity(struct config_reader *r) {
+        const struct config *c = r->c;
+
+        if (c->certificate_validity_s <= c->ca_certificate_validity_s)
+                return 0;
+        return config_blame(r, BLAME(&c->certificate_validity_s, &c->ca_certificate_validity_s),
+                            "certificateValidityPeriod: must not be longer than caCertificateValidityPeriod, "
+                            "because a certificate cannot outlive its CA");
+}
+
+static int check_tokens(struct config_reader *r) {
+        const struct bootstrap_tokens *t = &r->c->bootstrap_tokens;
+
+        for (size_t i = 0; i < t->n; i++) {
+                const struct bootstrap_token *a = &t->items[i];
+
+                if (a->expires && config_place(r, &a->ttl_s))
+                        return config_blame(r, BLAME(&a->expires),
+                                            "bootstrapTokens[%zu]: ttl and expires are mutually exclusive",
+                                            i);
+                if (config_place(r, &a->groups) && !has(&a->usages, "authentication"))
+                        return config_blame(r, BLAME(&a->groups),
+                                            "bootstrapTokens[%zu]: groups can be set only if usages includes "
+                                            "authentication",
+                                            i);
+                for (size_t j = 0; a->token && j < i; j++)
+                        if (t->items[j].token &&
+                            !strncmp(t->items[j].token, a->token, strcspn(a->token, ".")))
+                                return config_blame(r, BLAME(&a->token),
+                                                    "bootstrapTokens[%zu]: duplicate token ID. The first six "
+                                                    "characters must differ from those of all other tokens",
+                                                    i);
+        }
+        return 0;
+}
+
+static int check_registries(struct config_reader *r) {
+        const struct registries *t = &r->c->registries;
+
+        for (size_t i = 0; i < t->n; i++)
+                if (!t->items[i].username != !t->items[i].password_file)
+                        return config_blame(
+                                r, BLAME(&t->items[i].username, &t->items[i].password_file),
+                                "registries: \"%s\": username and passwordFile must be set together",
+                                t->items[i].host);
+        return 0;
+}
+
+int config_check_kubeadm(struct config_reader *r) {
+        const struct config *c = r->c;
+        int k;
+
+        if ((k = check_gates(r)) < 0 || (k = check_external_etcd(r)) < 0 ||
+            (k = config_check_components(r)) < 0 || (k = check_validity(r)) < 0 ||
+            (k = check_tokens(r)) < 0 || (k = check_registries(r)) < 0)
+                return k;
+        if (!c->snapshot_copies != !c->snapshot_seal_to)
+                return config_blame(r, BLAME(&c->snapshot_copies, &c->snapshot_seal_to),
+                                    "snapshotCopies: directory and sealTo must be set together. Run `triarch "
+                                    "snapshot new-key` to create a key");
+        if (c->api_load_balancing && !c->vips.n)
+                return config_blame(r, BLAME(&c->api_load_balancing),
+                                    "apiServerLoadBalancing: requires a VIP, because the VIP owner "
+                                    "distributes the connections");
+        if (c->api_load_balancing && config_vip(c) && config_vip(c)->transport == VIP_TRANSPORT_IP)
+                return config_blame(r, BLAME(&c->api_load_balancing),
+                                    "apiServerLoadBalancing: requires vip.transport: sealed, which the "
+                                    "masters use to exchange their health status");
+        return 0;
+}

@@ -1,0 +1,16 @@
+/* The parser for a file whose purpose is unknown. A file without kubeadm's documents may be for an agent
+ * without a cluster, or for init, which uses defaults for those documents. */
+#ifndef AGENT_CONFIG_VALIDATE_H
+#define AGENT_CONFIG_VALIDATE_H
+
+#include "agent/base/config/settings.h"
+
+#define CONFIG_NEEDS_CLUSTER "this field applies only to a cluster, but there is no ClusterConfiguration"
+
+/* Parses as config_parse() does, and succeeds if the agent or init would accept the text. Calls `warn` if the
+ * two disagree. If both reject the text, *e is the error of init. */
+int config_parse_any(const char *text, size_t size, const char *name,
+                     void (*warn)(void *userdata, const char *text), void *userdata, struct config **ret,
+                     struct error *e);
+
+#endif

@@ -1,0 +1,31 @@
+#include "agent/diagnostics/logs/text.h"
+#include "agent/base/common/clean.h"
+
+enum { CHARACTER_MAX = 4 };
+
+/* Prints the character or the invalid byte at the start of the text, and returns its length. */
+static size_t print_character(FILE *out, const char *text, size_t size) {
+        char one[CHARACTER_MAX + 1] = { 0 };
+        unsigned code;
+        size_t n;
+
+        memcpy(one, text, size < CHARACTER_MAX ? size : CHARACTER_MAX);
+        n = clean_decode(one, &code);
+        one[n = n ? n : 1] = '\0';
+        if (*one)
+                clean_print(out, one, *one == '\t');
+        else
+                fputs("\\x00", out);
+        return n;
+}
+
+void log_text_print(FILE *out, const char *text, size_t size) {
+        for (const char *end = text + size; text < end;) {
+                const char *s = text;
+
+                while (s < end && *s >= ' ' && *s <= '~')
+                        s++;
+                fwrite(text, 1, (size_t)(s - text), out);
+                text = s < end ? s + print_character(out, s, (size_t)(end - s)) : s;
+        }
+}

@@ -1,0 +1,245 @@
+/* The glue that feeds probe results into the health state and passes the health status to the routers. */
+#include "agent/base/common/monotonic.h"
+#include "agent/failover/daemon/priv.h"
+#include <errno.h>
+
+enum {
+        ACCURACY_US = 1,
+        KUBELET_BODY = 256,
+        INTERVAL_US = 100000,
+        API_SERVER_BODY = 16384, /* one line for each of about 40 checks, plus those of add-on API servers */
+        WITHHELD_US = 5000000,
+};
+
+void agent_health_arm(struct agent *a) {
+        bool at_once = a->role_changed || a->asked != 0;
+
+        if (!a->health_timer)
+                return; /* during shutdown, routers still report that they stop */
+        if (!at_once && a->node.deadline_us == VRRP_NEVER) {
+                sd_event_source_set_enabled(a->health_timer, SD_EVENT_OFF);
+                return;
+        }
+        sd_event_source_set_time(a->health_timer, at_once ? 0 : a->node.deadline_us);
+        sd_event_source_set_enabled(a->health_timer, SD_EVENT_ONESHOT);
+}
+
+/* Returns true if this node must release the VIP because its API server hangs or returns errors, just as
+ * it does when connections are refused. Normally a healthier node preempts the owner. With transport ip
+ * and preempt: never, the VIP only moves if its owner releases it. */
+static bool must_release(const struct agent_group *g, enum vrrp_class from, enum vrrp_class to) {
+        const struct health_item *api = &g->agent->health.item[HEALTH_API_SERVER];
+
+        return g->vip->transport == VIP_TRANSPORT_IP && g->vip->preempt == VIP_PREEMPT_NEVER && to > from &&
+               to == VRRP_DEGRADED && api->known && api->class == VRRP_DEGRADED;
+}
+
+static void on_published(void *userdata, enum vrrp_class from, enum vrrp_class to, const char *reason) {
+        struct agent *a = userdata;
+
+        a->class_changes++;
+        agent_record(a, &(struct journal_entry){ .priority = to > from ? LOG_WARNING : LOG_NOTICE,
+                                                 .message_id = JOURNAL_ID_CLASS,
+                                                 .what = "class",
+                                                 .from = health_class_name(from),
+                                                 .to = health_class_name(to),
+                                                 .reason = reason });
+        for (size_t i = 0; i < a->n_groups; i++) {
+                struct agent_group *g = &a->groups[i];
+
+                if (!g->router)
+                        continue;
+                vrrp_router_set_class(g->router, to, reason);
+                if (must_release(g, from, to))
+                        (void)vrrp_router_give_up(g->router, 0, reason); /* no effect on a backup */
+        }
+        agent_balance_changed(a);
+        agent_notify_status(a);
+}
+
+/* Logs a withheld fault, because the health status does not show why the VIP stays here. Waits until the
+ * peers have had time to reply. */
+static void log_withheld(struct agent *a, uint64_t now_us) {
+        const struct health_pending *p = &a->health.pending;
+        bool withheld = p->class != VRRP_HEALTHY && (a->withheld || now_us > p->since_us + WITHHELD_US);
+
+        if (withheld != a->withheld)
+                agent_record(a, &(struct journal_entry){ .priority = withheld ? LOG_WARNING : LOG_NOTICE,
+                                                         .what = "withheld",
+                                                         .from = withheld ? "no" : "yes",
+                                                         .to = withheld ? "yes" : "no",
+                                                         .reason = a->health.reason });
+        a->withheld = withheld;
+}
+
+static void on_report(void *userdata, enum health_check c, const struct health_result *r) {
+        struct health_when now = agent_health_now();
+        struct health_result result = *r;
+        struct agent *a = userdata;
+
+        if (c == HEALTH_API_SERVER && r->outcome == HEALTH_OK && *a->probe_fault) {
+                result.outcome = HEALTH_ERROR;
+                result.detail = a->probe_fault;
+        }
+        if (c == HEALTH_CLOCK)
+                health_node_clock(&a->node, clock_probe_state(a->clock));
+        health_node_result(&a->node, c, &result, now);
+        log_withheld(a, now.us);
+        agent_health_arm(a);
+}
+
+static int on_health_timer(sd_event_source *s, uint64_t usec, void *userdata) {
+        struct agent *a = userdata;
+        struct health_when now;
+
+        (void)s;
+        (void)usec;
+        agent_exchange_due(a);
+        now = agent_health_now();
+        health_node_tick(&a->node, now);
+        log_withheld(a, now.us);
+        agent_health_arm(a);
+        return 0;
+}
+
+/* A group releases its VIP by itself when its link is down. The whole node fails only when all links are
+ * down. */
+void agent_health_link(struct agent *a) {
+        bool up = false, any = false;
+
+        for (size_t i = 0; i < a->n_groups; i++) {
+                bool counts = a->groups[i].router || a->keep;
+
+                any |= counts;
+                up |= counts && a->groups[i].link_up;
+        }
+        if (any)
+                on_report(a, HEALTH_LINK,
+                          &(struct health_result){ .outcome = up ? HEALTH_OK : HEALTH_DOWN,
+                                                   .detail = up ? "link is up" : "link is down",
+                                                   .started_us = (uint64_t)monotonic_us() });
+}
+
+/* Initializes libcurl and its TLS library before the memory is locked, and only if a check uses HTTP. The
+ * initialization takes memory, and milliseconds for which the router would have to wait. */
+static int open_http(struct agent *a) {
+        const struct config *c = a->config;
+        bool asks = c->health.api_server.enabled || c->health.etcd.enabled || c->health.kubelet.enabled;
+
+        return asks ? http_new(a->loop, &a->http) : 0;
+}
+
+int agent_health_init(struct agent *a) {
+        static const struct health_node_ops ops = { .published = on_published,
+                                                    .send = agent_exchange_send,
+                                                    .probe = agent_exchange_probe,
+                                                    .give_up = agent_exchange_give_up,
+                                                    .moved = agent_moved };
+        const struct config *c = a->config;
+        struct health_params p = {
+                .enabled = { [HEALTH_API_SERVER] = c->health.api_server.enabled && !c->witness,
+                             [HEALTH_ETCD] = c->health.etcd.enabled,
+                             [HEALTH_CLOCK] = c->health.clock.enabled,
+                             [HEALTH_KUBELET] = c->health.kubelet.enabled,
+                             [HEALTH_LINK] = c->vips.n > 0 },
+                .fall = c->health.api_server.fall,
+                .rise = c->health.api_server.rise,
+                .interval_us = c->vips.n ? c->vips.items[0].interval_us : INTERVAL_US,
+                .max_offset_s = c->time_max_offset_s,
+                .times = health_times_default,
+        };
+        int r;
+
+        if ((r = open_http(a)) < 0)
+                return r;
+        health_node_init(&a->node, &a->health, &p, &ops, a, agent_health_now());
+        r = sd_event_add_time(a->loop, &a->health_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US,
+                              on_health_timer, a);
+        return r < 0 ? r : sd_event_source_set_enabled(a->health_timer, SD_EVENT_OFF);
+}
+
+static int check_url(const char *url, const char *field, struct error *e) {
+        if (url && http_check_url(url) == 0)
+                return 0;
+        return error_set(e, EXIT_INPUT,
+                         "invalid %s \"%s\": expected an http or https URL whose host is an IP address. "
+                         "Health checks do not resolve host names",
+                         field, url ? url : "");
+}
+
+static int open_api_server(struct agent *a, const struct probe_env *env, struct error *e) {
+        const struct http_check *h = &a->config->health.api_server;
+        struct http_request q = { .url = h->endpoint,
+                                  .ca_file = h->ca_file,
+                                  .cert_file = h->cert_file,
+                                  .key_file = h->key_file,
+                                  .timeout_us = h->timeout_us,
+                                  .max_body = API_SERVER_BODY };
+        int r;
+
+        if (!h->enabled || a->config->witness)
+                return 0;
+        if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0 ||
+            (r = agent_probe_fault_init(a)) < 0)
+                return r;
+        return http_probe_new(env, HEALTH_API_SERVER, &q, h->interval_us, true, &a->api_server);
+}
+
+static int open_kubelet(struct agent *a, const struct probe_env *env, struct error *e) {
+        const struct plain_check *h = &a->config->health.kubelet;
+        struct http_request q = { .url = h->endpoint, .timeout_us = h->timeout_us, .max_body = KUBELET_BODY };
+        int r;
+
+        if (!h->enabled)
+                return 0;
+        if ((r = check_url(h->endpoint, "health.kubelet.endpoint", e)) < 0)
+                return r;
+        return http_probe_new(env, HEALTH_KUBELET, &q, h->interval_us, false, &a->kubelet);
+}
+
+static int open_etcd(struct agent *a, const struct probe_env *env, struct error *e) {
+        const struct plain_check *h = &a->config->health.etcd;
+        int r;
+
+        if (!h->enabled)
+                return 0;
+        if ((r = check_url(h->endpoint, "health.etcd.endpoint", e)) < 0)
+                return r;
+        return etcd_probe_new(env, h->endpoint, h->interval_us, h->timeout_us, &a->etcd);
+}
+
+static int open_clock(struct agent *a, const struct probe_env *env, struct error *e) {
+        const struct config *c = a->config;
+
+        (void)e;
+        if (!c->health.clock.enabled)
+                return 0;
+        return clock_probe_new(env, c->health.clock.port, c->health.clock.interval_us, c->time_max_offset_s,
+                               &a->clock);
+}
+
+int agent_probes_open(struct agent *a, struct error *e) {
+        static int (*const openers[])(struct agent *, const struct probe_env *,
+                                      struct error *) = { open_api_server, open_etcd, open_clock,
+                                                          open_kubelet };
+        struct probe_env env = { .loop = a->loop, .http = a->http, .report = on_report, .userdata = a };
+        int r;
+
+        *e = (struct error){ 0 };
+        for (size_t i = 0; i < ARRAY_SIZE(openers); i++)
+                if ((r = openers[i](a, &env, e)) < 0)
+                        return *e->message ? r
+                                           : error_set(e, EXIT_FAILED, "failed to start a health check: %s",
+                                                       strerror(-r));
+        return 0;
+}
+
+void agent_probes_close(struct agent *a) {
+        http_probe_free(a->api_server);
+        http_probe_free(a->kubelet);
+        etcd_probe_free(a->etcd);
+        clock_probe_free(a->clock);
+        http_free(a->http);
+        a->probe_fault_timer = sd_event_source_disable_unref(a->probe_fault_timer);
+        a->health_timer = sd_event_source_disable_unref(a->health_timer);
+}

@@ -1,0 +1,145 @@
+#include "agent/failover/dns/pods.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/time_text.h"
+#include <errno.h>
+
+#define APP_LABEL "k8s-app"
+#define APP       "kube-dns"
+
+json_t *dns_timestamp(time_t t) {
+        char text[TIME_TEXT_SIZE];
+
+        time_text((struct timespec){ .tv_sec = t }, text);
+        return json_sprintf("%.*sZ", (int)strcspn(text, "."), text);
+}
+
+static const json_t *find(const json_t *array, const char *key, const char *value) {
+        const json_t *item;
+        size_t i;
+
+        json_array_foreach(array, i, item) {
+                if (!strcmp(json_text(item, key), value))
+                        return item;
+        }
+        return NULL;
+}
+
+static const json_t *condition(const json_t *object, const char *type) {
+        return find(json_object_get(json_object_get(object, "status"), "conditions"), "type", type);
+}
+
+static struct vrrp_ip address(const json_t *status, const char *key) {
+        struct vrrp_ip ip;
+
+        return vrrp_ip_parse(json_text(status, key), &ip) == 0 ? ip : (struct vrrp_ip){ 0 };
+}
+
+bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
+        const json_t *meta = json_object_get(object, "metadata"), *status = json_object_get(object, "status");
+        const json_t *labels = json_object_get(meta, "labels"), *notes = json_object_get(meta, "annotations");
+        const json_t *owner = find(json_object_get(meta, "ownerReferences"), "kind", "ReplicaSet");
+        const json_t *surge = json_object_get(labels, DNS_HASH) ? NULL : notes;
+        const char *phase = json_text(status, "phase");
+
+        *ret = (struct dns_pod){
+                .name = json_text(meta, "name"),
+                .uid = json_text(meta, "uid"),
+                .spec = json_object_get(object, "spec"),
+                .node = json_text(json_object_get(object, "spec"), "nodeName"),
+                .replica_set = json_text(owner, "name"),
+                .replica_set_uid = json_text(owner, "uid"),
+                .replaces = json_text(surge, DNS_REPLACES),
+                .surge_hash = json_text(surge, DNS_SURGE_HASH),
+                .ip = address(status, "podIP"),
+                .node_ip = address(status, "hostIP"),
+                .terminating = *json_text(meta, "deletionTimestamp") != '\0',
+                .unschedulable = !strcmp(json_text(condition(object, "PodScheduled"), "status"), "False"),
+                .created = time_text_seconds(json_text(meta, "creationTimestamp")),
+                .move_failed = time_text_seconds(json_text(notes, DNS_FAILED)),
+        };
+        ret->ready = !ret->terminating && !strcmp(json_text(condition(object, "Ready"), "status"), "True");
+        return !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE) &&
+               !strcmp(json_text(labels, APP_LABEL), APP) && strcmp(phase, "Succeeded") != 0 &&
+               strcmp(phase, "Failed") != 0;
+}
+
+void dns_pods_done(struct dns_pods *p) {
+        json_decref(p->objects);
+        free(p->v);
+        *p = (struct dns_pods){ 0 };
+}
+
+static int by_name(const void *a, const void *b) {
+        return strcmp(((const struct dns_pod *)a)->name, ((const struct dns_pod *)b)->name);
+}
+
+int dns_pods_parse(json_t *objects, struct dns_pods *p) {
+        struct dns_pods next = { .v = calloc(json_array_size(objects) + 1, sizeof *next.v) };
+
+        if (!next.v)
+                return -ENOMEM;
+        for (size_t i = 0; i < json_array_size(objects); i++)
+                next.n += dns_pod_parse(json_array_get(objects, i), &next.v[next.n]);
+        qsort(next.v, next.n, sizeof *next.v, by_name);
+        next.objects = json_incref(objects);
+        dns_pods_done(p);
+        *p = next;
+        return 0;
+}
+
+int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e) {
+        const struct kube_ref ref = { "v1", "Pod", DNS_NAMESPACE, NULL };
+        CLEANUP(jread_decref) json_t *objects = NULL;
+        int r = kube_list_cached(k, &ref, APP_LABEL, APP, &objects, e);
+
+        if (r < 0)
+                return r;
+        return dns_pods_parse(objects, p) < 0 ? error_memory(e) : 0;
+}
+
+struct dns_node dns_node_parse(const json_t *object) {
+        const json_t *ready = condition(object, "Ready");
+
+        return (struct dns_node){
+                .name = json_text(json_object_get(object, "metadata"), "name"),
+                .ready = !strcmp(json_text(ready, "status"), "True"),
+                .cordoned = json_is_true(json_object_get(json_object_get(object, "spec"), "unschedulable")),
+                .ready_since = time_text_seconds(json_text(ready, "lastTransitionTime")),
+        };
+}
+
+/* Compares one field of a toleration, where an empty value matches every taint. */
+static bool matches(const json_t *toleration, const json_t *taint, const char *key) {
+        return !*json_text(toleration, key) || !strcmp(json_text(toleration, key), json_text(taint, key));
+}
+
+static bool tolerates(const struct dns_pod *pod, const json_t *taint) {
+        const json_t *t;
+        size_t i;
+
+        json_array_foreach(json_object_get(pod->spec, "tolerations"), i, t) {
+                if (matches(t, taint, "key") && matches(t, taint, "effect") &&
+                    (!strcmp(json_text(t, "operator"), "Exists") ||
+                     !strcmp(json_text(t, "value"), json_text(taint, "value"))))
+                        return true;
+        }
+        return !strcmp(json_text(taint, "effect"), "PreferNoSchedule");
+}
+
+bool dns_node_accepts(const json_t *node, const struct dns_pod *pod) {
+        const json_t *labels = json_object_get(json_object_get(node, "metadata"), "labels");
+        struct dns_node n = dns_node_parse(node);
+        const char *key;
+        json_t *value;
+        size_t i;
+
+        json_object_foreach(json_object_get(pod->spec, "nodeSelector"), key, value) {
+                if (!json_equal(json_object_get(labels, key), value))
+                        return false;
+        }
+        json_array_foreach(json_object_get(json_object_get(node, "spec"), "taints"), i, value) {
+                if (!tolerates(pod, value))
+                        return false;
+        }
+        return n.ready && !n.cordoned;
+}

@@ -1,0 +1,79 @@
+#include "agent/failover/health/summary.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+
+enum { FIELDS = 22 };
+#define NUMBER_MAX (INT64_C(1) << 40) /* a time in milliseconds still fits */
+
+struct table {
+        struct jread_field v[FIELDS + 1];
+};
+
+#define NUMBER(field, member)                                                                                \
+        { .name = (field), .type = JREAD_INT, .target = &s->member, .max = NUMBER_MAX }
+#define FLAG(field, member)                                                                                  \
+        { .name = (field), .type = JREAD_BOOL, .target = &s->member }
+#define TEXT(field, member)                                                                                  \
+        { .name = (field), .type = JREAD_STRING, .target = s->member, .size = sizeof s->member }
+
+static struct table table_of(struct summary *s) {
+        return (struct table){ {
+                NUMBER("written", written_s),
+                TEXT("kubernetesVersion", kubernetes),
+                FLAG("takesSnapshots", takes_snapshots),
+                NUMBER("snapshot", snapshot_s),
+                NUMBER("checked", checked_s),
+                NUMBER("current", current),
+                NUMBER("desired", desired),
+                TEXT("kind", kind),
+                TEXT("stage", stage),
+                FLAG("back", back),
+                FLAG("irreversible", irreversible),
+                NUMBER("mastersDone", masters_done),
+                NUMBER("masters", masters),
+                TEXT("waitsFor", waits_for),
+                TEXT("step", step),
+                TEXT("why", why),
+                TEXT("failedOn", failed_on),
+                TEXT("failure", failure),
+                TEXT("lockHolder", lock_holder),
+                TEXT("lockStep", lock_step),
+                NUMBER("lockSince", lock_since_s),
+                FLAG("lockHalted", lock_halted),
+        } };
+}
+
+enum summary_rollout summary_rollout(const struct summary *s) {
+        if (!s->desired)
+                return SUMMARY_IDLE;
+        return !strcmp(s->stage, "halted") ? SUMMARY_HALTED
+               : s->back                   ? SUMMARY_ROLLING_BACK
+                                           : SUMMARY_RUNNING;
+}
+
+static json_t *value_of(const struct jread_field *f) {
+        if (f->type == JREAD_INT)
+                return json_integer(*(const int64_t *)f->target);
+        if (f->type == JREAD_BOOL)
+                return json_boolean(*(const bool *)f->target);
+        clean_blank(f->target);
+        return json_string(f->target);
+}
+
+char *summary_render(const struct summary *s) {
+        CLEANUP(jread_decref) json_t *o = json_object();
+        struct summary copy = *s;
+        const struct table t = table_of(&copy);
+
+        for (const struct jread_field *f = t.v; f->name; f++)
+                if (json_object_set_new(o, f->name, value_of(f)) < 0)
+                        return NULL;
+        return json_dumps(o, JSON_COMPACT);
+}
+
+int summary_parse(const char *text, size_t size, struct summary *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+
+        *ret = (struct summary){ 0 };
+        return jread_object(o, table_of(ret).v, NULL);
+}

@@ -1,0 +1,87 @@
+/* Internal definitions shared by keepalived_conf.c (the whole file) and keepalived_instance.c (one
+ * vrrp_instance). */
+#ifndef AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
+#define AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
+
+#include "agent/lifecycle/adopt/keepalived_conf.h"
+#include "agent/lifecycle/adopt/keepalived_tree.h"
+
+enum { KEEPALIVED_OWNER = 255 };
+#define KEEPALIVED_SECOND_US         UINT64_C(1000000)
+#define KEEPALIVED_THREE_INTERVALS   "triarch takes over after three intervals plus the skew time"
+#define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the VIP on its own schedule"
+
+struct keepalived_global {
+        unsigned version;
+        bool strict;
+        char interface[16];
+};
+struct keepalived_parsing {
+        struct keepalived_conf *conf;
+        struct keepalived_global global;
+        struct error *e;
+        const struct kstatement *no_address; /* the first invalid address, or instance without addresses */
+        /* The state of the current instance. A statement is NULL if it is absent or keepalived ignores it. */
+        struct keepalived_instance *instance;
+        const struct kstatement *state, *priority_at, *nopreempt, *preempt_delay, *interval, *authentication,
+                *source;
+        unsigned priority;
+        bool master, strict, vrid_given, version_given, unicast;
+        int weights; /* sum of the positive weights */
+};
+
+/* How triarch treats a keyword. */
+enum keepalived_meaning {
+        NO_MATTER, /* internal to keepalived, or triarch has an equivalent */
+        LEFT,      /* not imported; produces a note */
+        REFUSED,   /* cannot be dropped safely; an error named after the keyword */
+        TAKEN,
+};
+struct keepalived_keyword {
+        const char *word;
+        enum keepalived_meaning meaning;
+        const char *why; /* LEFT, REFUSED */
+        int (*take)(struct keepalived_parsing *p, const struct kstatement *s);
+};
+
+/* Adds a note for the operator. With `refusal`, the note is a preflight error that can be ignored by this
+ * name. */
+void keepalived_add_note(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
+                         const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* Adds a note that keepalived interprets a statement differently from how it is written. triarch uses
+ * keepalived's interpretation. */
+void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s, const char *fmt, ...)
+        PRINTF_LIKE(3, 4);
+/* Reports an invalid statement. Returns -EINVAL with *p->e. */
+int keepalived_error(const struct keepalived_parsing *p, const struct kstatement *s, const char *what);
+
+/* Parse a value from the statement's second word, or from a string. */
+int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement *s, uint64_t min,
+                     uint64_t max, uint64_t *ret);
+bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us);
+int keepalived_truth(const struct kstatement *s);
+int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]);
+
+/* Returns the VRRP version, 2 or 3. For any other value, which keepalived ignores, adds a note and returns
+ * 0. */
+unsigned keepalived_version(struct keepalived_parsing *p, const struct kstatement *s);
+
+/* The keywords of a vrrp_instance. */
+extern const struct keepalived_keyword keepalived_words[];
+extern const size_t keepalived_n_words;
+
+/* Resolves the settings that depend on other statements, after the whole instance `s` has been read. Drops
+ * an instance that has no addresses. */
+int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstatement *s);
+
+/* keepalived_address.c, keepalived_priority.c */
+int keepalived_take_addresses(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_state(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_priority(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_nopreempt(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_preempt(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_preempt_delay(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_tracked(struct keepalived_parsing *p, const struct kstatement *s);
+void keepalived_finish_election(struct keepalived_parsing *p, const struct kstatement *s);
+
+#endif

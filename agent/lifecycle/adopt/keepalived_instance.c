@@ -1,0 +1,296 @@
+/* The keywords of a vrrp_instance, and how triarch treats each of them. */
+#include "agent/base/common/decimal.h"
+#include "agent/lifecycle/adopt/keepalived_conf_priv.h"
+
+enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };
+#define INTERVAL_MAX_US  UINT64_C(40950000)
+#define INTERVAL_STEP_US UINT64_C(10000)
+
+static int take_interface(struct keepalived_parsing *p, const struct kstatement *s) {
+        return keepalived_interface(p, s, p->instance->interface);
+}
+
+static int take_vrid(struct keepalived_parsing *p, const struct kstatement *s) {
+        uint64_t v = 0;
+        int r = keepalived_whole(p, s, 1, 255, &v);
+
+        if (r < 0)
+                return r;
+        p->instance->vrid = (uint8_t)v;
+        p->vrid_given = true;
+        return 0;
+}
+
+static int take_version(struct keepalived_parsing *p, const struct kstatement *s) {
+        unsigned v = keepalived_version(p, s);
+
+        if (v)
+                p->instance->version = (uint8_t)v;
+        p->version_given |= v != 0;
+        return 0;
+}
+
+/* Reads advert_int. finish_interval() applies the limits and rounding, which depend on the version. */
+static int take_interval(struct keepalived_parsing *p, const struct kstatement *s) {
+        uint64_t us = 0;
+
+        if (s->n_words < 2 || !keepalived_seconds(s->words[1], V2_INTERVAL_MAX_S, &us) ||
+            us < INTERVAL_MIN_US || us > V2_INTERVAL_MAX_S * KEEPALIVED_SECOND_US) {
+                keepalived_read_as(p, s,
+                                   "advert_int \"%.20s\" is not a number of seconds from 0.01 to 255, so "
+                                   "keepalived ignores it",
+                                   s->n_words > 1 ? s->words[1] : "");
+                return 0;
+        }
+        p->interval = s;
+        p->instance->interval_us = (uint32_t)us;
+        return 0;
+}
+
+static int take_accept(struct keepalived_parsing *p, const struct kstatement *s) {
+        (void)s;
+        p->instance->no_accept = false;
+        return 0;
+}
+
+static int take_no_accept(struct keepalived_parsing *p, const struct kstatement *s) {
+        (void)s;
+        p->instance->no_accept = true;
+        return 0;
+}
+
+static int take_strict(struct keepalived_parsing *p, const struct kstatement *s) {
+        int v = keepalived_truth(s);
+
+        if (v < 0)
+                return keepalived_error(p, s, "must be on or off");
+        p->strict = v;
+        return 0;
+}
+
+static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
+        p->instance->use_vmac = true;
+        if (s->n_words > 2)
+                keepalived_add_note(
+                        p, s, "VirtualMAC",
+                        "a custom virtual MAC is not supported; triarch uses the standard VRRP MAC address");
+        return 0;
+}
+
+static int take_source(struct keepalived_parsing *p, const struct kstatement *s) {
+        if (s->n_words < 2 || vrrp_ip_parse(s->words[1], &p->instance->source) < 0)
+                return keepalived_error(p, s, "must be an IP address");
+        p->source = s;
+        return 0;
+}
+
+static int take_peer(struct keepalived_parsing *p, const struct kstatement *s) {
+        struct keepalived_instance *i = p->instance;
+        struct vrrp_ip ip;
+
+        if (i->n_peers == KEEPALIVED_PEERS)
+                return error_at(p->e, s->file, s->line, 0, "too many unicast peers: the limit is %d",
+                                KEEPALIVED_PEERS);
+        if (vrrp_ip_parse(s->words[0], &ip) < 0)
+                keepalived_read_as(p, s,
+                                   "unicast_peer %.64s is not a valid IP address, so keepalived ignores it",
+                                   s->words[0]);
+        else if (i->n_peers > 0 && ip.family != i->peers[0].family)
+                keepalived_read_as(p, s,
+                                   "unicast_peer %.64s is not in the same address family as the first peer, "
+                                   "so keepalived ignores it",
+                                   s->words[0]);
+        else
+                i->peers[i->n_peers++] = ip;
+        return 0;
+}
+
+static int take_peers(struct keepalived_parsing *p, const struct kstatement *s) {
+        int r = 0;
+
+        p->unicast = true;
+        for (size_t i = 0; r == 0 && i < s->n_block; i++)
+                r = take_peer(p, s->block[i]);
+        return r;
+}
+
+/* Records the block. finish_authentication() decides whether it applies, which depends on the version and
+ * strict mode. */
+static int take_authentication(struct keepalived_parsing *p, const struct kstatement *s) {
+        p->authentication = s;
+        return 0;
+}
+
+const struct keepalived_keyword keepalived_words[] = {
+        { "interface", TAKEN, NULL, take_interface },
+        { "virtual_router_id", TAKEN, NULL, take_vrid },
+        { "state", TAKEN, NULL, keepalived_take_state },
+        { "priority", TAKEN, NULL, keepalived_take_priority },
+        { "version", TAKEN, NULL, take_version },
+        { "advert_int", TAKEN, NULL, take_interval },
+        { "nopreempt", TAKEN, NULL, keepalived_take_nopreempt },
+        { "preempt", TAKEN, NULL, keepalived_take_preempt },
+        { "preempt_delay", TAKEN, NULL, keepalived_take_preempt_delay },
+        { "accept", TAKEN, NULL, take_accept },
+        { "no_accept", TAKEN, NULL, take_no_accept },
+        { "strict_mode", TAKEN, NULL, take_strict },
+        { "use_vmac", TAKEN, NULL, take_vmac },
+        { "unicast_src_ip", TAKEN, NULL, take_source },
+        { "mcast_src_ip", TAKEN, NULL, take_source },
+        { "unicast_peer", TAKEN, NULL, take_peers },
+        { "authentication", TAKEN, NULL, take_authentication },
+        { "virtual_ipaddress", TAKEN, NULL, keepalived_take_addresses },
+        { "track_script", TAKEN, NULL, keepalived_take_tracked },
+        { "track_interface", TAKEN, NULL, keepalived_take_tracked },
+        { "track_process", TAKEN, NULL, keepalived_take_tracked },
+        { "track_file", LEFT,
+          "triarch has its own health checks (docs/health.md); vip.priority does not include the file's "
+          "contribution to the priority",
+          NULL },
+        { "track_bfd", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
+        { "native_ipv6", NO_MATTER, NULL, NULL },
+        { "skip_check_adv_addr", NO_MATTER, NULL, NULL },
+        { "debug", NO_MATTER, NULL, NULL },
+        { "unicast_ttl", NO_MATTER, NULL, NULL },
+        { "check_unicast_src", NO_MATTER, NULL, NULL },
+        { "garp_master_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "garp_master_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "garp_master_refresh", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "garp_master_refresh_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "garp_lower_prio_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "garp_lower_prio_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "notify", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_master", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_backup", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_fault", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "notify_stop", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "smtp_alert", LEFT, "triarch does not send email", NULL },
+        { "dont_track_primary", LEFT, "triarch releases the VIP when the link is down", NULL },
+        { "virtual_ipaddress_excluded", REFUSED, "triarch includes every VIP in its advertisements", NULL },
+        { "virtual_routes", REFUSED, "triarch moves only addresses, not routes", NULL },
+        { "virtual_rules", REFUSED, "triarch moves only addresses, not routing rules", NULL },
+        { "use_ipvlan", REFUSED, "triarch supports only the interface itself or a virtual MAC", NULL },
+        { "use_vmac_addr", REFUSED, "triarch uses one virtual MAC per virtual router", NULL },
+        { "vmac_xmit_base", REFUSED, "triarch sends advertisements from the virtual MAC", NULL },
+        { "vrf", REFUSED, "triarch does not support VRFs", NULL },
+        { "old_unicast_checksum", REFUSED,
+          "triarch does not support the checksum of old keepalived versions. Remove this option on all "
+          "routers",
+          NULL },
+        { "mcast_dst_ip", REFUSED, "triarch uses the standard multicast groups, 224.0.0.18 and ff02::12",
+          NULL },
+        { "down_timer_adverts", LEFT, KEEPALIVED_THREE_INTERVALS, NULL },
+        { "garp_extra_if", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
+        { "notify_master_rx_lower_pri", LEFT, "triarch does not run scripts on state changes", NULL },
+        { "lower_prio_no_advert", NO_MATTER, NULL, NULL },
+        { "higher_prio_send_advert", NO_MATTER, NULL, NULL },
+        { "promote_secondaries", NO_MATTER, NULL, NULL },
+        { "track_src_ip", NO_MATTER, NULL, NULL },
+        { "unicast_fault_no_peer", NO_MATTER, NULL, NULL },
+        { "kernel_rx_buf_size", NO_MATTER, NULL, NULL },
+        { "linkbeat_use_polling", LEFT, "triarch gets link state changes from the kernel", NULL },
+};
+const size_t keepalived_n_words = ARRAY_SIZE(keepalived_words);
+
+/* ---- after the whole instance has been read ---- */
+
+/* Rounds the interval like keepalived: to whole seconds in version 2, and to centiseconds up to 40.95 s in
+ * version 3. */
+static void finish_interval(struct keepalived_parsing *p) {
+        struct keepalived_instance *i = p->instance;
+        uint64_t step = i->version == 2 ? KEEPALIVED_SECOND_US : INTERVAL_STEP_US;
+        uint64_t us = (i->interval_us + step / 2) / step * step;
+
+        us = us < step ? step : us;
+        if (i->version == 3 && us > INTERVAL_MAX_US)
+                us = INTERVAL_MAX_US;
+        if (us != i->interval_us)
+                keepalived_read_as(p, p->interval,
+                                   "advert_int %.20s: keepalived uses %g s in VRRP version %u",
+                                   p->interval->words[1], (double)us / KEEPALIVED_SECOND_US, i->version);
+        i->interval_us = (uint32_t)us;
+        if (us > INTERVAL_MAX_US)
+                keepalived_add_note(
+                        p, p->interval, "AdvertisementInterval",
+                        "advert_int %.20s: triarch supports at most 40.95 s. Reduce it on all routers "
+                        "of this VRID first",
+                        p->interval->words[1]);
+}
+
+/* keepalived authenticates only in version 2, outside strict mode, and with both auth_type and auth_pass. */
+static void finish_authentication(struct keepalived_parsing *p) {
+        const struct kstatement *s = p->authentication;
+        const char *type = "", *why = NULL;
+        bool password = false;
+
+        for (size_t i = 0; s && i < s->n_block; i++) {
+                const struct kstatement *line = s->block[i];
+
+                if (!strcmp(line->words[0], "auth_type") && line->n_words > 1)
+                        type = line->words[1];
+                password |= !strcmp(line->words[0], "auth_pass") && line->n_words > 1;
+        }
+        if (!s)
+                return;
+        if (p->instance->version == 3)
+                why = "VRRP version 3 does not support it";
+        else if (p->strict)
+                why = "strict mode does not allow it";
+        else if (strcmp(type, "PASS") != 0 && strcmp(type, "AH") != 0)
+                why = "auth_type is neither PASS nor AH";
+        else if (!password)
+                why = "auth_pass is missing";
+        if (why)
+                keepalived_read_as(p, s, "authentication: %s, so keepalived does not authenticate either",
+                                   why);
+        else
+                keepalived_add_note(
+                        p, s, "Authentication",
+                        "authentication %.20s: triarch does not support VRRP version 2 authentication "
+                        "(a password sent in clear text gives no protection). Remove it on all "
+                        "routers of this VRID first, or switch to version 3",
+                        type);
+}
+
+/* Applies strict mode, which implies no_accept except for the VRRP address owner. */
+static void finish_accept(struct keepalived_parsing *p, const struct kstatement *s) {
+        struct keepalived_instance *i = p->instance;
+
+        i->strict = p->strict && !i->no_accept && i->priority != KEEPALIVED_OWNER;
+        i->no_accept |= i->strict;
+        if (i->strict)
+                keepalived_read_as(p, s,
+                                   "%.60s: in strict mode, keepalived drops packets sent to the VIP if a "
+                                   "firewall is available. The API endpoint continues to accept connections",
+                                   i->name);
+}
+
+int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstatement *s) {
+        struct keepalived_instance *i = p->instance;
+
+        if (!p->vrid_given)
+                return error_at(p->e, s->file, s->line, 0, "%.60s has no virtual_router_id", i->name);
+        if (i->n_addresses == 0) {
+                keepalived_add_note(p, s, NULL, "%.60s has no virtual_ipaddress", i->name);
+                p->conf->n_instances--;
+                if (!p->no_address)
+                        p->no_address = s;
+                return 0;
+        }
+        if (p->unicast && i->n_peers == 0)
+                keepalived_read_as(p, s, "%.60s: unicast_peer is empty, so keepalived uses multicast",
+                                   i->name);
+        if (i->n_peers == 0 && !vrrp_ip_none(&i->source))
+                keepalived_add_note(p, p->source, NULL,
+                                    "%s: triarch sends advertisements from the interface's own address",
+                                    p->source->words[0]);
+        if (!*i->interface)
+                snprintf(i->interface, sizeof i->interface, "%s", p->global.interface);
+        if (i->addresses[0].ip.family == AF_INET6 && !p->version_given)
+                i->version = 3;
+        keepalived_finish_election(p, s);
+        finish_interval(p);
+        finish_authentication(p);
+        finish_accept(p, s);
+        return 0;
+}

@@ -1,0 +1,88 @@
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/adopt/master.h"
+#include <errno.h>
+
+enum { FILE_MAX = 4096, VERSION = 1 };
+
+bool adopt_is_pod(const char *unit) {
+        return *unit == '/';
+}
+
+static int parse(const char *text, size_t size, struct adopt_state *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        int64_t version, step;
+        const struct jread_field fields[] = {
+                { "version", JREAD_INT, &version, 0, VERSION, VERSION },
+                { "step", JREAD_INT, &step, 0, ADOPT_BEGUN, ADOPT_DONE },
+                { "unit", JREAD_STRING, ret->unit, sizeof ret->unit, 0, 0 },
+                { "wasEnabled", JREAD_BOOL, &ret->was_enabled, 0, 0, 0 },
+                { "wasActive", JREAD_BOOL, &ret->was_active, 0, 0, 0 },
+                { "madeConfig", JREAD_BOOL, &ret->made_config, 0, 0, 0 },
+                { 0 },
+        };
+        int r = jread_object(o, fields, NULL);
+
+        if (r == 0)
+                ret->step = (enum adopt_step)step;
+        return r;
+}
+
+int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char path[PATH_MAX];
+        size_t size;
+        int r = root_path(path, root, ADOPT_FILE);
+
+        *ret = (struct adopt_state){ 0 };
+        if (r == 0)
+                r = file_read(path, FILE_MAX, &text, &size);
+        if (r == -ENOENT)
+                return r;
+        if (r == 0)
+                r = parse(text, size, ret);
+        return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to read the adoption journal") : 0;
+}
+
+int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *o = json_pack("{s:i, s:i, s:s, s:b, s:b, s:b}", "version", VERSION, "step", (int)s->step,
+                              "unit", s->unit, "wasEnabled", s->was_enabled, "wasActive", s->was_active,
+                              "madeConfig", s->made_config);
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
+        char path[PATH_MAX];
+        int r = text ? 0 : -ENOMEM;
+
+        if (r == 0 && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0)
+                r = file_mkdir_p(path, 0700);
+        if (r == 0 && (r = root_path(path, root, ADOPT_FILE)) == 0)
+                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to write the adoption journal") : 0;
+}
+
+void adopt_state_remove(const char *root) {
+        char path[PATH_MAX];
+
+        if (root_path(path, root, ADOPT_FILE) == 0)
+                file_remove(path);
+}
+
+void adopt_print_reset_note(const char *root) {
+        struct adopt_state s;
+        struct error unused;
+
+        if (adopt_state_load(root, &s, &unused) < 0 || s.step < ADOPT_MASKED)
+                return;
+        if (adopt_is_pod(s.unit)) {
+                printf("[reset] %s stays in " ADOPT_KEPT
+                       ", where `triarch adopt` moved it, because this machine no longer has an API server "
+                       "to serve the VIP\n",
+                       s.unit);
+                return;
+        }
+        printf("[reset] %s stays masked, as `triarch adopt` left it, because this machine no longer has an "
+               "API server to serve the VIP. To restore it, run: systemctl unmask %s && systemctl %s %s\n",
+               s.unit, s.unit, s.was_enabled ? "enable --now" : "start", s.unit);
+}

@@ -1,0 +1,44 @@
+/* Defragmentation of this machine's etcd member: when it is due, and how it runs. lock.h decides whether
+ * it may run now. An external etcd is never defragmented. Blocking.
+ *
+ * The last attempt is stored in UPKEEP_DIR/defragment.json:
+ *
+ *      {"turn": ID as text, "at": SECONDS since 1970, "took": SECONDS, "revision": N, "room": true,
+ *       "problem": ""} */
+#ifndef AGENT_MAINTENANCE_DEFRAG_H
+#define AGENT_MAINTENANCE_DEFRAG_H
+
+#include "agent/lifecycle/maintenance/facts.h"
+
+struct defrag_attempt {
+        uint64_t lock_id;     /* the lock's ID; 0: during the NOSPACE alarm */
+        int64_t at_s, took_s; /* at_s: when it finished; 0: there was no attempt */
+        uint64_t revision;    /* the store's revision at that time */
+        bool room;            /* the member had room afterwards */
+        char problem[256];    /* "" if it succeeded or the process was killed */
+};
+struct defrag_attempt defrag_last(void);
+
+/* Returns true if an automatic defragmentation is due, which is at most once a day. Pure. */
+bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last, int64_t now_s);
+/* Returns true if the last attempt during the alarm freed no room, and a retry is not useful yet. Pure. */
+bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision, int64_t now_s);
+
+/* Returns the step, with the current date in its change name. */
+struct lock_due defrag_step(int64_t now_s);
+/* Returns the effect of the defragmentation that the journal names. */
+enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l);
+/* Returns true if the copy that etcd creates would not fit on its disk. *e says how much space is needed. */
+bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e);
+
+/* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
+bool defrag_snapshot_runs(const struct upkeep_etcd *x);
+
+/* Transfers the leadership to another member, then defragments. lock_id 0 means during the alarm, and
+ * it then compacts first. It begins before until_us (CLOCK_BOOTTIME), or not at all and returns
+ * LOCK_ERROR. */
+enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
+                            const struct cluster_probe *l, uint64_t lock_id, uint64_t until_us,
+                            struct error *e);
+
+#endif

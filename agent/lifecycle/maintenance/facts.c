@@ -1,0 +1,168 @@
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/shutdown.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/time_text.h"
+#include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/restart.h"
+#include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/maintenance/state.h"
+#include <errno.h>
+#include <sys/random.h>
+#include <time.h>
+
+enum { CALL_MS = 9000 }; /* long enough for a write to receive etcd's own result */
+
+uint64_t upkeep_now_us(void) {
+        struct timespec t;
+
+        clock_gettime(CLOCK_BOOTTIME, &t);
+        return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+char *upkeep_paused_text(const struct config *c) {
+        char now[TIME_TEXT_SIZE];
+        CLEANUP(json_decrefp)
+        json_t *o = json_pack("{s:i, s:s, s:s}", "format", 1, "node", c->node_name, "since",
+                              time_text((struct timespec){ .tv_sec = time(NULL) }, now));
+
+        return o ? json_dumps(o, JSON_COMPACT) : NULL;
+}
+
+int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error *e) {
+        return etcd_own_client(c, "", CALL_MS, &x->files, &x->client, e);
+}
+
+/* Returns a client with a short timeout, because a probe is valid for only a few seconds. */
+static struct etcd_client reader(const struct upkeep_etcd *x) {
+        struct etcd_client client = x->client;
+
+        client.timeout_ms = PROBE_TIMEOUT_MS;
+        return client;
+}
+
+enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        struct etcd_client client = reader(x);
+        struct error e;
+
+        *ret = (struct lock_record){ 0 };
+        *ret_revision = x->at = 0;
+        if (etcd_get(&client, LOCK_KEY, &v, &e) < 0)
+                return LOCK_RECORD_UNREAD;
+        *ret_revision = v.revision;
+        x->at = v.at;
+        /* An invalid record must not count as a free lock. */
+        return v.revision == 0 || lock_record_parse(v.data, v.size, ret) == 0 ? LOCK_RECORD_READ
+                                                                              : LOCK_RECORD_NEWER;
+}
+
+static bool is_paused(const struct upkeep_etcd *x) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        struct etcd_client client = reader(x);
+        struct error e;
+
+        return etcd_get(&client, UPKEEP_PAUSED, &v, &e) == 0 && v.revision > 0;
+}
+
+/* Asks the local agent whether this master's agent is reachable and has a step in progress. If the agents
+ * do not communicate (no VIP, or plain VRRP), any master that responds counts as reachable. */
+static void read_agent_state(const struct standby_state *standby_now, struct lock_master *m) {
+        const json_t *entry = standby_member(standby_now, m->name);
+        bool no_peers = json_array_size(json_object_get(standby_now->report, "members")) < 2;
+
+        m->heard = m->self || json_is_true(json_object_get(entry, "session")) ||
+                   (no_peers && (m->answers || m->in_sync));
+        m->busy = !m->self && m->heard && json_is_true(json_object_get(entry, "upkeep"));
+}
+
+static void copy_masters(const struct cluster_probe *l, const struct standby_state *standby_now,
+                         struct lock_facts *f) {
+        for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
+                const struct master_probe *from = &l->v[f->n_masters];
+                struct lock_master *m = &f->masters[f->n_masters];
+
+                *m = (struct lock_master){ .self = from->self,
+                                           .witness = from->witness,
+                                           .voter = from->votes,
+                                           .in_sync = from->in_sync,
+                                           .room = etcd_space_has_room(&from->space),
+                                           .answers = from->serves };
+                snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
+                read_agent_state(standby_now, m);
+        }
+}
+
+static bool is_shutting_down(void) {
+        struct error e;
+
+        return shutdown_pending(&e) != 0; /* assume a shutdown if systemd does not respond */
+}
+
+/* Derives the effect of an operator request from the note, which is written when the request begins. */
+static enum lock_effect effect_of_command(const struct lock_journal *j, const struct upkeep_note *n,
+                                          const char *boot) {
+        if (n->id != j->id)
+                return LOCK_NOT_DONE;
+        if (j->due.step == LOCK_STEP_COMMAND) {
+                if (strcmp(n->boot, boot) != 0)
+                        return LOCK_DONE;
+                return upkeep_note_runs(n, boot) || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
+        }
+        return !n->ended || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
+}
+
+/* The sizes are in etcd's metrics, which are expensive to read. A rollout's verification needs them only
+ * during the NOSPACE alarm, and then also those of a member that has not reported the alarm yet. */
+static void probe_for(const struct config *c, const struct lock_journal *j, struct probe_connections *kept,
+                      struct cluster_probe *ret) {
+        struct error unused;
+
+        kept->skip_space = j->due.step == LOCK_STEP_ROLLOUT && j->phase == LOCK_VERIFYING && !j->rescue;
+        probe_masters(c, kept, ret, &unused);
+        if (!kept->skip_space || !ret->full)
+                return;
+        kept->skip_space = false;
+        probe_masters(c, kept, ret, &unused);
+}
+
+void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_connections *kept,
+                  const struct lock_journal *j, struct cluster_probe *probe, struct lock_facts *ret) {
+        CLEANUP(standby_done) struct standby_state standby_now;
+        struct upkeep_note note;
+        struct error e;
+
+        etcd_own_pick(c, &x->client);
+        *ret = (struct lock_facts){ .probed_us = upkeep_now_us(), .wall_s = time(NULL) };
+        snprintf(ret->node, sizeof ret->node, "%s", c->node_name);
+        boot_id(ret->boot);
+        if (getrandom(&ret->random, sizeof ret->random, 0) != sizeof ret->random || !ret->random)
+                ret->random = ret->probed_us | 1;
+        standby_read(c, &standby_now);
+        standby_set_busy(c, &standby_now, lock_busy(j),
+                         j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE);
+        ret->lease = config_by_majority(c);
+        ret->standby = standby_now.standby;
+        ret->address = standby_now.address;
+        probe_for(c, j, kept, probe);
+        ret->healthy = probe->healthy;
+        ret->full = probe->full;
+        ret->no_disk = defrag_lacks_disk(c, probe, &e);
+        copy_masters(probe, &standby_now, ret);
+        ret->read = facts_record(x, &ret->record, &ret->revision);
+        ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
+        if (upkeep_note_load(&note, &e) < 0)
+                note = (struct upkeep_note){ 0 };
+        ret->ended = note.id && note.id == j->id && note.ended;
+        if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
+                ret->effect = effect_of_command(j, &note, ret->boot);
+        else if (j->due.step == LOCK_STEP_DEFRAGMENT)
+                ret->effect = defrag_effect(j, probe);
+        else if (j->due.step == LOCK_STEP_ROLLOUT)
+                ret->effect = LOCK_RUNNING; /* unless the runner's step_ops correct it */
+        else
+                ret->effect = restart_effect(c, j->due.step);
+        ret->check = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+        ret->now_us = upkeep_now_us();
+}

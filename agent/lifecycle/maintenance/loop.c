@@ -1,0 +1,255 @@
+#include "agent/lifecycle/maintenance/loop.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/wait.h"
+#include "agent/lifecycle/certs/peer_status.h"
+#include "agent/lifecycle/maintenance/control.h"
+#include "agent/lifecycle/maintenance/runner_text.h"
+#include <errno.h>
+
+enum {
+        SERVICE_BUSY_MS = 2000,
+        SERVICE_FAILED_MS = 5000,
+        LOCK_PAUSE_MS = 500,
+        REQUEST_FAILED_MS = 2000,
+        CANCEL_MS = 20000,
+        EXCHANGE_MS = 60000,
+        LINE = 1024,
+};
+
+struct loop {
+        struct runner *runner;
+        request_done_fn over; /* NULL in the service */
+        struct lock_action reported;
+        char last[LINE];         /* the line that was reported last */
+        struct waiting exchange; /* until the next exchange of peer status during a rollout */
+};
+
+static volatile sig_atomic_t stop;
+
+static void on_signal(int number) {
+        stop = number;
+}
+
+/* Installs the signal handlers. A signal that is already ignored, as under nohup, stays ignored. */
+static void catch_signals(void) {
+        static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
+
+        for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+                if (signal(numbers[i], on_signal) == SIG_IGN)
+                        signal(numbers[i], SIG_IGN);
+        signal(SIGPIPE, SIG_IGN); /* the lock must be released even if the connection breaks */
+}
+
+/* Prints a line unless it repeats the previous one. A request uses standard error, because standard output
+ * belongs to the operator's command. */
+static void report(struct loop *l, const char *text) {
+        if (l->runner->report)
+                l->runner->report(l->runner->userdata, text);
+        else if (strcmp(l->last, text) != 0)
+                clean_line(l->over ? stderr : stdout, "%s%s", l->over ? "triarch: " : "", text);
+        if (!l->over)
+                fflush(stdout);
+        snprintf(l->last, sizeof l->last, "%s", text);
+}
+
+/* ---- the service ---- */
+
+static int lock_for_service(struct runner *r, struct error *e) {
+        while (!stop) {
+                int k = runner_lock(r, e);
+
+                if (k != -EBUSY)
+                        return k;
+                runner_wait(r, upkeep_now_us() + SERVICE_BUSY_MS * UINT64_C(1000), &stop);
+        }
+        return 0;
+}
+
+static void log_phase(struct loop *l, const struct lock_journal *j) {
+        char text[LINE];
+
+        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
+                return;
+        snprintf(text, sizeof text, "%s: %s%s", j->due.change, lock_phase_word(j->phase),
+                 j->outcome == LOCK_VERIFIED ? ", healthy" : "");
+        report(l, text);
+}
+
+/* Returns whether the service may exit and leave the remaining work to the timer's next run. The service
+ * keeps running while another master holds the maintenance lock. It also waits for a retry, because only
+ * this process tracks the one-hour delay. */
+static bool may_exit(const struct runner *r, const struct lock_action *a) {
+        const struct lock_journal *j = &r->lock_state.journal;
+
+        if (j->phase == LOCK_UNRECOGNIZED)
+                return true;
+        if (r->facts.full || j->rescue || r->ops->active)
+                return false;
+        return (j->phase == LOCK_IDLE || j->phase == LOCK_LATER) &&
+               (a->why == LOCK_WHY_NOTHING || lock_why_needs_operator(a->why));
+}
+
+/* Exchanges peer status through etcd. Whatever etcd does not accept now is sent on the next call. */
+static void exchange_peer_status(const struct runner *r) {
+        struct etcd_client client = r->etcd.client;
+        struct error unused;
+
+        client.timeout_ms = PROBE_TIMEOUT_MS;
+        if (!r->facts.full)
+                (void)peer_status_exchange(r->config, &client, &unused);
+}
+
+/* ---- an operator's request ---- */
+
+/* Waits for the file lock on the journal. The service holds it only briefly, but another command may hold
+ * it for as long as that command waits. */
+static int lock_for_request(struct loop *l, struct error *e) {
+        struct waiting w = wait_begin(UINT64_C(3000000), LOCK_PAUSE_MS);
+        int k;
+
+        while ((k = runner_lock(l->runner, e)) == -EBUSY && !stop) {
+                if (wait_is_over(&w))
+                        report(l, "waiting for another triarch process on this machine");
+                wait_pause(LOCK_PAUSE_MS);
+        }
+        return stop ? -EINTR : k;
+}
+
+/* Cancels a request that has not started: releases the maintenance lock if it was acquired, and lets this
+ * master hold the VIP again. */
+static void cancel_request(struct runner *r) {
+        struct waiting w = wait_begin(CANCEL_MS * UINT64_C(1000), 0);
+        struct lock_action a;
+        struct error e;
+
+        r->request = (struct lock_due){ 0 };
+        stop = 0;
+        while (r->lock >= 0 && r->lock_state.journal.phase != LOCK_IDLE && !r->facts.full &&
+               !wait_is_over(&w) && !stop)
+                if (runner_round(r, &a, &e) != LOCK_OK || a.what == LOCK_WAIT)
+                        wait_pause(REQUEST_FAILED_MS);
+        if (r->lock >= 0 && !r->facts.full)
+                runner_publish_state(r, "");
+        runner_unlock(r);
+        if (r->lock_state.journal.phase != LOCK_IDLE || r->lock_state.journal.rescue)
+                upkeep_start_service(&e);
+}
+
+/* Returns whether this command holds the maintenance lock or is about to acquire it. */
+static bool holds_lock(const struct runner *r) {
+        return r->lock_state.journal.phase == LOCK_ASKING || r->lock_state.journal.phase == LOCK_READY ||
+               r->lock_state.journal.rescue;
+}
+
+/* ---- the loop ---- */
+
+static int lock_file(struct loop *l, struct error *e) {
+        return l->over ? lock_for_request(l, e) : lock_for_service(l->runner, e);
+}
+
+/* Waits before the next attempt. A request keeps the file lock meanwhile. */
+static void after_failure(struct loop *l, const struct lock_action *a, const struct error *e) {
+        struct runner *r = l->runner;
+        uint64_t pause_ms = l->over ? REQUEST_FAILED_MS : SERVICE_FAILED_MS;
+
+        if (a->what != LOCK_PUT) { /* the next probe shows who won the race */
+                report(l, e->message);
+                runner_publish_state(r, e->message);
+        }
+        if (!l->over) {
+                runner_unlock(r);
+                exchange_peer_status(r);
+        }
+        runner_wait(r, upkeep_now_us() + pause_ms * 1000, &stop);
+}
+
+/* Reports the reason for waiting, and waits. Returns false if the service exits instead. */
+static bool wait_for(struct loop *l, const struct lock_action *a) {
+        struct runner *r = l->runner;
+        bool service = !l->over;
+        char text[LINE];
+
+        upkeep_why_text(r, a, text, sizeof text);
+        if (!upkeep_same_why(&l->reported, a) || (service && (*r->ops->why || r->ops->active)))
+                report(l, text);
+        runner_publish_state(r, service && a->why == LOCK_WHY_NOTHING && !*r->ops->why ? "" : text);
+        /* The service yields to an operator's command. A request may be waiting for `maintenance end`. */
+        if (service || !holds_lock(r))
+                runner_unlock(r);
+        if (service && (!r->ops->active || wait_is_over(&l->exchange))) {
+                exchange_peer_status(r);
+                l->exchange = wait_begin(EXCHANGE_MS * UINT64_C(1000), 0);
+        }
+        if (service && may_exit(r, a))
+                return false;
+        runner_wait(r, a->until_us, &stop);
+        return true;
+}
+
+static void after_action(struct loop *l, const struct lock_action *a) {
+        struct error unused;
+        char text[LINE];
+
+        if (a->what == LOCK_WRITE_JOURNAL) {
+                if (!l->over)
+                        log_phase(l, &a->journal);
+                runner_publish_state(l->runner, "");
+                /* The service cleans up if this process is killed. */
+                if (l->over && (a->journal.phase == LOCK_ASKING || a->journal.rescue))
+                        upkeep_start_service(&unused);
+        } else if (!l->over && upkeep_action_text(l->runner, a, text, sizeof text)) {
+                report(l, text);
+                l->reported = *a;
+        }
+}
+
+/* Returns 1 if the requested step has started or the service may exit. After a signal, returns 0, or -EINTR
+ * if a request was waiting for the file lock. */
+static int run_rounds(struct loop *l, struct error *e) {
+        struct runner *r = l->runner;
+        int k = lock_file(l, e);
+
+        while (k == 0 && !stop) {
+                struct lock_action a;
+                enum lock_result result = runner_round(r, &a, e);
+
+                if (l->over && (k = l->over(r, &a, result, e)) != 0)
+                        break;
+                if (result != LOCK_OK)
+                        after_failure(l, &a, e);
+                else if (a.what != LOCK_WAIT)
+                        after_action(l, &a);
+                else if (!wait_for(l, &a))
+                        return 1;
+                if (r->lock < 0)
+                        k = lock_file(l, e);
+        }
+        return k;
+}
+
+int service_follow(struct runner *r, struct error *e) {
+        struct loop l = { .runner = r };
+        int k;
+
+        signal(SIGTERM, on_signal);
+        exchange_peer_status(r); /* a renewal may be waiting for it */
+        k = run_rounds(&l, e);
+        return k < 0 ? k : 0;
+}
+
+int request_follow(struct runner *r, request_done_fn over, struct error *e) {
+        struct loop l = { .runner = r, .over = over };
+        int k;
+
+        catch_signals();
+        k = run_rounds(&l, e);
+        if (k <= 0) {
+                cancel_request(r);
+                return k == 0 || k == -EINTR ? error_set(e, EXIT_FAILED, "interrupted%s",
+                                                         r->tried ? "" : "; nothing was started")
+                                             : k;
+        }
+        runner_publish_state(r, "");
+        runner_unlock(r);
+        return 0;
+}

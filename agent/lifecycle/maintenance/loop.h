@@ -1,0 +1,23 @@
+/* The runner's main loop, for triarch-upkeep.service and for an operator's request. Blocking. It installs
+ * signal handlers. The service logs to standard output, and a request reports on standard error. */
+#ifndef AGENT_MAINTENANCE_LOOP_H
+#define AGENT_MAINTENANCE_LOOP_H
+
+#include "agent/lifecycle/maintenance/runner.h"
+
+/* Performs the unfinished and due steps of this machine. Returns 0 when the rest can wait for the timer's
+ * next run, or after SIGTERM. Returns a negative errno with *e if the journal cannot be locked or read.
+ * Requires r->ops. */
+int service_follow(struct runner *r, struct error *e);
+
+/* Called after each round. Returns 0 to continue, 1 if the requested step has started, or a negative errno
+ * with *e set if it will not start. */
+typedef int (*request_done_fn)(struct runner *r, const struct lock_action *a, enum lock_result result,
+                               struct error *e);
+
+/* Runs rounds until `over` returns nonzero or a signal arrives. Returns 0 if the step has started; the
+ * caller then starts the service, which releases the maintenance lock. On failure, releases the
+ * maintenance lock and returns a negative value with *e set. The file lock is released in both cases. */
+int request_follow(struct runner *r, request_done_fn over, struct error *e);
+
+#endif

@@ -1,0 +1,313 @@
+#include "agent/lifecycle/maintenance/probe.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/paths.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/masters.h"
+#include "agent/state/members/vip_record.h"
+#include <errno.h>
+#include <pthread.h>
+
+/* One request to one server. Each request has its own thread, because a dead machine never responds. */
+enum what { ASK_ETCD, ASK_API, ASK_COMPONENT, ASK_KUBELET };
+struct question {
+        enum what what;
+        const struct probe_files *files;
+        struct kept_connection *kept; /* may be NULL */
+        size_t master;                /* index of the master, or of the component for ASK_COMPONENT */
+        char url[COMPONENT_URL_SIZE];
+        bool skip_space;
+        bool good; /* the server responded successfully */
+        struct etcd_status status;
+        struct etcd_space space;
+        char why[PROBE_REASON_SIZE];
+};
+struct probe_files {
+        struct etcd_files etcd;
+        char ca[PATH_MAX]; /* the CA of the API servers */
+};
+struct round {
+        struct probe_files files;
+        struct vrrp_list listed; /* the VIP's member list; empty unless a majority elects the VIP owner */
+        struct probe_connections *kept; /* may be NULL */
+        struct question v[PROBE_REQUESTS];
+        size_t n;
+};
+
+void probe_connections_done(struct probe_connections *k) {
+        kept_connection_done(&k->own_etcd);
+        for (size_t i = 0; i < PROBE_REQUESTS; i++)
+                kept_connection_done(&k->requests[i]);
+}
+
+static size_t drop(char *data, size_t size, size_t n, void *userdata) {
+        (void)data, (void)userdata;
+        return size * n;
+}
+
+/* Probes the API server in the same way as the health check. The other components' certificates are
+ * self-signed, so they are not verified. */
+static void ask_http(struct question *q) {
+        CURL *c = kept_connection_take(q->kept);
+        char error[CURL_ERROR_SIZE] = "";
+        long status = 0;
+        CURLcode r;
+
+        if (!c)
+                return;
+        curl_defaults(c, q->url, q->what == ASK_KUBELET ? "http,https" : "https");
+        curl_set(c, CURLOPT_TIMEOUT_MS, (long)PROBE_TIMEOUT_MS);
+        /* With HTTP/2, a connection on which a request has timed out would be used again. */
+        curl_set(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+        curl_set(c, CURLOPT_WRITEFUNCTION, drop);
+        curl_set(c, CURLOPT_ERRORBUFFER, error);
+        if (q->what == ASK_API) {
+                curl_mutual_tls(c, q->files->ca, TRIARCH_HEALTH_CRT, TRIARCH_HEALTH_KEY);
+        } else {
+                curl_set(c, CURLOPT_SSL_VERIFYPEER, 0L);
+                curl_set(c, CURLOPT_SSL_VERIFYHOST, 0L);
+        }
+        r = curl_easy_perform(c);
+        curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
+        q->good = r == CURLE_OK && status == 200;
+        if (r != CURLE_OK)
+                snprintf(q->why, sizeof q->why, "%.200s", *error ? error : curl_easy_strerror(r));
+        else if (!q->good)
+                snprintf(q->why, sizeof q->why, "HTTP status %ld", status);
+        kept_connection_return(q->kept, c);
+}
+
+/* Queries an etcd member. During the NOSPACE alarm, decisions depend on the sizes and on a test read,
+ * because a member that is being defragmented may still report its status. */
+static int ask_member(const struct etcd_client *client, struct question *q, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        int r = etcd_status(client, &q->status, e);
+
+        if (r < 0 || q->skip_space)
+                return r;
+        r = etcd_space_ask(client, &q->space, e);
+        if (!q->status.full)
+                return 0;
+        return r < 0 ? r : etcd_get(client, "/triarch/none", &v, e);
+}
+
+static void ask_etcd(struct question *q) {
+        struct etcd_client client = etcd_client_with(&q->files->etcd, q->url, PROBE_TIMEOUT_MS);
+        struct error e;
+
+        client.kept = q->kept;
+        q->good = ask_member(&client, q, &e) == 0;
+        if (!q->good)
+                snprintf(q->why, sizeof q->why, "%.*s", (int)sizeof q->why - 1, e.message);
+}
+
+static void *ask(void *userdata) {
+        struct question *q = userdata;
+
+        if (q->what == ASK_ETCD)
+                ask_etcd(q);
+        else
+                ask_http(q);
+        return NULL;
+}
+
+/* Sends all requests in parallel. A request that gets no thread runs in the calling thread. */
+static void ask_all(struct round *r) {
+        pthread_t threads[PROBE_REQUESTS];
+        bool started[PROBE_REQUESTS] = { false };
+
+        curl_global_init(CURL_GLOBAL_DEFAULT); /* once, before any thread starts */
+        for (size_t i = 0; i < r->n; i++)
+                started[i] = pthread_create(&threads[i], NULL, ask, &r->v[i]) == 0;
+        for (size_t i = 0; i < r->n; i++)
+                if (started[i])
+                        pthread_join(threads[i], NULL);
+                else
+                        ask(&r->v[i]);
+        curl_global_cleanup();
+}
+
+static struct question *add(struct round *r, enum what what, size_t about) {
+        struct question *q = &r->v[r->n++];
+
+        *q = (struct question){ .what = what, .files = &r->files, .master = about };
+        q->kept = r->kept ? &r->kept->requests[q - r->v] : NULL;
+        q->skip_space = r->kept && r->kept->skip_space;
+        return q;
+}
+
+static bool is_witness(const struct round *r, const struct vrrp_ip *address) {
+        for (size_t i = 0; i < r->listed.n; i++)
+                if (vrrp_ip_equal(&r->listed.v[i].address, address))
+                        return r->listed.v[i].witness;
+        return false;
+}
+
+static void add_master(struct round *r, const struct config *c, const struct etcd_member *m,
+                       const char *own_etcd, size_t i, struct master_probe *ret) {
+        char server[CONFIG_HOST_PORT_SIZE];
+        struct vrrp_ip ip, self;
+
+        snprintf(ret->name, sizeof ret->name, "%s", m->name);
+        ret->self = *m->name && c->node_name && !strcmp(m->name, c->node_name);
+        ret->id = m->id;
+        ret->votes = !c->etcd_external.endpoints.n && !m->learner;
+        if (vip_record_address(m, &ip) == 0) {
+                snprintf(ret->address, sizeof ret->address, "%s", vrrp_ip_text(&ip).v);
+                ret->self |= c->advertise_address && vrrp_ip_parse(c->advertise_address, &self) == 0 &&
+                             vrrp_ip_equal(&ip, &self);
+                ret->witness = is_witness(r, &ip);
+        }
+        if (ret->self)
+                ret->witness = c->witness;
+        snprintf(ret->etcd_why, sizeof ret->etcd_why, "the member has not started");
+        if (!c->etcd_external.endpoints.n && *m->client_url)
+                snprintf(add(r, ASK_ETCD, i)->url, COMPONENT_URL_SIZE, "%s",
+                         ret->self && own_etcd ? own_etcd : m->client_url);
+        snprintf(ret->api_why, sizeof ret->api_why, "%s",
+                 ret->witness ? "the node is a witness" : "the node has no known IP address");
+        if (*ret->address && !ret->witness)
+                snprintf(add(r, ASK_API, i)->url, COMPONENT_URL_SIZE, "https://%s/readyz",
+                         config_host_port(ret->address, c->bind_port, server));
+}
+
+static int add_components(struct round *r, struct error *e) {
+        char url[COMPONENT_URL_SIZE];
+
+        for (unsigned i = 0; i < COMPONENTS; i++) {
+                int k = component_url("", i, url, e);
+
+                if (k < 0)
+                        return k;
+                if (k > 0)
+                        memcpy(add(r, ASK_COMPONENT, i)->url, url, sizeof url);
+        }
+        return 0;
+}
+
+/* Evaluates each member against the one with the highest committed index. */
+static void evaluate_etcd(const struct round *r, struct cluster_probe *l) {
+        const struct etcd_status *most = NULL;
+
+        for (size_t i = 0; i < r->n; i++)
+                if (r->v[i].what == ASK_ETCD && r->v[i].good && r->v[i].status.leader &&
+                    (!most || r->v[i].status.committed > most->committed))
+                        most = &r->v[i].status;
+        for (size_t i = 0; i < r->n; i++) {
+                const struct question *q = &r->v[i];
+                struct master_probe *m = &l->v[q->master];
+
+                if (q->what != ASK_ETCD)
+                        continue;
+                m->runs = q->good;
+                m->leads = q->good && q->status.leader == q->status.id;
+                m->space = q->space;
+                l->full |= q->status.full;
+                if (q->good)
+                        m->in_sync = etcd_status_in_sync(&q->status, most ? most->leader : 0,
+                                                         most ? most->committed : 0, m->etcd_why);
+                else
+                        memcpy(m->etcd_why, q->why, sizeof m->etcd_why);
+        }
+}
+
+static void evaluate_api(const struct round *r, struct cluster_probe *l) {
+        for (size_t i = 0; i < r->n; i++)
+                if (r->v[i].what == ASK_API) {
+                        l->v[r->v[i].master].serves = r->v[i].good;
+                        memcpy(l->v[r->v[i].master].api_why, r->v[i].why, PROBE_REASON_SIZE);
+                }
+}
+
+const struct master_probe *probe_self(const struct cluster_probe *l) {
+        for (size_t i = 0; i < l->n; i++)
+                if (l->v[i].self)
+                        return &l->v[i];
+        return NULL;
+}
+
+static void evaluate_self(const struct round *r, struct cluster_probe *l) {
+        const struct master_probe *self = probe_self(l);
+
+        if (!self)
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason,
+                         "this machine is not in the member list");
+        else if (!self->serves && !self->witness)
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "kube-apiserver: %s",
+                         self->api_why);
+        else if (!l->external && !self->in_sync)
+                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "etcd: %s", self->etcd_why);
+        for (size_t i = 0; i < r->n && !*l->unhealthy_reason; i++)
+                if (r->v[i].what >= ASK_COMPONENT && !r->v[i].good)
+                        snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "%s: %s",
+                                 r->v[i].what == ASK_KUBELET ? "kubelet"
+                                                             : component_name((unsigned)r->v[i].master),
+                                 r->v[i].why);
+        l->healthy = !*l->unhealthy_reason;
+}
+
+static int find_files(const struct config *c, struct probe_files *ret, const char **ret_own_etcd,
+                      struct error *e) {
+        if (etcd_own(c, "", &ret->etcd, ret_own_etcd) < 0 ||
+            snprintf(ret->ca, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
+        return 0;
+}
+
+int probe_master_at(const struct config *c, const struct etcd_members *members, struct cluster_probe *ret,
+                    struct error *e) {
+        CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
+        const char *own;
+        int k;
+
+        *ret = (struct cluster_probe){ .external = c->etcd_external.endpoints.n > 0, .n = members->n };
+        if (!r)
+                return error_memory(e);
+        if ((k = find_files(c, &r->files, &own, e)) < 0)
+                return k;
+        for (size_t i = 0; i < members->n; i++)
+                add_master(r, c, &members->v[i], NULL, i, &ret->v[i]);
+        ask_all(r);
+        evaluate_etcd(r, ret);
+        evaluate_api(r, ret);
+        return 0;
+}
+
+int probe_masters(const struct config *c, struct probe_connections *kept, struct cluster_probe *ret,
+                  struct error *e) {
+        CLEANUP(freep) struct round *r = calloc(1, sizeof *r);
+        struct etcd_members members;
+        struct etcd_client client;
+        const char *own;
+        int k;
+
+        *ret = (struct cluster_probe){ .external = c->etcd_external.endpoints.n > 0 };
+        if (!r)
+                return error_memory(e);
+        if ((k = find_files(c, &r->files, &own, e)) < 0)
+                return k;
+        client = etcd_client_with(&r->files.etcd, own, PROBE_TIMEOUT_MS);
+        client.kept = kept ? &kept->own_etcd : NULL;
+        r->kept = kept;
+        etcd_own_pick(c, &client);
+        if ((k = masters_list(c, &client, &members, e)) < 0 || (k = add_components(r, e)) < 0) {
+                snprintf(ret->unhealthy_reason, sizeof ret->unhealthy_reason, "%.*s",
+                         (int)sizeof ret->unhealthy_reason - 1, e->message);
+                return k;
+        }
+        if (members_load(TRIARCH_MEMBERS_FILE, &r->listed, NULL) < 0)
+                r->listed.n = 0;
+        for (ret->n = 0; ret->n < members.n; ret->n++)
+                add_master(r, c, &members.v[ret->n], own, ret->n, &ret->v[ret->n]);
+        if (c->health.kubelet.enabled) /* its pods keep running without it */
+                snprintf(add(r, ASK_KUBELET, 0)->url, COMPONENT_URL_SIZE, "%s", c->health.kubelet.endpoint);
+        ask_all(r);
+        evaluate_etcd(r, ret);
+        evaluate_api(r, ret);
+        evaluate_self(r, ret);
+        return 0;
+}

@@ -1,0 +1,146 @@
+#include "agent/lifecycle/maintenance/state.h"
+#include "agent/base/common/disk_reserve.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/file.h>
+
+#define LOCK_FILE "/run/triarch-upkeep.lock"
+enum { NOTE_MAX = 1024 };
+
+int upkeep_lock(int *ret_fd, struct error *e) {
+        int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), r;
+
+        if (fd < 0)
+                return error_errno(e, -errno, LOCK_FILE, "failed to open");
+        if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+                r = errno == EWOULDBLOCK ? -EBUSY : -errno;
+                close(fd);
+                return error_errno(e, r, LOCK_FILE,
+                                   "another triarch process is running maintenance on this machine");
+        }
+        *ret_fd = fd;
+        return 0;
+}
+
+static int store(const char *file, const char *text, struct error *e) {
+        int r = file_mkdir_p(UPKEEP_DIR, 0700);
+
+        disk_reserve_draw("");
+        if (r == 0)
+                r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+        return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
+}
+
+/* Returns 0 and sets *ret to NULL if the file does not exist. */
+static int load(const char *file, size_t max, char **ret, size_t *ret_size, struct error *e) {
+        int r = file_read(file, max, ret, ret_size);
+
+        if (r == -ENOENT) {
+                *ret = NULL;
+                *ret_size = 0;
+                return 0;
+        }
+        return r < 0 ? error_errno(e, r, file, "failed to read") : 0;
+}
+
+int upkeep_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = load(LOCK_JOURNAL, LOCK_JOURNAL_MAX, &text, &size, e);
+
+        *ret = (struct lock_journal){ 0 };
+        if (r == 0 && text)
+                lock_journal_parse(text, size, rollout, ret);
+        return r;
+}
+
+int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
+        char text[LOCK_JOURNAL_MAX];
+        int n = lock_journal_render(j, text, sizeof text);
+
+        return n < 0 ? error_errno(e, n, LOCK_JOURNAL, "failed to write") : store(LOCK_JOURNAL, text, e);
+}
+
+/* ---- the note ---- */
+
+int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        CLEANUP(freep) char *text = NULL;
+        uint8_t id[8];
+        int64_t pid, started;
+        const struct jread_field fields[] = {
+                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
+                { .name = "pid", .type = JREAD_INT, .target = &pid, .max = INT32_MAX },
+                { .name = "started", .type = JREAD_INT, .target = &started, .max = INT64_MAX },
+                { .name = "ended", .type = JREAD_BOOL, .target = &ret->ended },
+                { 0 },
+        };
+        size_t size;
+        int r = load(UPKEEP_NOTE, NOTE_MAX, &text, &size, e);
+
+        *ret = (struct upkeep_note){ 0 };
+        if (r < 0 || !text)
+                return r;
+        o = jread_parse(text, size);
+        if ((r = jread_object(o, fields, NULL)) < 0) {
+                *ret = (struct upkeep_note){ 0 };
+                return error_file(e, r, UPKEEP_NOTE,
+                                  "this triarch release does not recognize the file's format");
+        }
+        for (size_t i = 0; i < sizeof id; i++)
+                ret->id = ret->id << 8 | id[i];
+        ret->pid = (pid_t)pid;
+        ret->started = (uint64_t)started;
+        return 0;
+}
+
+int upkeep_note_store(const struct upkeep_note *n, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        CLEANUP(freep) char *text = NULL;
+        char id[17];
+
+        snprintf(id, sizeof id, "%016" PRIx64, n->id);
+        o = json_pack("{s:s, s:s, s:i, s:I, s:b}", "id", id, "boot", n->boot, "pid", (int)n->pid, "started",
+                      (json_int_t)n->started, "ended", n->ended);
+        text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
+        return text ? store(UPKEEP_NOTE, text, e) : error_memory(e);
+}
+
+/* Returns the process's start time, field 22 of /proc/PID/stat. That field follows a name in parentheses,
+ * which may contain any character. Returns 0 if the process does not exist or is a zombie. */
+static uint64_t start_of(pid_t pid) {
+        char path[64], text[1024], *at;
+        unsigned long long started = 0;
+        ssize_t n;
+        int fd;
+
+        snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+        if ((fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
+                return 0;
+        n = read(fd, text, sizeof text - 1);
+        close(fd);
+        text[n > 0 ? n : 0] = '\0';
+        if (!(at = strrchr(text, ')')) || at[1] != ' ' || at[2] == 'Z' || at[2] == 'X')
+                return 0;
+        at += 2;
+        for (int field = 3; field < 22 && at; field++)
+                if ((at = strchr(at, ' ')))
+                        at++;
+        if (at)
+                started = strtoull(at, NULL, 10);
+        return started;
+}
+
+int upkeep_note_process(struct upkeep_note *n, pid_t pid) {
+        n->pid = pid;
+        n->started = start_of(pid);
+        return n->started ? 0 : -ESRCH;
+}
+
+bool upkeep_note_runs(const struct upkeep_note *n, const char *boot) {
+        return n->pid > 0 && !strcmp(n->boot, boot) && start_of(n->pid) == n->started;
+}

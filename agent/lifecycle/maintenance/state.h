@@ -1,0 +1,38 @@
+/* The maintenance state on this machine's disk, in UPKEEP_DIR (accessible only to root): the step's
+ * journal (lock_journal.h), and a note with the outcome of a step that only this machine can know. A
+ * process must hold the file lock to act on them. */
+#ifndef AGENT_MAINTENANCE_STATE_H
+#define AGENT_MAINTENANCE_STATE_H
+
+#include "agent/base/common/error.h"
+#include "agent/base/common/state_file.h"
+#include "agent/lifecycle/maintenance/lock_journal.h"
+#include <sys/types.h>
+
+#define UPKEEP_NOTE UPKEEP_DIR "/step.json"
+
+/* Takes an flock, which is held until the descriptor is closed. Returns -EBUSY if another process is using
+ * the journal. */
+int upkeep_lock(int *ret_fd, struct error *e);
+
+/* Loads the journal. Unrecognized content is reported in *ret as LOCK_UNRECOGNIZED. Returns a negative
+ * errno with *e if the file cannot be read. */
+int upkeep_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e);
+int upkeep_journal_store(const struct lock_journal *j, struct error *e);
+
+/* The note about a command, or about a maintenance period with a begin and an end. */
+struct upkeep_note {
+        uint64_t id;          /* the ID of its lock; 0: there is no note */
+        char boot[LOCK_BOOT]; /* the boot ID when it started */
+        pid_t pid;            /* the command's process, or 0 */
+        uint64_t started;     /* its start time from /proc, which guards against PID reuse */
+        bool ended;           /* the operator has run `maintenance end` */
+};
+int upkeep_note_load(struct upkeep_note *ret, struct error *e);
+int upkeep_note_store(const struct upkeep_note *n, struct error *e);
+/* Fills in pid and started. Returns -ESRCH if the process does not exist. */
+int upkeep_note_process(struct upkeep_note *n, pid_t pid);
+/* Returns true if that process is still running. */
+bool upkeep_note_runs(const struct upkeep_note *n, const char *boot);
+
+#endif

@@ -1,0 +1,53 @@
+#include "agent/lifecycle/maintenance/witness.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/common/clean.h"
+#include "agent/lifecycle/maintenance/facts.h"
+
+const struct master_probe *witness_successor(const struct cluster_probe *l) {
+        const struct master_probe *best = NULL;
+        size_t voters = 0, fit = 0;
+
+        for (const struct master_probe *m = l->v; m < l->v + l->n; m++) {
+                voters += m->votes;
+                if (!m->votes || m->witness || !m->in_sync)
+                        continue;
+                fit++;
+                if (!best || m->serves)
+                        best = m;
+        }
+        return fit > voters / 2 ? best : NULL;
+}
+
+static bool leads(const struct upkeep_etcd *x) {
+        struct etcd_status s;
+        struct error unused;
+
+        return etcd_status(&x->client, &s, &unused) == 0 && s.leader == s.id;
+}
+
+static bool is_lock_free(struct upkeep_etcd *x) {
+        struct lock_record record;
+        uint64_t revision;
+
+        return facts_record(x, &record, &revision) == LOCK_RECORD_READ && !*record.node;
+}
+
+void witness_yield(const struct config *c) {
+        const struct master_probe *to;
+        struct upkeep_etcd x;
+        struct cluster_probe probe;
+        struct error e;
+
+        if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
+                return;
+        if (probe_masters(c, NULL, &probe, &e) < 0 || !(to = witness_successor(&probe)) || !is_lock_free(&x))
+                return;
+        if (etcd_move_leader(&x.client, to->id, &e) < 0)
+                clean_line(stderr,
+                           "triarch: warning: this witness is the etcd leader, and failed to transfer the "
+                           "leadership to %s: %s",
+                           to->name, e.message);
+        else
+                clean_line(stdout, "transferred the etcd leadership from this witness to %s", to->name);
+        fflush(stdout);
+}

@@ -1,0 +1,86 @@
+#include "agent/lifecycle/node/host_change.h"
+#include "agent/base/common/disk_reserve.h"
+#include "agent/machine/host/checkpoint.h"
+#include "agent/machine/host/parts.h"
+#include "agent/machine/runtime/containerd_config.h"
+
+static const struct {
+        const char *checkpoint;
+        const char *units[3]; /* the names that the program's unit may have */
+} parts[HOST_PARTS] = {
+        [HOST_NAMES] = { CHECKPOINT_NAMES, { NULL } },
+        [HOST_TIME] = { CHECKPOINT_TIME, { "chrony.service", "chronyd.service" } },
+        [HOST_RUNTIME] = { CHECKPOINT_RUNTIME, { RUNTIME_UNIT } },
+};
+
+int host_change_begin(const char *root, struct error *e) {
+        int r = 0;
+
+        for (enum host_part p = 0; p < HOST_PARTS && r == 0; p++)
+                r = checkpoint_begin(root, parts[p].checkpoint, e);
+        return r;
+}
+
+static int configure(const struct host_change *c, enum host_part p, const char *checkpoint, struct error *e) {
+        struct phase_ctx ctx = c->ctx;
+        int r;
+
+        ctx.checkpoint = checkpoint;
+        if (p == HOST_NAMES)
+                return host_names(&ctx, e);
+        if (p == HOST_TIME)
+                return ctx.config->time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);
+        return (r = runtime_forget_hosts(&ctx, c->other, e)) < 0 ? r : phase_runtime(&ctx, NULL, e);
+}
+
+int host_change_apply(const struct host_change *c, struct error *e) {
+        int r = 0;
+
+        for (enum host_part p = 0; p < HOST_PARTS && r >= 0; p++)
+                if (c->parts[p] && (r = configure(c, p, parts[p].checkpoint, e)) >= 0 &&
+                    !phase_is_dry(&c->ctx))
+                        r = checkpoint_complete(c->ctx.root, parts[p].checkpoint, e);
+        return r < 0 ? r : 0;
+}
+
+static int restart(const struct host_change *c, enum host_part p, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct phase_ctx ctx = c->ctx;
+        char state[32];
+        int r;
+
+        if (*ctx.root || !*parts[p].units)
+                return 0;
+        r = unit_bus_open(&b, e);
+        for (const char *const *unit = parts[p].units; *unit && r == 0; unit++)
+                if ((r = unit_state(b, *unit, state, e)) == 0 && strcmp(state, "not-found") != 0)
+                        return host_unit_start(&ctx, "host", b, *unit, true, e);
+        return r;
+}
+
+static int roll_back(const struct host_change *c, enum host_part p, struct error *e) {
+        int r = checkpoint_restore(c->ctx.root, parts[p].checkpoint, e), k;
+
+        if (r < 0 || r == CHECKPOINT_EMPTY)
+                return r;
+        if (r != CHECKPOINT_RESTORED) {
+                disk_reserve_draw(c->ctx.root);
+                return configure(c, p, NULL, e);
+        }
+        r = checkpoint_restore_journal(c->ctx.root, parts[p].checkpoint, e);
+        return (k = restart(c, p, e)) < 0 ? k : r;
+}
+
+int host_change_roll_back(const struct host_change *c, struct error *e) {
+        int r = 0, k;
+
+        for (enum host_part p = 0; p < HOST_PARTS; p++) {
+                struct error why = { 0 };
+
+                if (c->parts[p] && (k = roll_back(c, p, &why)) < 0) {
+                        r = k;
+                        *e = why;
+                }
+        }
+        return r;
+}

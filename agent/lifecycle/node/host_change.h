@@ -1,0 +1,23 @@
+/* A generation's changes to other programs' files on a master or a worker, and their rollback. The phases of
+ * init make the changes. The caller holds phase_lock(). Calls return 0, or a negative errno with *e. */
+#ifndef AGENT_NODE_HOST_CHANGE_H
+#define AGENT_NODE_HOST_CHANGE_H
+
+#include "agent/base/config/context.h"
+
+enum host_part { HOST_NAMES, HOST_TIME, HOST_RUNTIME, HOST_PARTS }; /* /etc/hosts, chrony, containerd */
+
+struct host_change {
+        struct phase_ctx ctx;       /* with the configuration that the node is to have */
+        const struct config *other; /* the configuration that the node leaves */
+        bool parts[HOST_PARTS];
+};
+
+/* Makes the current files the state that a rollback restores. */
+int host_change_begin(const char *root, struct error *e);
+int host_change_apply(const struct host_change *c, struct error *e);
+/* Restores the files, and restarts their programs. A program whose files were edited after the change gets
+ * the previous settings instead, which keeps the edit. An error in one part does not stop the others. */
+int host_change_roll_back(const struct host_change *c, struct error *e);
+
+#endif

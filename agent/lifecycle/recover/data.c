@@ -1,0 +1,147 @@
+/* Replacement of etcd's data. Both the new data and the renamed old data stay inside the data directory,
+ * because it is often a mount point. */
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/recover/priv.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+
+#define FRESH "member.recovered"
+
+enum { RAISE = 1000000000, RAISE_PER_S = 10000, MAX_AGE_S = 20 * 365 * 86400, WAL_MAX = 1 << 16 };
+
+/* Returns a revision higher than any that a client can have seen, however old the data is. It is also
+ * higher than the revisions of an earlier recovery from the same snapshot on a machine that has since been
+ * lost too. */
+static uint64_t raised_revision(const struct recover *x) {
+        uint64_t known = x->source->db.revision > x->own_revision ? x->source->db.revision : x->own_revision;
+        int64_t age_s = time(NULL) - x->source->time_s;
+
+        return known + RAISE +
+               RAISE_PER_S * (uint64_t)(age_s < 0           ? 0
+                                        : age_s > MAX_AGE_S ? MAX_AGE_S
+                                                            : age_s);
+}
+
+static int write_fresh(struct recover *x, const char *dir) {
+        CLEANUP(freep) char *paused = upkeep_paused_text(x->config);
+        struct database_fresh f = { .name = x->self.name,
+                                    .peer_url = x->self.peer_url,
+                                    .revision = raised_revision(x),
+                                    .key = UPKEEP_PAUSED,
+                                    .value = paused };
+        uint64_t ids[2];
+        int r = paused ? file_mkdir_p(x->data_dir, 0700) : -ENOMEM;
+
+        if (r < 0)
+                return r;
+        if (getrandom(ids, sizeof ids, 0) != sizeof ids)
+                return -EIO;
+        f.cluster = ids[0] >> 2 | UINT64_C(1) << 62;
+        f.member = ids[1] >> 2 | UINT64_C(1) << 62;
+        x->journal.cluster = (int64_t)f.cluster;
+        x->journal.revision = (int64_t)f.revision;
+        return member_dir_write(dir, &x->source->db, &f);
+}
+
+int recover_data_make(struct recover *x, struct error *e) {
+        char dir[PATH_MAX];
+        int r = root_path_below(dir, "", x->data_dir, FRESH);
+
+        if (r == 0) {
+                member_dir_remove(dir);
+                if ((r = write_fresh(x, dir)) < 0)
+                        member_dir_remove(dir);
+        }
+        if (r < 0)
+                return error_errno(e, r, x->data_dir, "failed to write the recovered etcd data");
+        recover_log("wrote the recovered etcd data: %zu keys, revision raised to %" PRId64
+                    ", earlier revisions compacted",
+                    x->source->db.n_keys, x->journal.revision);
+        return 0;
+}
+
+/* Tests the lock that etcd holds on its database for as long as it runs. */
+bool recover_data_in_use(const struct recover *x) {
+        CLEANUP(closep) int fd = -1;
+        char path[PATH_MAX];
+
+        return root_path(path, x->data_dir, "/member/snap/db") == 0 && (fd = file_open(path)) >= 0 &&
+               flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+}
+
+/* Renames NAME to NAME.before-TIME, without replacing an existing file. */
+static int rename_old(int dir, const char *path, const char *name) {
+        char renamed[NAME_MAX + 48], when[32];
+        time_t now = time(NULL);
+        struct tm tm;
+
+        do {
+                strftime(when, sizeof when, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
+                snprintf(renamed, sizeof renamed, "%s.before-%s", name, when);
+                now++;
+        } while (faccessat(dir, renamed, F_OK, AT_SYMLINK_NOFOLLOW) == 0);
+        if (renameat(dir, name, dir, renamed) < 0)
+                return errno == ENOENT ? 0 : -errno;
+        recover_log("moved the old data to %s/%s", path, renamed);
+        return fsync(dir) < 0 ? -errno : 0;
+}
+
+DEFINE_CLEANUP(DIR *, closedir)
+
+/* Replaces the WAL in a separate --wal-dir. etcd reads every file there whose name ends in .wal. */
+static int swap_log(const struct recover *x) {
+        CLEANUP(closedirp) DIR *dir = NULL;
+        CLEANUP(freep) char *log = NULL;
+        char path[PATH_MAX];
+        struct stat owner;
+        size_t size;
+        int r;
+
+        if ((r = root_path(path, x->data_dir, "/" FRESH "/wal/" MEMBER_DIR_WAL)) < 0 ||
+            (r = file_read_stat(path, WAL_MAX, &log, &size, &owner)) < 0 ||
+            (r = file_mkdir_p(x->wal_dir, 0700)) < 0)
+                return r;
+        if (!(dir = opendir(x->wal_dir)))
+                return -errno;
+        for (const struct dirent *d; r == 0 && (d = readdir(dir));)
+                if (!strcmp(strchrnul(d->d_name, '.'), ".wal"))
+                        r = rename_old(dirfd(dir), x->wal_dir, d->d_name);
+        if (r < 0 || (r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0 ||
+            (r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
+                return r;
+        return lchown(path, owner.st_uid, owner.st_gid) < 0 ? -errno : 0;
+}
+
+static int swap(const struct recover *x, int dir) {
+        bool separate_wal =
+                *x->wal_dir &&
+                !span_begins(span_of(x->wal_dir + strnlen(x->wal_dir, strlen(x->data_dir))), "/member/wal");
+        int r;
+
+        if (faccessat(dir, FRESH, F_OK, 0) < 0)
+                return errno == ENOENT ? 0 : -errno; /* an earlier run has swapped the data */
+        if (recover_data_in_use(x))
+                return -EBUSY;
+        if ((separate_wal && (r = swap_log(x)) < 0) || (r = rename_old(dir, x->data_dir, "member")) < 0)
+                return r;
+        if (renameat(dir, FRESH, dir, "member") < 0)
+                return -errno;
+        if (separate_wal)
+                (void)unlinkat(dir, "member/wal/" MEMBER_DIR_WAL, 0);
+        return 0;
+}
+
+int recover_data_swap(struct recover *x, struct error *e) {
+        CLEANUP(closep) int dir = open(x->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        int r = dir < 0 ? -errno : swap(x, dir);
+
+        if (r == 0 && fsync(dir) < 0)
+                r = -errno;
+        return r < 0 ? error_errno(e, r, x->data_dir,
+                                   "failed to replace the old etcd data with the recovered data")
+                     : 0;
+}

@@ -1,0 +1,52 @@
+#include "agent/lifecycle/recover/journal.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+
+int recover_journal_parse(const char *text, size_t size, struct recover_journal *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        json_t *masters = NULL;
+        const struct jread_field fields[] = {
+                { .name = "next", .type = JREAD_STRING, .target = ret->next, .size = sizeof ret->next },
+                { .name = "from", .type = JREAD_STRING, .target = ret->from, .size = sizeof ret->from },
+                { .name = "cluster", .type = JREAD_INT, .target = &ret->cluster, .max = INT64_MAX },
+                { .name = "revision", .type = JREAD_INT, .target = &ret->revision, .max = INT64_MAX },
+                { .name = "goneBefore", .type = JREAD_INT, .target = &ret->gone_before, .max = INT64_MAX },
+                { .name = "masters", .type = JREAD_OBJECT, .target = &masters },
+                { 0 },
+        };
+        int r = jread_object(o, fields, NULL);
+
+        return r < 0 ? r : members_from_json(masters, &ret->masters);
+}
+
+int recover_journal_load(const char *root, struct recover_journal *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char path[PATH_MAX];
+        size_t size;
+        int r = root_path(path, root, RECOVER_JOURNAL);
+
+        *ret = (struct recover_journal){ 0 };
+        if (r == 0 && (r = file_read(path, MEMBERS_FILE_MAX, &text, &size)) == 0)
+                r = recover_journal_parse(text, size, ret);
+        if (r == 0 || r == -ENOENT)
+                return 0;
+        return error_file(e, r, path,
+                          "failed to read the recovery journal: %s. Remove the file to start the recovery "
+                          "from the beginning",
+                          strerror(-r));
+}
+
+int recover_journal_store(const char *root, const struct recover_journal *j, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *o = json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "next", j->next, "from", j->from, "cluster",
+                              (json_int_t)j->cluster, "revision", (json_int_t)j->revision, "goneBefore",
+                              (json_int_t)j->gone_before, "masters", members_to_json(&j->masters));
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
+        char path[PATH_MAX];
+        int r = text ? root_path(path, root, RECOVER_JOURNAL) : -ENOMEM;
+
+        if (r < 0 || (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+                return error_errno(e, r, RECOVER_JOURNAL, "failed to write");
+        return 0;
+}

@@ -1,0 +1,178 @@
+/* The checks that the other masters are really lost. Being unreachable does not prove that: they may still
+ * be running on the other side of a network partition. So the operator must name each of them, and the
+ * recovery is rejected if this machine can reach one. */
+#include "agent/base/clients/agent.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/wait.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/list.h"
+#include <poll.h>
+
+enum { PORTS = 3, UNREACHABLE_US = 1500000 }; /* a lost SYN is retransmitted after one second */
+
+int recover_refuse_quorum(const struct recover *x, struct error *e) {
+        struct etcd_members members;
+
+        if (*x->root || etcd_member_list(&x->client, &members, e) < 0 || (x->go_back && members.n == 1))
+                return 0;
+        return error_set(
+                e, EXIT_PREFLIGHT, "etcd has a quorum, so there is nothing to recover. %s",
+                members.n == 1
+                        ? "To restore a snapshot and discard all later writes, use --from FILE --go-back"
+                        : "To replace a failed master, run `triarch master replace NAME`");
+}
+
+bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m) {
+        struct vrrp_ip self;
+
+        return vrrp_ip_parse(x->config->advertise_address, &self) == 0 && vrrp_ip_equal(&self, &m->address);
+}
+
+/* ---- identifying the masters ---- */
+
+/* Returns the index of the member with this name or IP address, or -1. */
+static int find(const struct vrrp_list *l, const char *word) {
+        for (size_t i = 0; i < l->n; i++)
+                if (members_is(&l->v[i], word))
+                        return (int)i;
+        return -1;
+}
+
+static void add_voters(struct vrrp_list *l, const struct etcd_members *members) {
+        for (const struct etcd_member *m = members->v; m < members->v + members->n; m++) {
+                struct vrrp_list_member new = { .id = m->id };
+
+                if (m->learner || l->n == VRRP_LIST_MEMBERS || vip_record_address(m, &new.address) < 0 ||
+                    find(l, vrrp_ip_text(&new.address).v) >= 0 || find(l, m->name) >= 0)
+                        continue;
+                snprintf(new.name, sizeof new.name, "%.*s", VRRP_LIST_NAME - 1,
+                         *m->name ? m->name : vrrp_ip_text(&new.address).v);
+                l->v[l->n++] = new;
+        }
+}
+
+/* Lists the masters from the VIP's member list and from etcd's members. The member list may lack a voter
+ * that has just joined, and does not exist if no lease is used. The members of data that is older than
+ * this machine's are ignored, because they may have been removed long ago. */
+static int list_masters(const struct recover *x, struct vrrp_list *ret, struct error *e) {
+        const struct source_file *f = source_file(x->source, TRIARCH_MEMBERS_FILE);
+        struct vrrp_list theirs = { 0 };
+        int r;
+
+        if ((f && (r = members_parse(f->text, f->size, f->path, &theirs, e)) < 0) ||
+            (r = gone_last_list(x->root, x->config, &theirs, ret, e)) < 0)
+                return r;
+        add_voters(ret, &x->own_members);
+        if (!x->from || (x->source->db.revision > x->own_revision && ret->gen == theirs.gen))
+                add_voters(ret, &x->source->db.members);
+        ret->gen += !ret->gen;
+        if (vrrp_list_check(ret) < 0)
+                return error_file(e, -EBADMSG, x->source->name,
+                                  "cannot determine the cluster's masters from this data. Use a snapshot");
+        return 0;
+}
+
+static int check_named(const struct recover *x, const struct vrrp_list *l, struct error *e) {
+        char words[4096], all[VRRP_LIST_MEMBERS * VRRP_LIST_NAME] = "", *rest = words;
+        unsigned others = 0, named = 0;
+
+        for (size_t i = 0; i < l->n; i++)
+                if (!recover_is_self(x, &l->v[i])) {
+                        snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", others ? "," : "",
+                                 l->v[i].name);
+                        others |= 1U << i;
+                }
+        snprintf(words, sizeof words, "%s", x->lost ? x->lost : "");
+        for (const char *word; (word = strtok_r(rest, ", \t\n", &rest));) {
+                int i = find(l, word);
+
+                if (i < 0 || !(others & 1U << i))
+                        return error_set(e, EXIT_INPUT, "--lost: %s is %s. %s%s", word,
+                                         i < 0 ? "not a master of this cluster" : "this machine",
+                                         others ? "The other masters are "
+                                                : "There are no other masters, so omit --lost",
+                                         all);
+                named |= 1U << i;
+        }
+        if (named == others)
+                return 0;
+        return error_set(
+                e, EXIT_PREFLIGHT,
+                "the recovery would leave %s as the only member of the cluster. Make sure that every other "
+                "master is wiped or disconnected, and not just unreachable. Then list them all: --lost %s",
+                x->config->node_name, all);
+}
+
+/* ---- checking that they are unreachable ---- */
+
+static int still_alive(const char *name, const char *sign, struct error *e) {
+        return error_set(e, EXIT_PREFLIGHT,
+                         "%s is not lost: %s. Repair it, which may restore the quorum, or power it off and "
+                         "run this command again",
+                         name, sign);
+}
+
+static int check_agents_unreachable(const struct recover *x, struct error *e) {
+        CLEANUP(jread_decref) json_t *report = NULL;
+        const json_t *m;
+        size_t i;
+
+        if (agent_status(x->config->socket_path, &report, e) < 0)
+                return 0;
+        json_array_foreach(json_object_get(report, "members"), i, m) {
+                const json_t *age = json_object_get(m, "ageMs");
+
+                if (json_is_integer(age) && json_integer_value(age) < UNREACHABLE_US / 1000)
+                        return still_alive(json_text(m, "name"), "its agent is reachable", e);
+        }
+        return 0;
+}
+
+static int start_connect(const struct vrrp_ip *ip, unsigned port) {
+        int fd = socket(ip->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        struct sockaddr_storage sa;
+
+        if (fd >= 0)
+                (void)connect(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(ip, (uint16_t)port, 0, &sa));
+        return fd;
+}
+
+/* Checks that no other master accepts a TCP connection. A connection is sufficient evidence, because etcd
+ * without a quorum may not answer requests. A wiped machine refuses the connection. */
+static int check_ports_closed(const struct recover *x, const struct vrrp_list *l, struct error *e) {
+        static const char *const signs[PORTS] = { "its etcd is reachable", "its etcd is reachable",
+                                                  "its API server is reachable" };
+        const unsigned ports[PORTS] = { PORT_ETCD_MEMBERS, PORT_ETCD_CLIENTS, x->config->bind_port };
+        struct pollfd v[VRRP_LIST_MEMBERS * PORTS];
+        const struct waiting w = wait_begin(UNREACHABLE_US, 20);
+        size_t n = l->n * PORTS;
+        int r = 0;
+
+        for (size_t i = 0; i < n; i++) {
+                const struct vrrp_list_member *m = &l->v[i / PORTS];
+
+                v[i] = (struct pollfd){ recover_is_self(x, m) ? -1
+                                                              : start_connect(&m->address, ports[i % PORTS]),
+                                        POLLOUT, 0 };
+        }
+        do {
+                (void)poll(v, n, 0);
+                for (size_t i = 0; i < n && r == 0; i++)
+                        if (v[i].revents == POLLOUT)
+                                r = still_alive(l->v[i / PORTS].name, signs[i % PORTS], e);
+        } while (r == 0 && wait_more(&w));
+        for (size_t i = 0; i < n; i++)
+                closep(&v[i].fd);
+        return r;
+}
+
+int recover_find_lost(struct recover *x, struct error *e) {
+        struct vrrp_list *l = &x->journal.masters;
+        int r;
+
+        if ((r = list_masters(x, l, e)) < 0 || (r = check_named(x, l, e)) < 0 || *x->root || !x->lost)
+                return r;
+        return (r = check_ports_closed(x, l, e)) < 0 ? r : check_agents_unreachable(x, e);
+}

@@ -1,0 +1,230 @@
+/* The machine on which the cluster is recovered. The files on its disk take precedence. Only a bare
+ * machine, which has no configuration or no CA, gets files from the snapshot. It then becomes the master
+ * on which the snapshot was taken. */
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/config/key_state.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/snapshot/files.h"
+#include "agent/setup/init/phase.h"
+#include "agent/state/render/hidden_manifest.h"
+#include "pki/kubelet.h"
+#include <libgen.h>
+
+enum { ETCD_TIMEOUT_MS = 3000 };
+
+static char *on_disk(const char *root, const char *below, const char *path) {
+        char real[PATH_MAX], *text;
+        size_t size;
+
+        if (root_path_below(real, root, below, path + 1) < 0 ||
+            file_read(real, SNAPSHOT_FILE_MAX, &text, &size) < 0)
+                return NULL;
+        return text;
+}
+
+char *recover_file(const struct recover *x, const char *path) {
+        const struct source_file *f = x->bare && x->source ? source_file(x->source, path) : NULL;
+        char *text = on_disk(x->root, "", path);
+
+        if (!text)
+                text = on_disk(x->root, RECOVER_DIR, path);
+        return text || !f ? text : strdup(f->text);
+}
+
+int recover_check_readable(const struct recover *x, const char *path, struct error *e) {
+        char real[PATH_MAX];
+
+        if (root_path(real, x->root, path) < 0 || access(real, R_OK) == 0 || errno == ENOENT ||
+            errno == ENOTDIR)
+                return 0;
+        return error_file(e, -errno, real, "failed to read: %s%s", strerror(errno),
+                          geteuid() ? ". Run this command as root" : "");
+}
+
+int recover_pod(const struct recover *x, const char *name, struct static_pod *ret, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        char path[PATH_MAX];
+        int r;
+
+        if (!hidden_manifest_find(x->root, name, path))
+                snprintf(path, sizeof path, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if ((r = recover_check_readable(x, path, e)) < 0)
+                return r;
+        if (!(text = recover_file(x, path)))
+                return error_file(e, -ENOENT, path,
+                                  "the manifest is missing. Put it back; `triarch recover` stops and starts "
+                                  "the static pods itself");
+        return static_pod_parse(text, strlen(text), path, ret, e);
+}
+
+/* ---- reading the machine's configuration ---- */
+
+static bool has_address(const char *address) {
+        CLEANUP(closep) int fd = -1;
+        struct sockaddr_storage sa;
+        struct vrrp_ip ip;
+
+        return vrrp_ip_parse(address, &ip) == 0 &&
+               (fd = socket(ip.family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) >= 0 &&
+               bind(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(&ip, 0, 0, &sa)) == 0;
+}
+
+static bool has_name(const struct recover *x) {
+        CLEANUP(secret_freep) char *flags = recover_file(x, PKI_KUBELET_HOME "/kubeadm-flags.env");
+        char name[HOST_NAME_MAX + 1] = "";
+
+        (void)gethostname(name, sizeof name - 1);
+        return !strcasecmp(name, x->config->node_name) || (flags && strstr(flags, "--hostname-override"));
+}
+
+/* Checks that the snapshot suits a bare machine. Its certificates and manifests are valid for only one
+ * node name and node IP. */
+static int check_bare(const struct recover *x, struct error *e) {
+        const struct snapshot_verdict *v = &x->source->verdict;
+        const struct config *c = x->config;
+
+        if (v->missing.n)
+                return error_file(e, -ENODATA, x->from, "%s. Use another snapshot", v->missing.v[0]);
+        if (strcmp(v->about.node, c->node_name) != 0)
+                return error_file(e, -EINVAL, x->from,
+                                  "the snapshot was taken on %s, but this machine has lost its keys and "
+                                  "needs its own. Use a snapshot taken on %s",
+                                  v->about.node, c->node_name);
+        if (!*x->root && (!has_name(x) || !has_address(c->advertise_address)))
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "this machine is not a master. Run this command on a surviving master. If there is "
+                        "none, give this machine the hostname and node IP of the snapshot's master: %s, %s",
+                        c->node_name, c->advertise_address);
+        return 0;
+}
+
+static int no_master(const struct recover *x, struct error *e) {
+        if (x->source)
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "%s does not contain the configuration and keys of a master, and this machine has "
+                        "none. Run this command on a surviving master, or first restore " KUBE_DIR
+                        " and " TRIARCH_CONFIG_DIR " from a backup",
+                        x->from);
+        return error_set(e, EXIT_PREFLIGHT,
+                         "this machine lacks the configuration or keys of a master. Run this command on a "
+                         "surviving master, or specify a snapshot with --from FILE");
+}
+
+static int read_config(struct recover *x, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        char ca[PATH_MAX];
+        int r = recover_check_readable(x, TRIARCH_CONFIG_FILE, e);
+
+        if (r < 0)
+                return r;
+        x->bare = root_has(x->root, RECOVER_BARE) || !root_has(x->root, TRIARCH_CONFIG_FILE);
+        if (!(text = recover_file(x, TRIARCH_CONFIG_FILE)))
+                return no_master(x, e);
+        if ((r = config_parse(text, strlen(text), TRIARCH_CONFIG_FILE, NULL, &x->config, e)) < 0)
+                return r;
+        if (!x->config->cluster || !x->config->advertise_address)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this machine runs only the agent. Run this command on a master");
+        if (x->config->etcd_external.endpoints.n)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the cluster's data is in an external etcd, not on the masters. Restore "
+                                 "that etcd with its own tools");
+        snprintf(ca, sizeof ca, "%s/ca.crt", x->config->cert_dir);
+        if ((r = recover_check_readable(x, ca, e)) < 0)
+                return r;
+        x->bare |= !root_has_below(x->root, x->config->cert_dir, "ca.crt");
+        if (x->bare && !*x->journal.next &&
+            (r = x->source && x->source->kind == SOURCE_SNAPSHOT ? check_bare(x, e) : no_master(x, e)) < 0)
+                return r;
+        return *x->root ? 0 : config_resolve(x->config, e);
+}
+
+static int read_dir(const struct recover *x, const struct static_pod *pod, const char *flag,
+                    char out[PATH_MAX], struct error *e) {
+        const char *value = static_pod_flag(pod, flag);
+        char path[PATH_MAX];
+
+        if (!value || !snapshot_files_on_host(pod, value, path) || root_path(out, x->root, path) < 0)
+                return error_file(
+                        e, -EINVAL, KUBE_ETCD_MANIFEST,
+                        "the etcd command must have --%s=DIR, with a directory inside a hostPath volume",
+                        flag);
+        return 0;
+}
+
+/* Reads etcd's settings from its manifest, which includes patches and manual changes. */
+static int read_etcd(struct recover *x, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        const char *name, *url;
+        int r = recover_pod(x, "etcd", &pod, e);
+
+        if (r < 0 || (r = read_dir(x, &pod, "data-dir", x->data_dir, e)) < 0 ||
+            (static_pod_flag(&pod, "wal-dir") && (r = read_dir(x, &pod, "wal-dir", x->wal_dir, e)) < 0))
+                return r;
+        if (!(name = static_pod_flag(&pod, "name")) ||
+            !(url = static_pod_flag(&pod, "initial-advertise-peer-urls")))
+                return error_file(
+                        e, -EINVAL, KUBE_ETCD_MANIFEST,
+                        "the etcd command must have --name=NAME and --initial-advertise-peer-urls=URL");
+        snprintf(x->self.name, sizeof x->self.name, "%s", name);
+        snprintf(x->self.peer_url, sizeof x->self.peer_url, "%.*s", (int)strcspn(url, ","), url);
+        return etcd_own_client(x->config, x->root, ETCD_TIMEOUT_MS, &x->files, &x->client, e);
+}
+
+int recover_machine_read(struct recover *x, struct error *e) {
+        int r = read_config(x, e);
+
+        return r < 0 ? r : read_etcd(x, e);
+}
+
+/* ---- restoring a bare machine ---- */
+
+/* Restores one file from the snapshot. Control plane manifests go to the directory of the stopped pods,
+ * because etcd must not start before its data is in place. */
+static int restore_file(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
+        bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
+                     recover_pod_is_stopped(strrchr(f->path, '/') + 1);
+        bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
+        const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/") ? 0700 : 0755;
+        char path[PATH_MAX], dir[PATH_MAX];
+        int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
+
+        if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), dir_mode)) == 0)
+                r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
+        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write") : 0;
+}
+
+/* Skips kubelet.conf, which refers to a certificate that no snapshot contains. Both are created again. */
+int recover_machine_fill(struct recover *x, struct error *e) {
+        const struct phase_ctx ctx = { .config = x->config, .root = x->root };
+        char mark[PATH_MAX];
+        gid_t agent;
+        int r;
+
+        if (!x->bare)
+                return 0;
+        recover_log("restoring the keys and configuration of %s from the snapshot", x->config->node_name);
+        if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
+            (r = file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
+                return error_errno(e, r, RECOVER_BARE, "failed to write");
+        r = phase_agent_gid(&ctx, &agent, e);
+        for (const struct source_file *f = x->source->files; f && r >= 0; f = f->next)
+                if (strcmp(f->path, KUBE_KUBELET_CONF) != 0 && !root_has(x->root, f->path))
+                        r = restore_file(x, f, agent, e);
+        return r;
+}
+
+/* Sets `upgraded` so that the phases keep the files that were restored from the snapshot. */
+int recover_machine_set_up(struct recover *x, struct error *e) {
+        struct phase_ctx ctx = { .config = x->config, .root = x->root, .upgraded = true };
+        int r;
+
+        if (!x->bare)
+                return 0;
+        if ((r = phase_run(&ctx, "host", e)) < 0 || (r = phase_run(&ctx, "runtime", e)) < 0 ||
+            (r = phase_kubeconfig(&ctx, "kubelet", e)) < 0 || (r = phase_kubelet_start(&ctx, NULL, e)) < 0)
+                return r;
+        return phase_agent(&ctx, NULL, e);
+}

@@ -1,0 +1,136 @@
+/* The check of which cluster an etcd backup belongs to. Unlike a triarch snapshot, a backup has no
+ * metadata, so the evidence comes from two ConfigMaps in its data and from its member list. */
+#include "agent/lifecycle/recover/priv.h"
+#include <glob.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#define CONFIG_MAPS "/configmaps/kube-system/"
+
+DEFINE_CLEANUP(BIO *, BIO_free)
+
+struct evidence {
+        const char *own_ca; /* PEM */
+        enum { CA_ABSENT, CA_ENCRYPTED, CA_OTHER, CA_OURS } ca;
+        char kubernetes[64];
+};
+
+static bool has_suffix(struct span s, const char *text) {
+        size_t n = strlen(text);
+
+        return s.size >= n && !memcmp(s.data + s.size - n, text, n);
+}
+
+/* Returns the rest of `s` from the first occurrence of `text`, or an empty span. */
+static struct span find_text(struct span s, const char *text) {
+        const uint8_t *at = s.size ? memmem(s.data, s.size, text, strlen(text)) : NULL;
+
+        return (struct span){ at, at ? s.size - (size_t)(at - s.data) : 0 };
+}
+
+static bool bundle_has_key(struct span pem, const EVP_PKEY *key) {
+        CLEANUP(BIO_freep) BIO *in = BIO_new_mem_buf(pem.data, (int)pem.size);
+        bool found = false;
+
+        for (X509 *crt; in && key && !found && (crt = PEM_read_bio_X509(in, NULL, NULL, NULL));
+             X509_free(crt))
+                found = X509_get0_pubkey(crt) && EVP_PKEY_eq(X509_get0_pubkey(crt), key) == 1;
+        return found;
+}
+
+/* Compares keys, not certificates: the CA certificate may have been renewed since the backup. */
+static bool shares_a_key(const char *own, struct span theirs) {
+        CLEANUP(BIO_freep) BIO *in = BIO_new_mem_buf(own, -1);
+        bool found = false;
+
+        for (X509 *crt; in && !found && (crt = PEM_read_bio_X509(in, NULL, NULL, NULL)); X509_free(crt))
+                found = bundle_has_key(theirs, X509_get0_pubkey(crt));
+        ERR_clear_error();
+        return found;
+}
+
+/* Protocol buffers store strings verbatim, so a text search finds the ConfigMap's data. */
+static int on_key(void *userdata, const struct database_key *key) {
+        struct evidence *v = userdata;
+        struct span found;
+        char line[96] = "";
+
+        if (has_suffix(key->name, CONFIG_MAPS "kube-root-ca.crt")) {
+                if (span_begins(key->value, "k8s:enc:"))
+                        v->ca = CA_ENCRYPTED;
+                else if ((found = find_text(key->value, "-----BEGIN CERTIFICATE-----\n")).size)
+                        v->ca = shares_a_key(v->own_ca, found) ? CA_OURS : CA_OTHER;
+        } else if (has_suffix(key->name, CONFIG_MAPS "kubeadm-config") &&
+                   (found = find_text(key->value, "\nkubernetesVersion: ")).size) {
+                memcpy(line, found.data, found.size < sizeof line ? found.size : sizeof line - 1);
+                (void)sscanf(line, " kubernetesVersion: %63[v0-9.]", v->kubernetes);
+        }
+        return 0;
+}
+
+static bool is_same_member(const struct etcd_member *a, const struct etcd_member *b) {
+        return a->id == b->id || !strcmp(a->peer_url, b->peer_url) || !strcmp(a->name, b->name);
+}
+
+static bool has_known_member(const struct recover *x) {
+        const struct etcd_members *theirs = &x->source->db.members;
+        bool known = false;
+
+        for (size_t i = 0; i < theirs->n; i++) {
+                known |= is_same_member(&theirs->v[i], &x->self);
+                for (size_t k = 0; k < x->own_members.n; k++)
+                        known |= is_same_member(&theirs->v[i], &x->own_members.v[k]);
+        }
+        return known;
+}
+
+/* A backup from before a rotation has a CA that only the key ring still knows. */
+static int add_earlier_cas(const struct recover *x, char **ca) {
+        const struct pki_params p = { .root = x->root, .cert_dir = x->config->cert_dir };
+        char pattern[PATH_MAX];
+        glob_t found = { 0 };
+        int r = 0;
+
+        if (pki_authority_path(&p, (struct pki_id){ "*" }, PKI_AUTHORITY_PUBLIC, pattern))
+                (void)glob(pattern, 0, NULL, &found);
+        for (size_t i = 0; i < found.gl_pathc && r == 0; i++) {
+                CLEANUP(freep) char *before = NULL, *pem = NULL;
+                size_t size;
+
+                if (file_read(found.gl_pathv[i], SNAPSHOT_FILE_MAX, &pem, &size) < 0)
+                        continue;
+                before = TAKE_PTR(*ca);
+                if (asprintf(ca, "%s\n%s", before, pem) < 0) {
+                        *ca = NULL;
+                        r = -ENOMEM;
+                }
+        }
+        globfree(&found);
+        return r;
+}
+
+int recover_check_origin(const struct recover *x, struct error *e) {
+        CLEANUP(freep) char *ca = NULL;
+        struct evidence v = { 0 };
+        char path[PATH_MAX];
+        size_t size;
+        int r;
+
+        if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
+            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0 || (r = add_earlier_cas(x, &ca)) < 0)
+                return error_errno(e, r, path, "failed to read");
+        v.own_ca = ca;
+        if ((r = database_each(&x->source->db, on_key, &v)) < 0)
+                return source_read_failed(x->source, r, e);
+        memcpy(x->source->verdict.about.kubernetes, v.kubernetes, sizeof v.kubernetes);
+        if (v.ca == CA_OTHER)
+                return error_at(e, x->from, 0, 0,
+                                "the backup belongs to another cluster: its ConfigMap kube-root-ca.crt does "
+                                "not contain the CA in %s. Use a backup of this cluster",
+                                path);
+        if (v.ca == CA_ABSENT && !has_known_member(x))
+                return error_at(e, x->from, 0, 0,
+                                "the backup belongs to another cluster: it has neither this cluster's CA nor "
+                                "any of its etcd members. Use a backup of this cluster");
+        return 0;
+}

@@ -1,0 +1,294 @@
+/* The recovery plan: selects the data to restore, and checks that this machine can serve it. */
+#include "agent/lifecycle/recover/encryption.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/snapshot/files.h"
+#include "agent/state/keys/cluster_id.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/retired.h"
+#include "agent/state/render/live_config.h"
+
+void recover_done(struct recover *x) {
+        config_free(x->config);
+        source_free(x->source);
+        ring_done(&x->ring);
+}
+
+/* ---- selecting the source ---- */
+
+/* Tells whether the data belongs to this etcd cluster. Raft indexes are not comparable between clusters,
+ * or across a recovery. If there is no local data, only the peer URL can be compared. */
+static bool is_ours(const struct recover *x, const struct etcd_members *theirs) {
+        for (const struct etcd_member *m = theirs->v; m < theirs->v + theirs->n; m++) {
+                if (!x->own_members.n && !strcmp(m->peer_url, x->self.peer_url))
+                        return true;
+                for (size_t i = 0; i < x->own_members.n; i++)
+                        if (x->own_members.v[i].id == m->id)
+                                return true;
+        }
+        return false;
+}
+
+static void PRINTF_LIKE(2, 3) warn(struct recover *x, const char *fmt, ...) {
+        va_list ap;
+
+        if (x->warnings.n == SNAPSHOT_REMARKS)
+                return;
+        va_start(ap, fmt);
+        vsnprintf(x->warnings.v[x->warnings.n++], sizeof *x->warnings.v, fmt, ap);
+        va_end(ap);
+}
+
+/* Tells whether `s` can replace a corrupt source. etcd accepts no writes during a CORRUPT alarm, so
+ * another member that has recorded the alarm has all writes. */
+static bool replaces_corrupt(const struct source *s, const struct source *other) {
+        return source_is_corrupt(other) && s->db.n_corrupt && s->member && !source_is_corrupt(s);
+}
+
+/* Tells whether `s` is preferable to the current source. A database contains only committed entries, so
+ * the one with the highest index also has the highest term. */
+static bool is_better(struct recover *x, const struct source *s) {
+        bool better = replaces_corrupt(s, x->source);
+
+        if (!better && !replaces_corrupt(x->source, s))
+                return s->db.index > x->source->db.index;
+        warn(x, "%s is not used: etcd raised a CORRUPT alarm for that member",
+             better ? x->source->name : s->name);
+        return better;
+}
+
+static int read_disk(struct recover *x, const char *dir, struct error *e) {
+        CLEANUP(source_freep) struct source *s = NULL;
+        int r = source_from_member(NULL, dir, &s, e);
+
+        if (r == -ENOENT)
+                return error_at(e, dir, 0, 0,
+                                "member/snap/db not found. --disk expects the " KUBE_ETCD_DIR
+                                " directory of a lost master. For a backup file, use --from");
+        if (r < 0)
+                return r;
+        if (!is_ours(x, &s->db.members))
+                return error_at(e, dir, 0, 0,
+                                "the data belongs to another cluster or predates a recovery. Remove this "
+                                "directory from --disk");
+        if (!x->source || is_better(x, s)) {
+                source_free(x->source);
+                x->source = TAKE_PTR(s);
+        }
+        return 0;
+}
+
+/* Decides whether to continue without the local data. A --disk may be older, so it may replace only absent
+ * or damaged data. With --from the operator has chosen the data, so a failing local disk does not block
+ * the recovery. A lack of space, memory or permission always does. */
+static int skip_own(struct recover *x, int r, const struct error *why, struct error *e) {
+        bool unusable = r == -ENOENT || r == -EBADMSG || r == -ENODATA;
+
+        if (!unusable && (!x->from || r == -ENOSPC || r == -ENOMEM || r == -EACCES)) {
+                *e = *why;
+                return r;
+        }
+        if (!x->from && !x->disks)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this machine's etcd data is unusable (%s: %s). Specify a snapshot with "
+                                 "--from FILE; `triarch snapshot list` shows the daily snapshots",
+                                 why->file, why->message);
+        if (!x->from || r != -ENOENT)
+                warn(x, "ignoring this machine's etcd data, which may have been newer (%s: %s)", why->file,
+                     why->message);
+        return 0;
+}
+
+/* Reads the local member's data. This is needed even with a snapshot, for the latest members and the
+ * latest revision that clients may have seen. */
+static int read_own(struct recover *x, struct error *e) {
+        CLEANUP(source_freep) struct source *s = NULL;
+        struct error why = { 0 };
+        int r = source_from_member(*x->root ? NULL : &x->client, x->data_dir, &s, &why);
+
+        if (r < 0)
+                return skip_own(x, r, &why, e);
+        if (!s->db.n_keys)
+                return skip_own(x,
+                                error_file(&why, -ENODATA, x->data_dir, "the etcd database contains no keys"),
+                                &why, e);
+        x->own_revision = s->db.revision;
+        x->own_members = s->db.members;
+        for (size_t i = 0; i < s->db.members.n && !s->member; i++) /* the WAL is in another directory */
+                if (!strcmp(s->db.members.v[i].peer_url, x->self.peer_url))
+                        s->member = s->db.members.v[i].id;
+        if (!x->source)
+                x->source = TAKE_PTR(s);
+        return 0;
+}
+
+static int read_members(struct recover *x, struct error *e) {
+        CLEANUP(freep) char *disks = strdup(x->disks ? x->disks : "");
+        int r = disks ? read_own(x, e) : error_memory(e);
+        char *rest = disks;
+
+        for (const char *dir; r == 0 && (dir = strtok_r(rest, ",", &rest));)
+                r = read_disk(x, dir, e);
+        if (r == 0 && (!x->source || !x->source->db.n_keys))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the etcd data contains no keys. Specify a snapshot or backup with --from "
+                                 "FILE"),
+                       -ENODATA;
+        return r;
+}
+
+/* ---- compatibility checks ---- */
+
+static int check_cluster(const struct recover *x, struct error *e) {
+        char crt[PATH_MAX], id[PKI_CLUSTER_ID_SIZE];
+        int r;
+
+        if (x->source->kind == SOURCE_BACKUP)
+                return recover_check_origin(x, e);
+        if (!x->from || root_path_below(crt, x->root, x->config->cert_dir, "ca.crt") < 0 ||
+            access(crt, F_OK) < 0)
+                return 0;
+        if ((r = cluster_id_of(x->root, x->config, id, e)) < 0)
+                return r;
+        if (strcmp(id, x->source->verdict.about.cluster) != 0)
+                return error_at(e, x->from, 0, 0,
+                                "the snapshot belongs to cluster %s, but this machine belongs to cluster %s. "
+                                "Use a snapshot of this cluster",
+                                x->source->verdict.about.cluster, id);
+        return 0;
+}
+
+/* Rejects data from a newer minor version, because an older API server cannot read all of it. */
+static int check_version(const struct recover *x, const struct static_pod *api, struct error *e) {
+        const char *theirs = x->source->verdict.about.kubernetes, *dot = strchr(theirs, '.');
+        struct static_pod_image image;
+        char minor[80];
+
+        if (!dot || static_pod_image(api, &image) < 0 || *image.tag != 'v')
+                return 0;
+        snprintf(minor, sizeof minor, "%.*s.0", (int)(strchrnul(dot + 1, '.') - theirs), theirs);
+        if (live_config_compare(image.tag, minor) >= 0)
+                return 0;
+        return error_at(e, x->from, 0, 0,
+                        "the data is from Kubernetes %s, but this machine runs %s. Use a snapshot from "
+                        "before the upgrade",
+                        theirs, image.tag);
+}
+
+static const char *keys_in(const struct source *s) {
+        const struct source_file *f = source_file(s, s->verdict.about.encryption);
+
+        return f ? f->text : NULL;
+}
+
+static int check_keys(const struct recover *x, const struct static_pod *api, struct error *e) {
+        const char *flag = static_pod_flag(api, "encryption-provider-config"), *had = keys_in(x->source);
+        CLEANUP(secret_freep) char *have = NULL;
+        char path[PATH_MAX] = "the API server's --encryption-provider-config", missing[ENCRYPTION_TEXT];
+        int r;
+
+        if (!key_state_is_off(&x->keys)) {
+                have = ring_render(&x->ring, &x->keys);
+                had = NULL; /* a key's ID is its hash, so the same name means the same key */
+        } else if (flag && snapshot_files_on_host(api, flag, path)) {
+                if ((r = recover_check_readable(x, path, e)) < 0)
+                        return r;
+                have = recover_file(x, path);
+        }
+        if ((r = encryption_find_missing(&x->source->db, have, had, missing)) <= 0)
+                return r < 0 ? source_read_failed(x->source, r, e) : 0;
+        return error_set(e, EXIT_PREFLIGHT,
+                         "the data is encrypted with the key %s, which this machine's API server does not "
+                         "have. Add the key to %s%s%s",
+                         missing, path,
+                         had ? ". The snapshot is a tar archive that contains the keys in " SNAPSHOT_FILES
+                             : "",
+                         had ? x->source->verdict.about.encryption : "");
+}
+
+static int check_compatible(struct recover *x, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        int r = check_cluster(x, e);
+
+        if (r == 0 && x->config->witness)
+                return recover_ring_plan(x, NULL, e);
+        if (r < 0 || (r = recover_pod(x, "kube-apiserver", &api, e)) < 0 ||
+            (r = check_version(x, &api, e)) < 0 || (r = recover_ring_plan(x, &api, e)) < 0)
+                return r;
+        return check_keys(x, &api, e);
+}
+
+static int check_snapshot(struct recover *x, struct error *e) {
+        char key[ENCRYPTION_TEXT];
+        struct snapshot_remarks *missing;
+        int r = source_from_file(x->from, x->key, &x->source, e);
+
+        if (r < 0)
+                return r;
+        missing = &x->source->verdict.missing;
+        if (missing->n || (r = encryption_find_missing(&x->source->db, keys_in(x->source), NULL, key)) == 0)
+                return 0;
+        if (r < 0)
+                return source_read_failed(x->source, r, e);
+        if (x->source->kind == SOURCE_BACKUP)
+                warn(x,
+                     "the data is encrypted with the key %s. The master that restores this backup needs that "
+                     "key",
+                     key);
+        else
+                snprintf(missing->v[missing->n++], sizeof *missing->v,
+                         "the data is encrypted with the key %s, which is not in the snapshot", key);
+        return 0;
+}
+
+int recover_check(struct recover *x, struct error *e) {
+        int r;
+
+        if (x->from)
+                r = check_snapshot(x, e);
+        else if ((r = recover_machine_read(x, e)) == 0 && (r = read_members(x, e)) == 0)
+                r = check_compatible(x, e);
+        return r < 0 ? r : source_try(x->source, e);
+}
+
+/* ---- resuming an interrupted run ---- */
+
+/* Loads the journal, and leaves journal.next empty if this run must start from the beginning. A run that
+ * had not yet marked any master as removed is ignored, because the cluster may have continued to work
+ * since then. */
+static int read_journal(struct recover *x, struct error *e) {
+        struct recover_journal *j = &x->journal;
+        struct gone gone;
+        int r;
+
+        if ((r = recover_journal_load(x->root, j, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
+                return r;
+        if (*j->next && (uint64_t)j->gone_before != gone.since) {
+                if (!x->source || !strcmp(x->source->verdict.sha256, j->from))
+                        return 0;
+                if (!x->go_back)
+                        return error_set(
+                                e, EXIT_PREFLIGHT,
+                                "a recovery from different data is in progress. Run `triarch recover` to "
+                                "complete it, or add --go-back to start again with this snapshot");
+        }
+        *j = (struct recover_journal){ 0 };
+        return 0;
+}
+
+int recover_plan(struct recover *x, struct error *e) {
+        int r;
+
+        if ((r = retired_refuse(x->root, e)) < 0)
+                return r;
+        if ((x->from && (r = source_from_file(x->from, x->key, &x->source, e)) < 0) ||
+            (r = read_journal(x, e)) < 0 || (r = recover_machine_read(x, e)) < 0)
+                return r;
+        if (*x->journal.next) {
+                source_free(TAKE_PTR(x->source));
+                return 0;
+        }
+        if ((r = recover_refuse_quorum(x, e)) < 0 || (r = read_members(x, e)) < 0 ||
+            (r = check_compatible(x, e)) < 0)
+                return r;
+        return recover_find_lost(x, e);
+}

@@ -1,0 +1,216 @@
+/* The key ring in a recovery. The data may be under providers that this master no longer accepts, or not yet.
+ * The master then accepts them too, and keeps its active provider (agent/state/keys/rules.h). */
+#include "agent/base/common/text_file.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/rollout/encryption_purge.h"
+#include "agent/lifecycle/rollout/plan.h"
+#include "agent/setup/init/phase.h"
+#include "agent/state/keys/rules.h"
+#include "agent/state/render/encryption.h"
+#include "agent/state/render/live_config.h"
+#include <inttypes.h>
+
+#define MANIFEST    KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"
+#define STATE_FILE  RECOVER_DIR "/keys" /* key_state_path() of the new state; only if the state changes */
+#define CONFIG_COPY TRIARCH_CONFIG_FILE ".before-recovery"
+
+/* ---- planning ---- */
+
+struct census {
+        char prefix[SECRETS_PREFIX];
+        struct key_state used; /* may be empty */
+};
+
+static int note_provider(void *userdata, const struct database_key *key) {
+        struct census *c = userdata;
+        char provider[SECRETS_PROVIDER];
+        struct key_id id;
+
+        if (!span_begins(key->name, c->prefix))
+                return 0;
+        secrets_provider(key->value.data, key->value.size, provider);
+        if (!key_id_parse(provider, strlen(provider), &id))
+                return 0;
+        if (c->used.n == 0)
+                c->used.v[c->used.n++] = id;
+        return key_state_accept(&c->used, id) ? 0 : -E2BIG;
+}
+
+/* Takes each key from this machine, or else from the snapshot. */
+static int find_keys(struct recover *x, struct error *e) {
+        const struct key_id *missing;
+        char path[PATH_MAX];
+
+        ring_load(x->root, x->config->cert_dir, &x->keys, &x->ring);
+        while ((missing = ring_missing(&x->ring, &x->keys))) {
+                const struct source_file *f = ring_key_path(x->source->verdict.about.cert_dir, *missing, path)
+                                                      ? source_file(x->source, path)
+                                                      : NULL;
+
+                if (f && ring_add_text(&x->ring, *missing, f->text))
+                        continue;
+                (void)ring_key_path(x->config->cert_dir, *missing, path);
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "the Secrets need the encryption key %s, which this machine does not have. "
+                                 "Copy %s from another master's disk or from a snapshot",
+                                 missing->v, path);
+        }
+        return 0;
+}
+
+int recover_ring_plan(struct recover *x, const struct static_pod *api, struct error *e) {
+        const struct key_state configured = key_state_of(x->config);
+        struct key_state runs = configured;
+        struct census c = { 0 };
+        int r;
+
+        x->keys = KEY_STATE_OFF;
+        if (api ? !encryption_of_pod(api, &runs)
+                : config_argument(&x->config->api_server.extra_args, KEY_FLAG) != NULL)
+                return 0;
+        secrets_prefix(api ? static_pod_flag(api, "etcd-prefix")
+                           : config_argument(&x->config->api_server.extra_args, "etcd-prefix"),
+                       c.prefix);
+        if ((r = database_each(&x->source->db, note_provider, &c)) < 0 && r != -E2BIG)
+                return source_read_failed(x->source, r, e);
+        if (r < 0 || !key_recovered(&runs, &configured, &c.used, &x->keys))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this master and the data together need more than %d encryption keys. Use a "
+                                 "newer snapshot",
+                                 KEY_STATE_MAX);
+        x->keys_change = !key_state_same(&x->keys, &runs) || !key_state_same(&x->keys, &configured);
+        return find_keys(x, e);
+}
+
+/* ---- changing the master ---- */
+
+int recover_ring_store(struct recover *x, struct error *e) {
+        const char *dir = x->config->cert_dir;
+        char file[PATH_MAX], path[PATH_MAX];
+        int r;
+
+        if ((r = ring_store(x->root, dir, &x->ring, e)) < 0 ||
+            (r = ring_install(x->root, dir, &x->keys, e)) < 0)
+                return r;
+        if ((r = root_path(file, x->root, STATE_FILE)) == 0)
+                r = x->keys_change && key_state_path(&x->keys, dir, path)
+                            ? file_write(file, 0600, (gid_t)-1, path, strlen(path), 0)
+                            : file_remove(file);
+        return r < 0 ? error_errno(e, r, STATE_FILE, "failed to write") : 0;
+}
+
+/* Edits the text, because the manifest may have manual changes. Returns NULL if there is no place for it. */
+static char *with_flag(const char *manifest, const struct static_pod *api, const char *path) {
+        const char *old = static_pod_flag(api, KEY_FLAG), *at, *line;
+        char *text;
+        int n;
+
+        if (old && *old && (at = strstr(manifest, old)))
+                n = asprintf(&text, "%.*s%s%s", (int)(at - manifest), manifest, path, at + strlen(old));
+        else if ((at = strstr(manifest, "- --etcd-servers=")) &&
+                 (line = memrchr(manifest, '\n', at - manifest)))
+                n = asprintf(&text, "%.*s- --" KEY_FLAG "=%s%s", (int)(at - manifest), manifest, path, line);
+        else
+                return NULL;
+        return n < 0 ? NULL : text;
+}
+
+static int put_manifest(const struct recover *x, const char *path, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        CLEANUP(secret_freep) char *old = NULL, *new = NULL;
+        char file[PATH_MAX];
+        int r;
+
+        if ((r = root_path(file, x->root, RECOVER_DIR MANIFEST)) < 0 ||
+            (r = text_file_read(file, &old, e)) < 0 || !old ||
+            (r = static_pod_parse(old, strlen(old), file, &api, e)) < 0)
+                return r;
+        if (!(new = with_flag(old, &api, path)))
+                return error_file(e, -EINVAL, file, "failed to edit the manifest. Add --" KEY_FLAG "=%s",
+                                  path);
+        return text_file_replace(file, 0600, new, e);
+}
+
+static int put_config(struct recover *x, const struct key_state *keys, struct error *e) {
+        CLEANUP(secret_freep) char *old = NULL, *plain = NULL, *new = NULL;
+        CLEANUP(config_freep) struct config *c = NULL; /* x->config has values that were looked up */
+        char file[PATH_MAX], copy[PATH_MAX];
+        size_t size;
+        int r;
+
+        if (root_path(file, x->root, TRIARCH_CONFIG_FILE) < 0 || root_path(copy, x->root, CONFIG_COPY) < 0)
+                return error_set(e, EXIT_INPUT, "--root: the path is too long");
+        if ((r = config_read_file(file, &old, &size, e)) < 0 ||
+            (r = config_parse(old, size, file, NULL, &c, e)) < 0)
+                return r;
+        if (config_render(c, false, &plain, &size) < 0 || key_state_put(keys, c) < 0 ||
+            key_state_put(keys, x->config) < 0 || config_render(c, false, &new, &size) < 0)
+                return error_memory(e);
+        if (strcmp(old, plain) != 0 && (r = text_file_replace(copy, 0600, old, e)) < 0) /* it has comments */
+                return r;
+        return text_file_replace(file, 0640, new, e);
+}
+
+int recover_ring_apply(struct recover *x, struct error *e) {
+        CLEANUP(freep) char *path = NULL;
+        char file[PATH_MAX];
+        struct key_state keys;
+        int r;
+
+        if ((r = root_path(file, x->root, STATE_FILE)) < 0 || (r = text_file_read(file, &path, e)) < 0 ||
+            !path)
+                return r;
+        if (!key_state_from_path(path, &keys))
+                return error_file(e, -EBADMSG, file, "the file is damaged");
+        recover_log("adding the encryption keys that the recovered Secrets need");
+        return (r = put_manifest(x, path, e)) < 0 ? r : put_config(x, &keys, e);
+}
+
+/* ---- after the API server has started ---- */
+
+/* The other settings in the ConfigMap stay as the data has them. */
+int recover_ring_publish(const struct recover *x, struct kube *k, struct error *e) {
+        static const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kubeadm-config" };
+        const struct key_state keys = key_state_of(x->config);
+        CLEANUP(config_freep) struct config *live = NULL;
+        CLEANUP(jread_decref) json_t *map = NULL;
+        char path[PATH_MAX];
+        const char *text;
+        int r = kube_get(k, &ref, &map, e);
+
+        if (r < 0 || !(text = kube_string(map, "data", "ClusterConfiguration", NULL)))
+                return r == -ENOENT ? 0 : r;
+        /* The files with which the controller manager signs depend on the stage of the cluster CA. */
+        if (!x->config->rotation.records[PKI_KIND_CLUSTER] &&
+            (key_state_is_off(&keys)
+                     ? !strstr(text, "/" KEY_RING_DIR "/encryption-")
+                     : key_state_path(&keys, x->config->cert_dir, path) && strstr(text, path)))
+                return 0;
+        if ((r = live_config_by(x->config, x->root, k, &live, e)) < 0)
+                return r;
+        return phase_upload_config(&(struct phase_ctx){ .config = live ? live : x->config, .root = x->root },
+                                   "kubeadm", e);
+}
+
+void recover_ring_rewrite(const struct recover *x, struct kube *k) {
+        const struct key_state keys = key_state_of(x->config);
+        struct secrets_rewrite w = { 0 };
+        char prefix[SECRETS_PREFIX];
+        struct error e;
+        int r = 0;
+
+        if (keys.n == 1)
+                return;
+        purge_prefix(x->config, prefix);
+        while (k && !key_id_is_identity(keys.v[0]) && r == 0 && !w.clean)
+                r = secrets_rewrite_page(&(struct secrets_store){ &x->client, prefix }, k, keys.v[0], &w, &e);
+        if (r < 0)
+                recover_log("warning: %s", e.message);
+        else if (w.rewritten)
+                recover_log("rewrote %" PRIu64 " Secrets with the key %s", w.rewritten, keys.v[0].v);
+        recover_log(
+                "the API server accepts more than one encryption provider. After `triarch upkeep resume`, "
+                "run `triarch secrets-encrypt %s` to drop the others",
+                key_id_is_identity(keys.v[0]) && !keys.has_next ? "disable" : "enable");
+}

@@ -1,0 +1,190 @@
+/* The sequence of recovery steps. */
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/wait.h"
+#include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/rollout/rotation_resume.h"
+#include "agent/lifecycle/snapshot/daily.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/reconcile.h"
+#include <ftw.h>
+
+enum { UNIT_S = 90 };
+
+void recover_log(const char *fmt, ...) {
+        va_list ap;
+
+        fputs("[recover] ", stdout);
+        va_start(ap, fmt);
+        clean_vline(stdout, fmt, ap);
+        va_end(ap);
+        fflush(stdout);
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at) {
+        (void)st;
+        (void)at;
+        return type == FTW_DP ? (rmdir(path) < 0 ? errno : 0) : -file_remove(path);
+}
+
+static int remove_all(const struct recover *x, const char *path, struct error *e) {
+        char real[PATH_MAX];
+        int r;
+
+        if (!root_has(x->root, path) || root_path(real, x->root, path) < 0 ||
+            (r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS)) == 0)
+                return 0;
+        return error_errno(e, r < 0 ? -errno : -r, real, "failed to remove");
+}
+
+/* Stops the units that would act on a partly recovered state. */
+static int units_stop(const struct recover *x, struct error *e) {
+        static const char *const units[] = { UNIT_RECONCILE, UNIT_UPKEEP, UNIT_ENROLL_SOCKET, UNIT_ENROLL };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = *x->root ? 0 : unit_bus_open(&b, e);
+
+        for (size_t i = 0; b && i < ARRAY_SIZE(units) && r == 0; i++)
+                r = unit_stop(b, units[i], UNIT_S, e);
+        return r;
+}
+
+/* Starts the units, except those that the operator has disabled. */
+static int units_start(struct recover *x, struct error *e) {
+        static const char *const units[] = { UNIT_AGENT, UNIT_RECONCILE, UNIT_ENROLL_SOCKET };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = unit_bus_open(&b, e);
+        bool enabled;
+
+        (void)x;
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
+                if ((r = unit_enabled(b, units[i], &enabled, e)) == 0 && enabled)
+                        r = unit_start(b, units[i], UNIT_S, e);
+        return r;
+}
+
+/* Marks the lost masters as removed and deletes the token files. The tokens in etcd are not copied into
+ * the new data. */
+static int remove_lost(struct recover *x, struct error *e) {
+        int r;
+
+        if ((r = units_stop(x, e)) < 0 || (r = gone_recover(x->root, x->config, &x->journal.masters, e)) < 0)
+                return r;
+        return remove_all(x, TRIARCH_TOKEN_DIR, e);
+}
+
+/* Stops the pods and swaps the data in a single step, because a manifest may be put back between two runs. */
+static int change_data(struct recover *x, struct error *e) {
+        int r = recover_pods_stop(x, e);
+
+        return r < 0 || (r = recover_ring_apply(x, e)) < 0 || (r = recover_data_swap(x, e)) < 0
+                       ? r
+                       : recover_lock_reset(x, e);
+}
+
+static int publish(struct recover *x, struct error *e) {
+        const struct waiting w = wait_begin(x->config->timeouts.control_plane_us, 500);
+        struct reconcile list;
+        int r = reconcile_init(&list, x->root, x->config, NULL, e);
+
+        if (r < 0)
+                return r;
+        do
+                r = reconcile_once(&list, e);
+        while (r == -EAGAIN && wait_more(&w));
+        return r < 0 ? r : units_start(x, e);
+}
+
+static void on_omitted(const char *path, const char *text) {
+        recover_log("%s %s", path, text);
+}
+
+/* Takes a snapshot. A failure is only a warning, because the cluster works without it. */
+static int snapshot(struct recover *x, struct error *e) {
+        CLEANUP(freep) struct snapshot_day *day = calloc(1, sizeof *day);
+
+        if (!day)
+                return error_memory(e);
+        if (snapshot_extra(x->root, x->config, on_omitted, day, e) < 0)
+                recover_log("warning: %s%s%s. Take a snapshot manually with `triarch snapshot save FILE`",
+                            e->file, *e->file ? ": " : "", e->message);
+        else
+                recover_log("saved the snapshot %s", day->file);
+        return 0;
+}
+
+static const struct step {
+        const char *word, *text;
+        int (*run)(struct recover *x, struct error *e);
+        bool live; /* skipped with --root */
+} steps[] = {
+        { "gone", "marking the lost masters as removed and deleting all join tokens", remove_lost, false },
+        { "data", "stopping the control plane and replacing the etcd data", change_data, false },
+        { "machine", NULL, recover_machine_set_up, false },
+        { "etcd", "starting etcd", recover_etcd_start, false },
+        { "list", "writing the member list and the VIP key to etcd", publish, true },
+        { "pods", "starting the control plane", recover_pods_start, false },
+        { "objects", "removing the lost masters from Kubernetes", recover_objects, true },
+        { "snapshot", "taking a new snapshot", snapshot, true },
+};
+
+/* Starts a new recovery. Removes any earlier journal first, because a run that resumed from it would
+ * mistake partly written data for its own. */
+static int begin(struct recover *x, struct error *e) {
+        char dir[PATH_MAX];
+        struct gone gone;
+        int r;
+
+        if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0 || (r = recover_data_make(x, e)) < 0)
+                return r;
+        if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
+            (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
+                return error_errno(e, r, dir, "failed to create the directory");
+        if (!*x->root && !x->bare && (r = rotation_match_configuration(x->config, e)) < 0)
+                return r;
+        if ((r = recover_machine_fill(x, e)) < 0 || (r = recover_ring_store(x, e)) < 0 ||
+            (r = gone_load(x->root, &gone, e)) < 0)
+                return r;
+        x->journal.gone_before = (int64_t)gone.since;
+        memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
+        source_free(TAKE_PTR(x->source)); /* etcd may need the disk space */
+        return 0;
+}
+
+static int resume(const struct recover *x, size_t *ret, struct error *e) {
+        for (*ret = 0; *ret < ARRAY_SIZE(steps); ++*ret)
+                if (!strcmp(steps[*ret].word, x->journal.next)) {
+                        recover_log("resuming the interrupted recovery");
+                        return 0;
+                }
+        return error_file(
+                e, -EPROTO, RECOVER_JOURNAL,
+                "the recovery was started by a newer release of triarch. Use that release to complete it");
+}
+
+static int run_step(struct recover *x, const struct step *s, struct error *e) {
+        size_t n;
+        int r;
+
+        snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
+        if ((r = recover_journal_store(x->root, &x->journal, e)) == 0 && s->text)
+                recover_log("%s", s->text);
+        if (r == 0 && (r = s->run(x, e)) >= 0)
+                return 0;
+        n = strlen(e->message);
+        snprintf(e->message + n, sizeof e->message - n,
+                 ". The recovery is not complete. Run the same command again to resume it");
+        return r;
+}
+
+int recover_run(struct recover *x, struct error *e) {
+        size_t i = 0;
+        int r = x->source ? begin(x, e) : resume(x, &i, e);
+
+        for (; i < ARRAY_SIZE(steps) && r == 0; i++)
+                if (!steps[i].live || !*x->root)
+                        r = run_step(x, &steps[i], e);
+        if (r < 0 || (r = remove_all(x, RECOVER_BARE, e)) < 0 ||
+            (r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
+                return r;
+        return remove_all(x, RECOVER_DIR, e);
+}

@@ -1,0 +1,21 @@
+/* Helpers that the three kinds of source share. Errors are as in source.h. */
+#ifndef AGENT_RECOVER_SOURCE_PRIV_H
+#define AGENT_RECOVER_SOURCE_PRIV_H
+
+#include "agent/lifecycle/recover/source.h"
+#include <sys/stat.h>
+
+/* Creates a source with an empty scratch file. The caller frees *ret after a failure, too. */
+int source_new(enum source_kind kind, const char *name, struct source **ret, struct error *e);
+int source_append(const struct source *s, const void *data, size_t size, struct error *e);
+/* Parses the scratch file into s->db. */
+int source_parse(struct source *s, struct error *e);
+/* Fails with -EAGAIN if the open file was modified since `before`: a copy of it would be inconsistent. */
+int source_check_unchanged(int fd, const struct stat *before, const char *path, struct error *e);
+
+/* source_member.c: finds the database below a data directory, or below its "member" or "snap" directory. */
+int source_find_database(const char *dir, char ret[PATH_MAX], struct error *e);
+/* source_backup.c: returns 1 with *ret, or 0 if the file is not an etcd database. */
+int source_from_backup(const char *path, struct source **ret, struct error *e);
+
+#endif

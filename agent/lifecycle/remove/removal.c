@@ -1,0 +1,254 @@
+#include "agent/lifecycle/remove/removal.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/wait.h"
+#include "agent/failover/dns/move.h"
+#include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/remove/forget.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/keyfile.h"
+#include "agent/state/members/masters.h"
+#include "agent/state/members/traces.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <time.h>
+
+#define STEP "remove"
+enum { LIMIT_S = 60, PAUSE_MS = 200, KEY_SIZE = 64 };
+
+#define say(...) (clean_line(stdout, "[remove] " __VA_ARGS__), (void)fflush(stdout))
+
+static const char *key_of(const char *prefix, const struct leaver *old, char out[KEY_SIZE]) {
+        snprintf(out, KEY_SIZE, "%s%016" PRIx64, prefix, old->id);
+        return out;
+}
+
+static int note_open(void *userdata, const struct etcd_value *v) {
+        struct removal *r = userdata;
+
+        if (r->n_open < ARRAY_SIZE(r->open) && leaver_parse(v->data, v->size, &r->open[r->n_open]) == 0)
+                r->n_open++;
+        return 0;
+}
+
+/* The lock is read before the probe: if it is unchanged when it is acquired, no step has begun in between. */
+int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e) {
+        struct etcd_client hasty;
+        int k, turn;
+
+        r->n_open = 0;
+        if ((k = reconcile_init(&r->x, "", c, endpoint, e)) < 0)
+                return k;
+        r->x.agent = true;
+        etcd_own_pick(c, &r->x.client);
+        hasty = r->x.client;
+        hasty.timeout_ms = PROBE_TIMEOUT_MS;
+        turn = upkeep_lock_read(&hasty, &r->turn, &r->lock_revision, e);
+        if ((k = roster_read(c, &r->x.client, &r->roster, e)) < 0 || !r->roster.agreed)
+                return k;
+        if (turn < 0 && /* an election was in progress */
+            ((k = upkeep_lock_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
+             (k = roster_read(c, &r->x.client, &r->roster, e)) < 0))
+                return k;
+        return etcd_each(&r->x.client, REMOVAL_PREFIX, note_open, r, e);
+}
+
+static void print_count(FILE *to, const char *when, const char *name, struct roster_count n) {
+        clean_line(to, "Quorum %s%s: %zu of %zu up, %zu needed; %s.", when, name, n.up, n.voters, n.needed,
+                   n.up < n.needed    ? "LOST"
+                   : n.up == n.needed ? "cannot tolerate the failure of a master"
+                                      : "can tolerate the failure of a master");
+}
+
+void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to) {
+        print_count(to, "now", "", roster_count(&r->roster, NULL));
+        if (old)
+                print_count(to, "without ", old->who.name, roster_count(&r->roster, old));
+        fflush(to);
+}
+
+int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e) {
+        const char *holder = r->turn.node;
+
+        if (!*holder || !strcmp(holder, old->name))
+                return 0;
+        if (!strcmp(r->turn.step, STEP))
+                return error_file(e, -EBUSY, NULL,
+                                  "%s is being removed. Wait for that to finish. If the removal was "
+                                  "interrupted, run `triarch master remove %s` to complete it",
+                                  holder, holder);
+        return error_file(e, -EBUSY, NULL,
+                          "%s holds the maintenance lock (%s) and may stop a component. Wait until it "
+                          "finishes; see `triarch upkeep status`. If that master does not come back, run "
+                          "`triarch maintenance end --node %s`",
+                          holder, r->turn.step, holder);
+}
+
+static int acquire_lock(struct removal *r, const struct leaver *old, struct error *e) {
+        struct lock_record t = r->turn;
+        char text[LOCK_RECORD_MAX];
+        int k = removal_check_lock(r, old, e);
+
+        if (k < 0)
+                return k;
+        t.number++;
+        t.id = old->id;
+        t.stops = LOCK_STOPS_MACHINE;
+        t.since_s = time(NULL);
+        t.held = false;
+        *t.boot = '\0';
+        memcpy(t.node, old->name, sizeof t.node);
+        memcpy(t.step, STEP, sizeof STEP);
+        if ((k = lock_record_render(&t, text, sizeof text)) < 0)
+                return error_memory(e);
+        if ((k = etcd_put_if(&r->x.client, LOCK_KEY, r->lock_revision, text, (size_t)k, e)) == 0)
+                return error_file(e, -EBUSY, NULL,
+                                  "another master has just acquired the maintenance lock. Try again");
+        return k;
+}
+
+/* Marks the master as removed. This precedes the change of the member list, because a running master that
+ * is not marked adds itself again. */
+static int mark(struct removal *r, const struct leaver *old, struct error *e) {
+        CLEANUP(freep) char *text = leaver_render(old);
+        char key[KEY_SIZE];
+        int k = text ? etcd_put_own(&r->x.client, key_of(REMOVAL_PREFIX, old, key), text, e)
+                     : error_memory(e);
+
+        return k < 0 ? k : etcd_put_own(&r->x.client, key_of(GONE_REMOVED_PREFIX, old, key), text, e);
+}
+
+/* Moves the VIP and the etcd leadership away. If this fails, clients see an election instead of a planned
+ * handover. */
+static void hand_over(const struct removal *r, const struct roster_master *old) {
+        struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, PROBE_TIMEOUT_MS);
+        struct error unused;
+
+        if (old->owner)
+                standby_move_vips_from(r->x.config, old->who.name);
+        for (const struct roster_master *m = r->roster.v; old->leads && m < r->roster.v + r->roster.n; m++)
+                if (m != old && m->up && m->serves && etcd_move_leader(&its, m->who.id, &unused) == 0)
+                        return;
+}
+
+/* Returns 1 when done, or 0 if it must be retried. */
+static int try_remove(struct removal *r, const struct leaver *old, struct error *e) {
+        int k = reconcile_expel(&r->x, old->id, e);
+
+        if (k > 0 && (k = masters_remove(r->x.config, &r->x.client, old->id, e)) == 0)
+                return 1;
+        return k == -EAGAIN ? 0 : k;
+}
+
+int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e) {
+        const struct roster_master *m = roster_by_id(&r->roster, old->id);
+        struct waiting w;
+        int k;
+
+        if (!m)
+                return 0;
+        if ((k = acquire_lock(r, old, e)) < 0 || (k = mark(r, old, e)) < 0)
+                return k;
+        say("removing %s; maintenance on the other masters is blocked until this finishes", old->name);
+        if (m->answers && !r->x.config->dns_disabled)
+                dns_evacuate_leaver(old->name, "[remove]");
+        hand_over(r, m);
+        w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        w.told_us = w.begun_us;
+        while ((k = try_remove(r, old, e)) == 0 && wait_more(&w))
+                if (wait_should_report(&w))
+                        say("waiting up to %u s more: %s", wait_left_s(&w), e->message);
+        if (k <= 0)
+                return k < 0 ? k : -ETIMEDOUT;
+        say("%s is no longer a member", old->name);
+        return 0;
+}
+
+static bool is_taken_over(const struct removal *r, const struct leaver *old, const char *word) {
+        const struct roster_master *m = roster_find(&r->roster, word);
+
+        return m && m->who.id != old->id;
+}
+
+int removal_clean(struct removal *r, const struct leaver *old, struct error *e) {
+        CLEANUP(kube_freep) struct kube *api = NULL;
+        int k;
+
+        if (!is_taken_over(r, old, old->address) &&
+            (k = traces_remove_endpoint(r->x.config, &r->x.client, old->address, e)) < 0)
+                return k;
+        if (is_taken_over(r, old, old->name))
+                return 0;
+        if ((k = kube_open(KUBE_ADMIN_CONF, NULL, &api, e)) < 0 ||
+            (k = traces_remove_node(api, old->name, e)) < 0)
+                return k;
+        say("no Node, Lease, endpoint or pending request of %s remains in Kubernetes", old->name);
+        return 0;
+}
+
+static bool is_rotating(void) {
+        struct vrrp_keys keys = { 0 };
+        struct error unused;
+        bool several = keyfile_load(TRIARCH_VIP_KEY, &keys, &unused) == 0 && keys.n > 1;
+
+        vrrp_keys_wipe(&keys);
+        return several;
+}
+
+static int rotate_key(struct removal *r, const struct leaver *old, struct error *e) {
+        const struct roster_master *down = roster_count(&r->roster, roster_by_id(&r->roster, old->id)).down;
+        int k;
+
+        if (!config_by_majority(r->x.config)) {
+                if (config_vip(r->x.config))
+                        say("warning: the VIP owner is not elected by a majority, so %s can still claim the "
+                            "VIP. Keep that machine powered off",
+                            old->name);
+                return 0;
+        }
+        if (down) {
+                say("warning: the VIP key was not rotated, because %s is down. When it is back, run `triarch "
+                    "vip rotate-key`",
+                    down->who.name);
+                return 0;
+        }
+        /* The leaving master may know the key that an interrupted rotation created. */
+        if ((k = is_rotating() ? reconcile_rotate_keys(&r->x, e) : 0) == 0)
+                k = reconcile_rotate_keys(&r->x, e);
+        if (k == -EBUSY)
+                say("the VIP key will be rotated once `triarch master list` shows no lost machine");
+        else if (k == 0)
+                say("rotated the VIP key");
+        return k == -EBUSY ? 0 : k;
+}
+
+/* Releases the lock, unless a successor with the same name now holds it for its own step. */
+static int release_lock(struct removal *r, const struct leaver *old, struct error *e) {
+        struct lock_record t;
+        int k = upkeep_holder(&r->x.client, &t, e);
+
+        if (k < 0 || (!strcmp(t.node, old->name) && t.id != old->id && is_taken_over(r, old, old->name)))
+                return k;
+        return upkeep_forget(&r->x.client, old->name, e);
+}
+
+int removal_finish(struct removal *r, const struct leaver *old, struct error *e) {
+        char key[KEY_SIZE];
+        int k;
+
+        if ((k = rotate_key(r, old, e)) < 0 || (k = removal_clean(r, old, e)) < 0 ||
+            (k = release_lock(r, old, e)) < 0 ||
+            (k = etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e)) < 0)
+                return k;
+        if (!old->destroyed)
+                say("the disk of %s still contains the CA keys and all Secrets. Wipe it, or run `triarch "
+                    "reset` on that machine",
+                    old->name);
+        if (!old->destroyed && r->x.config->encryption_keys.active)
+                say("it also contains the key that encrypts the Secrets. To replace that key, run `triarch "
+                    "secrets-encrypt rotate`");
+        return 0;
+}

@@ -1,0 +1,43 @@
+/* The removal of another master from the cluster, which happens only on an operator's command. Blocking;
+ * it prints its progress to standard output. Each call may be repeated after an interruption, on any
+ * master.
+ *
+ * The removal holds the maintenance lock (agent/lifecycle/maintenance/lock_rules.h) in the name of the
+ * leaving master, from removal_remove_member() to removal_finish(). Nothing else can therefore stop a master
+ * while the cluster is one member short, and a second removal waits. During that time REMOVAL_PREFIX
+ * identifies the leaving master, which is no longer in etcd's member list. */
+#ifndef AGENT_REMOVE_REMOVAL_H
+#define AGENT_REMOVE_REMOVAL_H
+
+#include "agent/lifecycle/maintenance/lock_record.h"
+#include "agent/lifecycle/remove/roster.h"
+#include "agent/state/members/reconcile.h"
+
+#define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/leaver.h */
+
+struct removal {
+        struct reconcile x;
+        struct roster roster;
+        struct lock_record turn; /* as it was before the probe */
+        uint64_t lock_revision;
+        struct leaver open[ETCD_MAX_MEMBERS]; /* unfinished removals */
+        size_t n_open;
+};
+
+/* Reads the state without changing anything. `endpoint` is as in reconcile_init(). Without a quorum, only
+ * the roster is filled. */
+int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
+/* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
+void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to);
+/* Returns -EBUSY with *e if another master holds the lock. */
+int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e);
+
+/* Removes the master from the VIP's member list, then from etcd. The caller has checked the roster. -EBUSY
+ * means that nothing was changed, because another master holds the lock or has held it since the probe. */
+int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e);
+/* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
+int removal_clean(struct removal *r, const struct leaver *old, struct error *e);
+/* Calls removal_clean(), rotates the VIP key, and releases the lock. */
+int removal_finish(struct removal *r, const struct leaver *old, struct error *e);
+
+#endif

@@ -1,0 +1,16 @@
+/* The master that the operator names for removal or replacement. */
+#ifndef AGENT_REMOVE_TARGET_H
+#define AGENT_REMOVE_TARGET_H
+
+#include "agent/lifecycle/remove/removal.h"
+
+/* Finds the master that `node` (a name, node IP or ID) refers to. An unfinished removal takes precedence,
+ * because a replacement may already use the same name. `destroyed` is the operator's declaration. */
+bool target_find(const struct removal *r, const char *node, bool destroyed, struct leaver *ret);
+/* Sets *e to an error that lists the masters, and returns a negative errno. */
+int target_not_found(const struct removal *r, const char *node, struct error *e);
+/* Fails with *e if the master to remove is this machine, or is declared destroyed but responds. `listed` is
+ * its entry in the roster, or NULL. */
+int target_check(const struct roster_master *listed, const struct leaver *old, struct error *e);
+
+#endif

@@ -1,0 +1,16 @@
+/* A server-side dry run of the rewrite of Secrets. The real rewrite begins only after two restarts of every
+ * API server, and waits there for as long as a webhook or a policy rejects it. */
+#ifndef AGENT_ROLLOUT_ENCRYPTION_DRY_RUN_H
+#define AGENT_ROLLOUT_ENCRYPTION_DRY_RUN_H
+
+#include "agent/base/config/settings.h"
+#include "agent/state/keys/secrets.h"
+
+/* Adds an error for the first Secrets that the route must rewrite and that the API server rejects. In a large
+ * cluster it tries all Secrets for 20 seconds, and then one of each remaining namespace. */
+void encryption_dry_run(const struct config *own, const struct etcd_client *etcd, const json_t *route,
+                        json_t *findings);
+/* Tells whether the error of a dry run shows that the real rewrite would fail. Pure. */
+bool encryption_is_rejection(int r, const struct error *e);
+
+#endif

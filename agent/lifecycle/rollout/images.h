@@ -1,0 +1,13 @@
+/* The images that a route needs on this master, in addition to those of the current generation. */
+#ifndef AGENT_ROLLOUT_IMAGES_H
+#define AGENT_ROLLOUT_IMAGES_H
+
+#include "agent/lifecycle/rollout/rendered.h"
+
+/* Checks the images of each generation in the route, using it as l->to. With `fetch`, it loads them from
+ * the archive ("" for none) and then pulls from registries; each image that fails is an error in
+ * l->findings. Without `fetch`, each missing image is a note. Returns a negative errno with *e if the
+ * runtime does not respond. */
+int change_images(const struct hop *l, const json_t *route, const char *archive, bool fetch, struct error *e);
+
+#endif

@@ -1,0 +1,50 @@
+/* The rotation of CAs and of the service account key on one master, as part of a rollout.
+ * agent/state/keys/rotation.h explains the stages, and rotation_route.h starts them. */
+#ifndef AGENT_ROLLOUT_ROTATION_H
+#define AGENT_ROLLOUT_ROTATION_H
+
+#include "agent/base/clients/etcd.h"
+#include "agent/lifecycle/rollout/plan.h"
+#include "agent/state/keys/rotation.h"
+
+/* The states before and after a generation. */
+struct rotation_change {
+        struct rotations v[PLAN_DIRECTIONS];
+};
+static inline bool rotation_changes(const struct rotation_change *c, enum pki_kind kind) {
+        return !rotation_same(&c->v[PLAN_OLD].v[kind], &c->v[PLAN_NEW].v[kind]);
+}
+/* Returns the files of a kind that changes, in one direction. */
+struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_kind kind,
+                                     enum plan_direction w);
+/* Reads the change from a plan, and the configuration of direction `w`. Returns 1, or 0 if the plan changes
+ * no key. *ret_goal needs config_free() in every case. */
+int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
+                       struct config **ret_goal, struct error *e);
+/* Does the same without config_resolve(), which fails at boot until the network is up. */
+int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
+                            struct config **ret_goal, struct error *e);
+
+/* Adds the restarts that no changed file causes. */
+void rotation_plan(const struct config *before, const struct config *after, struct plan *plan);
+/* Reports in l->findings what blocks the step to the generation `next` on this master. */
+void rotation_check(const struct hop *l, const json_t *next);
+/* Puts the keys that the plan needs into this master's ring. */
+int rotation_prepare(const struct etcd_client *c, const struct plan *plan, struct error *e);
+/* Makes the CA files, leaves and kubeconfigs match direction `w`. Call it before anything restarts. It does
+ * only what is missing. */
+int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e);
+/* Does so before a step of static pods. The kubelet then counts as changed, because it would load the new
+ * files at a boot. Returns 1, or 0 if the plan changes no key. */
+int rotation_put_for_pods(struct plan *plan, enum plan_direction w, struct error *e);
+
+/* Returns true if this master's servers accept and reject the keys as the plan's new state says. Otherwise
+ * *e gives the reason (rotation_verify.c). */
+bool rotation_verified(const struct plan *plan, struct error *e);
+
+/* Marks a master's answer to a preview as coming from a release that rotates keys. */
+void rotation_answer(json_t *answer);
+/* Reports each master whose answer lacks that mark, if the route needs it. */
+void rotation_check_releases(const json_t *route, const json_t *answers, json_t *findings);
+
+#endif

@@ -1,0 +1,28 @@
+/* The context of a command that deals with changes: this master's configuration, its etcd, the record, and
+ * the member list. */
+#ifndef AGENT_ROLLOUT_SESSION_H
+#define AGENT_ROLLOUT_SESSION_H
+
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/state/generation/progress.h"
+
+struct session { /* must be zero-initialized, and must not be moved */
+        struct config *own;
+        struct upkeep_etcd etcd;
+        struct kept_connection connection; /* of `etcd` */
+        struct declared declared;
+        json_t *listed; /* names of the voters */
+        bool joining;   /* there is also a learner */
+};
+void session_done(struct session *s);
+
+/* Opens the session; s->own must be set. If etcd has no record, this master's configuration is the current
+ * generation. */
+int session_open(struct session *s, struct error *e);
+/* Reads the record and the member list again. */
+int session_refresh(struct session *s, struct error *e);
+int session_list(struct session *s, struct error *e);
+/* Stores the record, unless it was modified since it was read. */
+int session_store(struct session *s, struct error *e);
+
+#endif

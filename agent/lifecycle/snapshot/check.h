@@ -1,0 +1,40 @@
+/* The snapshot check: verifies that a snapshot contains everything needed to restore the cluster, and that
+ * its parts match each other. Both the writer and the reader feed it one archive member at a time. It
+ * keeps only the metadata and the CA and service account key pairs in memory. */
+#ifndef AGENT_SNAPSHOT_CHECK_H
+#define AGENT_SNAPSHOT_CHECK_H
+
+#include "agent/lifecycle/snapshot/read.h"
+
+enum { SNAPSHOT_REMARKS = 8 };
+struct snapshot_remarks {
+        char v[SNAPSHOT_REMARKS][512];
+        size_t n;
+};
+struct snapshot_verdict {
+        struct snapshot_metadata about;
+        uint64_t database; /* size in bytes, including its hash */
+        char sha256[65];   /* of the database, as sent by etcd */
+        bool database_complete;
+        bool corrupt_alarm; /* etcd had this alarm; only snapshot_save() sets it */
+        size_t files;
+        struct snapshot_remarks missing; /* problems that prevent a restore */
+        struct snapshot_remarks notes;   /* things that must come from elsewhere */
+};
+
+struct snapshot_check;
+int snapshot_check_new(struct snapshot_check **ret);
+void snapshot_check_free(struct snapshot_check *c);
+DEFINE_CLEANUP(struct snapshot_check *, snapshot_check_free)
+/* Feed one archive member to the check. They correspond to the callbacks of struct snapshot_visit. */
+int snapshot_check_begin(struct snapshot_check *c, const char *name);
+int snapshot_check_data(struct snapshot_check *c, const void *data, size_t size);
+int snapshot_check_end(struct snapshot_check *c);
+void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret);
+
+/* Reads and checks a whole file. Returns the same values as snapshot_read(), and fills in the verdict. */
+int snapshot_check_file(const char *path, const uint8_t *key, struct snapshot_verdict *ret, struct error *e);
+int snapshot_check_memory(const void *data, size_t size, const char *name, struct snapshot_verdict *ret,
+                          struct error *e);
+
+#endif

@@ -1,0 +1,29 @@
+/* The daily snapshot that each master takes of itself (triarch-snapshot.timer), and its encrypted copy in
+ * the configured directory. */
+#ifndef AGENT_SNAPSHOT_DAILY_H
+#define AGENT_SNAPSHOT_DAILY_H
+
+#include "agent/lifecycle/snapshot/save.h"
+
+enum {
+        SNAPSHOT_KEPT = 7,
+        SNAPSHOT_FREE = 20,     /* % of the file system; the kubelet evicts images and pods below 15% */
+        SNAPSHOT_FREE_COPY = 5, /* the same for the directory of the copies */
+};
+
+/* The result of a run. A path is "" if that file was not written. */
+struct snapshot_day {
+        char file[PATH_MAX], copy[PATH_MAX];
+        struct snapshot_verdict verdict;
+};
+/* Takes the daily snapshot and copies it. Returns 1 on success, 0 with the reason in *ret_why if this
+ * machine takes no snapshots, or a negative errno with *e. After an error, ret->file is set if the
+ * snapshot itself was saved. */
+int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                   const char **ret_why, struct error *e);
+/* Takes an additional snapshot in the same directory, without a copy and without deleting older snapshots.
+ * Returns 0, or a negative errno with *e. */
+int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                   struct error *e);
+
+#endif

@@ -1,0 +1,18 @@
+#include "agent/lifecycle/snapshot/data_lock.h"
+#include "agent/base/common/rootpath.h"
+#include <errno.h>
+#include <fcntl.h>
+
+/* Locks etcd's data directory, which etcd itself does not lock, so that no lock file has to be written. */
+int etcd_data_lock(const char *root, const struct config *c, int how) {
+        char path[PATH_MAX];
+        int fd, r = c->etcd_external.endpoints.n ? -ENOENT : root_path(path, root, c->etcd_data_dir);
+
+        if (r < 0)
+                return r;
+        if ((fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0 && flock(fd, how) == 0)
+                return fd;
+        r = -errno;
+        closep(&fd);
+        return r;
+}

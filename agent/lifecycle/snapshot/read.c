@@ -1,0 +1,263 @@
+#include "agent/lifecycle/snapshot/read.h"
+#include "agent/base/common/archive_lib.h"
+#include "agent/lifecycle/snapshot/source.h"
+#include <errno.h>
+#include <stdarg.h>
+
+enum { BLOCK = 1 << 16 };
+/* Larger than any etcd database. Without a limit, a small malicious file could decompress to zeroes for
+ * days. */
+static const uint64_t max_bytes = UINT64_C(64) << 30;
+
+struct reader {
+        struct snapshot_source source;
+        struct archive_lib lib;
+        struct archive *a;
+        const struct snapshot_visit *visit;
+        struct snapshot_sums *sums;
+        char name[SNAPSHOT_NAME_MAX];
+        char *kept; /* content of the first member, or of the checksums */
+        size_t size;
+        uint64_t bytes;
+        bool about, ended; /* the metadata was read; the checksums were read */
+};
+
+static void reader_done(struct reader *x) {
+        if (x->a)
+                x->lib.archive_read_free(x->a);
+        archive_lib_unload(&x->lib);
+        snapshot_sums_free(x->sums);
+        free(x->kept);
+        snapshot_source_done(&x->source);
+}
+
+static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const char *fmt, ...) {
+        char text[768];
+        va_list ap;
+
+        if (x->source.failed < 0)
+                return snapshot_source_error(&x->source, e);
+        va_start(ap, fmt);
+        vsnprintf(text, sizeof text, fmt, ap);
+        va_end(ap);
+        return error_file(e, -EBADMSG, x->source.name, "%s%s", text, x->about ? ". Use another copy" : "");
+}
+
+static int not_a_snapshot(const struct reader *x, struct error *e) {
+        return bad(x, e,
+                   "not a triarch snapshot. `triarch recover --check --from` also reads a file from `etcdctl "
+                   "snapshot save` or a copy of member/snap/db, but not inside a tar or zip archive");
+}
+
+static int read_failed(const struct reader *x, struct error *e) {
+        const char *why = x->lib.archive_error_string(x->a);
+
+        if (x->lib.archive_errno(x->a) == ENOMEM)
+                return error_memory(e);
+        if (!x->about)
+                return not_a_snapshot(x, e);
+        return bad(x, e, "the snapshot is truncated or damaged%s%s%s", why ? " (" : "", why ? why : "",
+                   why ? ")" : "");
+}
+
+static la_ssize_t on_read(struct archive *a, void *userdata, const void **ret) {
+        struct reader *x = userdata;
+
+        (void)a;
+        return snapshot_source_next(&x->source, ret);
+}
+
+static int begin(struct reader *x, const char *name, const void *memory, size_t size, const uint8_t *key,
+                 struct error *e) {
+        int r = snapshot_source_open(&x->source, name, memory, size, e);
+
+        if (r < 0 || (x->source.sealed && (r = snapshot_source_unseal(&x->source, key, e)) < 0) ||
+            (r = archive_lib_load(&x->lib, e)) < 0)
+                return r;
+        if (snapshot_sums_new(&x->sums) < 0 || !(x->a = x->lib.archive_read_new()))
+                return error_memory(e);
+        x->lib.archive_read_support_format_tar(x->a);
+        x->lib.archive_read_support_filter_zstd(x->a);
+        return x->lib.archive_read_open(x->a, x, NULL, on_read, NULL) == ARCHIVE_OK ? 0 : read_failed(x, e);
+}
+
+/* Appends data to x->kept. Returns -EFBIG as soon as the total would exceed `max`. */
+static int keep(struct reader *x, const void *data, size_t size, size_t max) {
+        char *kept;
+
+        if (size > max - x->size)
+                return -EFBIG;
+        if (!(kept = realloc(x->kept, x->size + size + 1)))
+                return -ENOMEM;
+        memcpy(kept + x->size, data, size);
+        x->kept = kept;
+        x->size += size;
+        kept[x->size] = '\0';
+        return 0;
+}
+
+static int read_data(struct reader *x, size_t keep_max, const struct snapshot_visit *visit, struct error *e) {
+        char block[BLOCK];
+        ssize_t n;
+        int r = 0;
+
+        x->size = 0;
+        while ((n = x->lib.archive_read_data(x->a, block, sizeof block)) > 0 && r == 0) {
+                x->bytes += (uint64_t)n;
+                if (x->bytes > max_bytes)
+                        return bad(x, e, "%s in the snapshot is larger than any etcd database", x->name);
+                snapshot_sums_feed(x->sums, block, (size_t)n);
+                if (keep_max && (r = keep(x, block, (size_t)n, keep_max)) == -EFBIG)
+                        return bad(x, e, "%s in the snapshot is too large", x->name);
+                if (r == 0 && visit)
+                        r = visit->data(visit->userdata, block, (size_t)n, e);
+        }
+        if (r == -ENOMEM)
+                return error_memory(e);
+        return r < 0 ? r : n < 0 ? read_failed(x, e) : 0;
+}
+
+static int read_metadata(struct reader *x, struct snapshot_metadata *ret, struct error *e) {
+        int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
+
+        if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
+                return r;
+        x->about = true;
+        r = snapshot_about_read(x->kept ? x->kept : "", x->size, ret);
+        if (r == -EPROTO)
+                return error_file(e, r, x->source.name,
+                                  "the snapshot was written by a newer release of triarch. Use that release "
+                                  "to read it");
+        return r < 0 ? bad(x, e, SNAPSHOT_ABOUT " in the snapshot is invalid") : 0;
+}
+
+/* Passes the metadata to the visitor like any other member. */
+static int visit_metadata(const struct reader *x, const struct snapshot_member *m, struct error *e) {
+        const struct snapshot_visit *v = x->visit;
+        int r = v->begin(v->userdata, m, e);
+
+        if (r == 0 && x->size)
+                r = v->data(v->userdata, x->kept, x->size, e);
+        return r < 0 ? r : v->end(v->userdata, e);
+}
+
+static int verify_checksums(struct reader *x, struct error *e) {
+        CLEANUP(freep) char *ours = strdup(snapshot_sums_text(x->sums));
+        int r;
+
+        if (!ours)
+                return error_memory(e);
+        if ((r = read_data(x, SNAPSHOT_SUMS_MAX + SNAPSHOT_NAME_MAX, NULL, e)) < 0)
+                return r;
+        x->ended = true;
+        return x->kept && strlen(ours) == x->size && !memcmp(ours, x->kept, x->size)
+                       ? 0
+                       : bad(x, e,
+                             "the snapshot is modified or damaged: its content does not "
+                             "match " SNAPSHOT_SUMS);
+}
+
+static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
+        const struct snapshot_visit *v = x->visit;
+        struct snapshot_metadata about;
+        int r;
+
+        if (!x->about)
+                r = (r = read_metadata(x, &about, e)) < 0 ? r : visit_metadata(x, m, e);
+        else if (!strcmp(x->name, SNAPSHOT_SUMS))
+                return verify_checksums(x, e);
+        else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(x, 0, v, e)) == 0)
+                r = v->end(v->userdata, e);
+        if (r == 0 && snapshot_sums_member(x->sums, x->name) < 0)
+                return bad(x, e, "the snapshot contains too many files");
+        return r;
+}
+
+/* Reads the next header. Returns 1 for a member, 0 at the end, or a negative errno. */
+static int next(struct reader *x, struct snapshot_member *ret, struct error *e) {
+        struct archive_entry *entry;
+        int found = x->lib.archive_read_next_header(x->a, &entry);
+        const char *name;
+
+        if (found == ARCHIVE_EOF)
+                return 0;
+        if (found != ARCHIVE_OK)
+                return read_failed(x, e);
+        name = x->lib.archive_entry_pathname(entry);
+        if (x->ended || !name || !snapshot_name_valid(name) || x->lib.archive_entry_hardlink(entry) ||
+            x->lib.archive_entry_filetype(entry) != AE_IFREG)
+                return x->about ? bad(x, e,
+                                      "the snapshot was modified: it contains an unexpected archive entry")
+                                : not_a_snapshot(x, e);
+        snprintf(x->name, sizeof x->name, "%s", name);
+        *ret = (struct snapshot_member){ .name = x->name,
+                                         .mode = x->lib.archive_entry_perm(entry) & 0777,
+                                         .mtime = x->lib.archive_entry_mtime(entry) };
+        return 1;
+}
+
+static int read_all(struct reader *x, struct error *e) {
+        struct snapshot_member m;
+        int r;
+
+        while ((r = next(x, &m, e)) > 0)
+                if ((r = read_member(x, &m, e)) < 0)
+                        return r;
+        if (r < 0)
+                return r;
+        if (!x->about)
+                return not_a_snapshot(x, e);
+        return x->ended ? 0 : bad(x, e, "the snapshot is truncated");
+}
+
+int snapshot_parse(const void *data, size_t size, const char *name, const uint8_t *key,
+                   const struct snapshot_visit *visit, struct error *e) {
+        CLEANUP(reader_done) struct reader x = { .visit = visit, .source.fd = -1 };
+        int r = begin(&x, name, data, size, key, e);
+
+        return r < 0 ? r : read_all(&x, e);
+}
+
+int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e) {
+        return snapshot_parse(NULL, 0, path, key, visit, e);
+}
+
+int snapshot_read_about(const char *path, struct snapshot_metadata *ret, struct error *e) {
+        CLEANUP(reader_done) struct reader x = { .source.fd = -1 };
+        struct snapshot_member m;
+        int r = begin(&x, path, NULL, 0, NULL, e);
+
+        if (r < 0 || (r = next(&x, &m, e)) < 0)
+                return r;
+        return r == 0 ? not_a_snapshot(&x, e) : read_metadata(&x, ret, e);
+}
+
+/* ---- decryption without parsing ---- */
+
+int snapshot_is_sealed(const char *path, uint8_t ret_to[PKI_X25519_SIZE], struct error *e) {
+        CLEANUP(snapshot_source_done) struct snapshot_source s = { .fd = -1 };
+        int r = snapshot_source_open(&s, path, NULL, 0, e);
+
+        if (r == 0)
+                memcpy(ret_to, s.to, sizeof s.to);
+        return r < 0 ? r : s.sealed;
+}
+
+int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct snapshot_out *out,
+                    struct error *e) {
+        CLEANUP(snapshot_source_done) struct snapshot_source s = { .fd = -1 };
+        const void *data;
+        ssize_t n;
+        int r = snapshot_source_open(&s, path, NULL, 0, e);
+
+        if (r < 0)
+                return r;
+        if (!s.sealed)
+                return error_at(e, path, 0, 0, "the file is not encrypted");
+        if ((r = snapshot_source_unseal(&s, key, e)) < 0)
+                return r;
+        while ((n = snapshot_source_next(&s, &data)) > 0)
+                if (snapshot_out_write(out, data, (size_t)n) < 0)
+                        return snapshot_out_error(out, e);
+        return n < 0 ? snapshot_source_error(&s, e) : 0;
+}

@@ -1,0 +1,231 @@
+#include "agent/lifecycle/snapshot/save.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/etcd_snapshot.h"
+#include "agent/base/clients/etcd_status.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/config/key_state.h"
+#include "agent/lifecycle/snapshot/data_lock.h"
+#include "agent/state/keys/cluster_id.h"
+#include "agent/state/render/static_pod.h"
+#include "version.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+
+enum { TIMEOUT_MS = 20000 };
+
+struct save {
+        const struct snapshot_job *job;
+        struct etcd_files files;
+        struct etcd_client client;
+        struct snapshot_metadata about;
+        struct snapshot_pack *pack;
+        struct snapshot_check *check;
+        struct timespec ring; /* ring_changed() before the files were listed */
+        struct error *e;      /* receives errors from the callbacks of etcd's stream */
+};
+
+/* ---- archive members ---- */
+
+static int member(struct save *s, const char *name, uint64_t size, unsigned mode, time_t mtime,
+                  struct error *e) {
+        snapshot_check_begin(s->check, name);
+        return snapshot_pack_member(s->pack, name, size, mode, mtime, e);
+}
+
+static int data(struct save *s, const void *bytes, size_t size, struct error *e) {
+        return snapshot_check_data(s->check, bytes, size) < 0 ? error_memory(e)
+                                                              : snapshot_pack_data(s->pack, bytes, size, e);
+}
+
+static int add_metadata(struct save *s, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = snapshot_about_write(&s->about);
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
+        int r;
+
+        if (!text)
+                return error_memory(e);
+        if ((r = member(s, SNAPSHOT_ABOUT, strlen(text), 0600, s->about.time_s, e)) < 0 ||
+            (r = data(s, text, strlen(text), e)) < 0)
+                return r;
+        return snapshot_check_end(s->check) < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " is not valid")
+                                                : 0;
+}
+
+static int add_file(struct save *s, const char *path, struct error *e) {
+        char real[PATH_MAX], name[SNAPSHOT_NAME_MAX];
+        char *text = NULL;
+        struct stat st;
+        size_t size = 0;
+        int r = root_path(real, s->job->root, path);
+
+        snprintf(name, sizeof name, SNAPSHOT_FILES "%s", path);
+        if (r == 0)
+                r = file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
+        if (r == -ENOENT) /* the file was removed in the meantime */
+                return 0;
+        if (r < 0)
+                return error_errno(e, r, real, "failed to read");
+        if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
+            (r = data(s, text, size, e)) == 0)
+                snapshot_check_end(s->check);
+        secret_wipe(text, size);
+        free(text);
+        return r;
+}
+
+static int on_size(void *userdata, uint64_t size) {
+        struct save *s = userdata;
+
+        return member(s, SNAPSHOT_ETCD, size, 0600, s->about.time_s, s->e) < 0 ? -EIO : 0;
+}
+
+static int on_data(void *userdata, const void *bytes, size_t size) {
+        struct save *s = userdata;
+
+        return data(s, bytes, size, s->e) < 0 ? -EIO : 0;
+}
+
+/* Streams the database into the archive. An error from a callback takes precedence, because it is closer
+ * to the cause than the connection error that follows it. */
+static int add_database(struct save *s, struct error *e) {
+        const struct etcd_snapshot_to to = { .size = on_size, .data = on_data, .userdata = s };
+        struct error own = { 0 };
+        int r;
+
+        s->e = &own;
+        r = etcd_snapshot(&s->client, &to, e);
+        s->e = NULL;
+        if (r < 0 && *own.message)
+                *e = own;
+        if (r == 0)
+                snapshot_check_end(s->check);
+        return r;
+}
+
+/* ---- metadata ---- */
+
+/* Reads the Kubernetes version from the API server's manifest, because config.yaml may date from init. */
+static void read_version(const struct save *s, char *ret, size_t size) {
+        CLEANUP(static_pod_done) struct static_pod pod;
+        struct static_pod_image image;
+        struct error unused;
+
+        if (static_pod_load(s->job->root, "kube-apiserver", &pod, &unused) == 0 &&
+            static_pod_image(&pod, &image) == 0)
+                snprintf(ret, size, "%.*s", (int)size - 1, image.tag);
+        else
+                snprintf(ret, size, "%s", s->job->config->kubernetes_version);
+}
+
+static int query_etcd(struct save *s, struct error *e) {
+        struct snapshot_metadata *a = &s->about;
+        struct etcd_version version;
+        struct etcd_store store;
+        int r = etcd_own_client(s->job->config, s->job->root, TIMEOUT_MS, &s->files, &s->client, e);
+
+        if (r < 0 || (r = etcd_version(&s->client, &version, e)) < 0 ||
+            (r = etcd_store_now(&s->client, &store, e)) < 0)
+                return r;
+        snprintf(a->etcd, sizeof a->etcd, "%s", version.server);
+        snprintf(a->etcd_cluster, sizeof a->etcd_cluster, "%016" PRIx64, store.cluster);
+        snprintf(a->etcd_member, sizeof a->etcd_member, "%016" PRIx64, store.member);
+        a->revision = (int64_t)store.revision;
+        a->keys = (int64_t)store.keys;
+        return 0;
+}
+
+static int describe(struct save *s, struct error *e) {
+        const struct config *c = s->job->config;
+        struct snapshot_metadata *a = &s->about;
+        int r;
+
+        a->time_s = time(NULL);
+        a->external_etcd = c->etcd_external.endpoints.n > 0;
+        snprintf(a->node, sizeof a->node, "%s", c->node_name);
+        snprintf(a->triarch, sizeof a->triarch, "%s", TRIARCH_VERSION);
+        snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
+        read_version(s, a->kubernetes, sizeof a->kubernetes);
+        return (r = cluster_id_of(s->job->root, c, a->cluster, e)) < 0 ? r : query_etcd(s, e);
+}
+
+/* Returns when the key ring last changed, or zeros if there is none. */
+static struct timespec ring_changed(const struct snapshot_job *job) {
+        char dir[PATH_MAX];
+        struct stat st;
+
+        return root_path_below(dir, job->root, job->config->cert_dir, KEY_RING_DIR) == 0 &&
+                               stat(dir, &st) == 0
+                       ? st.st_mtim
+                       : (struct timespec){ 0 };
+}
+
+/* A key reaches every master before it encrypts anything. So the data needs no other keys than those in the
+ * archive, unless one has arrived since the files were listed. */
+static int check_ring(const struct save *s, struct error *e) {
+        const struct timespec now = ring_changed(s->job);
+
+        if (now.tv_sec == s->ring.tv_sec && now.tv_nsec == s->ring.tv_nsec)
+                return 0;
+        return error_file(e, -EAGAIN, NULL,
+                          "the encryption keys changed while the snapshot was being taken. Try again");
+}
+
+static int write_all(struct save *s, const struct snapshot_files *files, struct error *e) {
+        int r = add_metadata(s, e);
+
+        for (size_t i = 0; i < files->n && r == 0; i++)
+                r = add_file(s, files->v[i], e);
+        if (r == 0 && (r = add_database(s, e)) == 0)
+                r = check_ring(s, e);
+        return r < 0 ? r : snapshot_pack_end(s->pack, e);
+}
+
+/* Writes the snapshot. The archive writer must be freed before its output is released. */
+static int save(struct save *s, const struct snapshot_files *files, struct error *e) {
+        CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
+        int r = snapshot_out_open(&out, &s->job->to, e);
+
+        if (r == 0 && (r = snapshot_pack_new(&out, &s->pack, e)) == 0)
+                r = write_all(s, files, e);
+        snapshot_pack_free(s->pack);
+        return r < 0 ? r : snapshot_out_end(&out, e);
+}
+
+static void note_alarm(const struct save *s, struct snapshot_verdict *v) {
+        struct etcd_status status;
+        struct error unused;
+
+        v->corrupt_alarm =
+                etcd_status(&s->client, &status, &unused) == 0 && strstr(status.problem, "CORRUPT");
+        if (v->corrupt_alarm)
+                s->job->warn("etcd", "has a CORRUPT alarm, so this snapshot may contain damaged data. Keep "
+                                     "the earlier snapshots");
+}
+
+int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
+        CLEANUP(snapshot_files_done) struct snapshot_files files = { 0 };
+        CLEANUP(snapshot_check_freep) struct snapshot_check *check = NULL;
+        CLEANUP(closep) int lock = -1;
+        struct save s = { .job = job };
+        int r;
+
+        if (!job->config->cluster)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "cannot take a snapshot: this machine runs only the agent and has no cluster");
+        s.ring = ring_changed(job);
+        if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
+                return r;
+        snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);
+        if (snapshot_check_new(&check) < 0)
+                return error_memory(e);
+        s.check = check;
+        lock = etcd_data_lock(job->root, job->config, LOCK_SH);
+        if ((r = describe(&s, e)) < 0 || (r = save(&s, &files, e)) < 0)
+                return r;
+        snapshot_check_verdict(check, ret);
+        note_alarm(&s, ret);
+        return 0;
+}

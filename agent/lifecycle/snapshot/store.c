@@ -1,0 +1,155 @@
+#include "agent/lifecycle/snapshot/store.h"
+#include "agent/lifecycle/snapshot/output.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+static const char time_format[] = "%Y%m%dT%H%M%SZ", plain[] = ".tar.zst", sealed[] = ".tar.zst.sealed";
+enum { TIME_LEN = 16, MAX_ENTRIES = 4096 };
+
+void snapshot_list_done(struct snapshot_list *l) {
+        free(l->v);
+        *l = (struct snapshot_list){ 0 };
+}
+
+int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out[PATH_MAX]) {
+        char when[32];
+        struct tm tm;
+        int n;
+
+        strftime(when, sizeof when, time_format, gmtime_r(&(time_t){ time_s }, &tm));
+        n = snprintf(out, PATH_MAX, "%s/%s-%s%s", s->dir, s->prefix, when, s->sealed ? sealed : plain);
+        return n < PATH_MAX ? 0 : -ENAMETOOLONG;
+}
+
+static bool ends_with(const char *name, size_t n, const char *end) {
+        return n > strlen(end) && !strcmp(name + n - strlen(end), end);
+}
+
+/* Tells whether a file name belongs to this store, and parses its time. */
+static bool parse_name(const struct snapshot_store *s, const char *name, int64_t *ret_time) {
+        size_t n = strlen(name), end = 0, prefix = s->prefix ? strlen(s->prefix) : 0;
+        char when[TIME_LEN + 1];
+        struct tm tm = { 0 };
+        const char *rest;
+
+        if (ends_with(name, n, sealed) && (!s->prefix || s->sealed))
+                end = strlen(sealed);
+        else if (ends_with(name, n, plain) && (!s->prefix || !s->sealed))
+                end = strlen(plain);
+        if (!end || n < end + TIME_LEN + 2 || name[n - end - TIME_LEN - 1] != '-' ||
+            (s->prefix && (n != prefix + 1 + TIME_LEN + end || strncmp(name, s->prefix, prefix) != 0)))
+                return false;
+        snprintf(when, sizeof when, "%s", name + n - end - TIME_LEN);
+        if (!(rest = strptime(when, time_format, &tm)) || *rest)
+                return false;
+        *ret_time = timegm(&tm);
+        return true;
+}
+
+static int newest_first(const void *a, const void *b) {
+        const struct snapshot_entry *x = a, *y = b;
+
+        return x->time_s != y->time_s ? (x->time_s < y->time_s) - (x->time_s > y->time_s)
+                                      : strcmp(x->name, y->name);
+}
+
+static int add_entry(const struct snapshot_store *s, int dir, const char *name, struct snapshot_list *l) {
+        struct snapshot_entry *v, one = { 0 };
+        struct stat st;
+
+        if (l->n == MAX_ENTRIES || !parse_name(s, name, &one.time_s) ||
+            fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
+                return 0;
+        if (!(v = reallocarray(l->v, l->n + 1, sizeof *v)))
+                return -ENOMEM;
+        snprintf(one.name, sizeof one.name, "%s", name);
+        one.size = (uint64_t)st.st_size;
+        l->v = v;
+        l->v[l->n++] = one;
+        return 0;
+}
+
+int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *ret, struct error *e) {
+        DIR *d = opendir(s->dir);
+        int r = 0;
+
+        *ret = (struct snapshot_list){ 0 };
+        if (!d)
+                return errno == ENOENT ? 0 : error_errno(e, -errno, s->dir, "failed to read the directory");
+        for (struct dirent *one; r == 0 && (one = readdir(d));)
+                r = add_entry(s, dirfd(d), one->d_name, ret);
+        closedir(d);
+        if (ret->n)
+                qsort(ret->v, ret->n, sizeof *ret->v, newest_first);
+        return r < 0 ? error_memory(e) : 0;
+}
+
+static int remove_one(const struct snapshot_store *s, const struct snapshot_entry *one, struct error *e) {
+        char path[PATH_MAX];
+        int r = snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX ? file_remove(path)
+                                                                                   : -ENAMETOOLONG;
+
+        return r < 0 ? error_errno(e, r, path, "failed to remove this old snapshot") : 0;
+}
+
+int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, struct error *e) {
+        CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
+        int64_t room, could;
+        size_t stay;
+        int r = snapshot_room(s->dir, s->free_percent, &room);
+
+        if (r < 0)
+                return error_errno(e, r, s->dir, "failed to determine the free space for a snapshot");
+        if ((r = snapshot_store_list(s, &l, e)) < 0)
+                return r;
+        for (stay = l.n, could = room; could < (int64_t)need && stay > 1; stay--)
+                could += (int64_t)l.v[stay - 1].size;
+        if (could < (int64_t)need)
+                return error_file(e, -ENOSPC, s->dir,
+                                  "not enough space for another snapshot: it may need %llu MiB, but only "
+                                  "%llu MiB are available because %u%% of the file system must remain free. "
+                                  "No old snapshot was deleted",
+                                  (unsigned long long)need >> 20,
+                                  (unsigned long long)(room > 0 ? room : 0) >> 20, s->free_percent);
+        while (l.n > stay)
+                if ((r = remove_one(s, &l.v[--l.n], e)) < 0)
+                        return r;
+        return 0;
+}
+
+int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct error *e) {
+        CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
+        int r = snapshot_store_list(s, &l, e);
+
+        while (r == 0 && l.n > keep)
+                r = remove_one(s, &l.v[--l.n], e);
+        return r;
+}
+
+/* A running writer holds a lock on its temporary file (agent/base/util/file.h). Network file systems grant
+ * the lock only on a file that is open for writing. */
+void snapshot_store_sweep(const struct snapshot_store *s) {
+        DIR *d = opendir(s->dir);
+
+        for (struct dirent *one; d && (one = readdir(d));) {
+                size_t n = strlen(one->d_name);
+                int64_t unused;
+                char name[NAME_MAX + 1];
+
+                if (*one->d_name != '.' || !ends_with(one->d_name, n, ".triarch"))
+                        continue;
+                snprintf(name, sizeof name, "%.*s", (int)(n - 1 - strlen(".triarch")), one->d_name + 1);
+                if (parse_name(s, name, &unused)) {
+                        CLEANUP(closep)
+                        int fd = openat(dirfd(d), one->d_name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+
+                        if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+                                unlinkat(dirfd(d), one->d_name, 0);
+                }
+        }
+        if (d)
+                closedir(d);
+}

@@ -1,0 +1,357 @@
+#include "agent/machine/bundle/create.h"
+#include "agent/base/common/program.h"
+#include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/machine/bundle/claims.h"
+#include "agent/machine/bundle/digests.h"
+#include "agent/machine/bundle/download.h"
+#include "agent/machine/bundle/tar.h"
+#include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/images.h"
+#include <dirent.h>
+#include <elf.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <sys/stat.h>
+
+enum { VERSION_TIMEOUT_MS = 20000 };
+
+/* The components that have programs. With --from, `archive` is looked for first, and then `files`. */
+static const struct program {
+        const char *component;
+        const char
+                *archive; /* the pattern of the upstream archive; NULL: upstream releases the bare program */
+        const char *files[3];
+} programs[] = {
+        { BUNDLE_KUBELET, NULL, { "kubelet" } },
+        { BUNDLE_KUBECTL, NULL, { "kubectl" } },
+        { BUNDLE_CONTAINERD, "containerd-*.tar.gz", { "containerd", "containerd-shim-runc-v2", "ctr" } },
+        { BUNDLE_RUNC, NULL, { "runc*" } },
+        { BUNDLE_CNI, "cni-plugins-*.tgz", { "cni/*" } },
+};
+
+struct assembly {
+        const struct bundle_recipe *recipe;
+        struct download download;
+        struct bundle *bundle;
+};
+
+static int add_file(struct assembly *a, const char *component, const char *name, const char *path,
+                    struct error *e) {
+        CLEANUP(store_part_done) struct store_part part = STORE_PART;
+        CLEANUP(closep) int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        struct stat st;
+        int r;
+
+        if (fd < 0 || fstat(fd, &st) < 0)
+                return error_at(e, path, 0, 0, "%s", strerror(errno));
+        if (!S_ISREG(st.st_mode))
+                return error_at(e, path, 0, 0, "expected a regular file");
+        if ((r = store_part_begin(&part, a->download.store, NULL, e)) < 0 ||
+            (r = store_part_copy(&part, fd, path, e)) < 0 || (r = store_part_end(&part, e)) < 0)
+                return r;
+        return bundle_add(a->bundle, component, name, &part, e);
+}
+
+static int add_downloaded(struct assembly *a, const struct program *p, struct error *e) {
+        struct store_part whole = STORE_PART;
+        char path[PATH_MAX];
+        struct stat st;
+        int r = download_program(&a->download, p->component, a->bundle->version, whole.digest, e);
+
+        if (r < 0)
+                return r;
+        store_path(a->download.store, whole.digest, path);
+        if (p->archive)
+                return bundle_tar_unpack(path, p->component, a->download.store, a->bundle, e);
+        if (stat(path, &st) < 0)
+                return error_errno(e, -errno, path, "failed to read");
+        whole.size = (uint64_t)st.st_size;
+        return bundle_add(a->bundle, p->component, p->component, &whole, e);
+}
+
+/* Appends the paths below `dir` that match the pattern. Wildcards in `dir` itself are escaped. */
+static void find_files(const char *dir, const char *pattern, glob_t *g) {
+        char full[2 * PATH_MAX + 64];
+        size_t n = 0;
+
+        for (; *dir && n < 2 * PATH_MAX - 2; dir++) {
+                if (strchr("*?[\\", *dir))
+                        full[n++] = '\\';
+                full[n++] = *dir;
+        }
+        snprintf(full + n, sizeof full - n, "/%s", pattern);
+        glob(full, g->gl_pathc ? GLOB_APPEND : 0, NULL, g);
+}
+
+static bool is_documentation(const char *name) {
+        return !strcmp(name, "LICENSE") || !strcmp(name, "README.md");
+}
+
+/* Picks runc or runc.ARCH among the files of other architectures, checksums and signatures. */
+static const char *best_match(const glob_t *g) {
+        for (size_t i = 0; i < g->gl_pathc; i++) {
+                const char *dot = strrchr(strrchr(g->gl_pathv[i], '/'), '.');
+
+                if (!dot || !strcmp(dot + 1, oci_arch()))
+                        return g->gl_pathv[i];
+        }
+        return g->gl_pathv[0];
+}
+
+static int add_from_directory(struct assembly *a, const struct program *p, struct error *e) {
+        CLEANUP(globfree) glob_t g = { 0 };
+        const char *dir = a->recipe->from;
+        int r = 0;
+
+        if (p->archive)
+                find_files(dir, p->archive, &g);
+        if (g.gl_pathc > 1)
+                return error_at(e, dir, 0, 0, "more than one file matches %s. Keep only one", p->archive);
+        if (g.gl_pathc == 1) {
+                r = digests_verify_file(a->download.digests, g.gl_pathv[0], e);
+                return r < 0 ? r
+                             : bundle_tar_unpack(g.gl_pathv[0], p->component, a->download.store, a->bundle,
+                                                 e);
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(p->files) && p->files[i]; i++)
+                find_files(dir, p->files[i], &g);
+        if (!g.gl_pathc)
+                return error_at(e, dir, 0, 0,
+                                "the directory has no %s%s%s. See `triarch bundle create --help`",
+                                p->files[0], p->archive ? " or " : "", p->archive ? p->archive : "");
+        if (!p->archive) {
+                r = digests_verify_file(a->download.digests, best_match(&g), e);
+                return r < 0 ? r : add_file(a, p->component, p->component, best_match(&g), e);
+        }
+        for (size_t i = 0; r == 0 && i < g.gl_pathc; i++)
+                if (!is_documentation(strrchr(g.gl_pathv[i], '/') + 1))
+                        r = add_file(a, p->component, strrchr(g.gl_pathv[i], '/') + 1, g.gl_pathv[i], e);
+        return r;
+}
+
+/* Reads the machine type of an ELF file. Returns 0 for a script, and -1 for anything else. */
+static int machine_of(const char *path) {
+        CLEANUP(closep) int fd = open(path, O_RDONLY | O_CLOEXEC);
+        Elf64_Ehdr header;
+        ssize_t n = fd < 0 ? 0 : read(fd, &header, sizeof header);
+
+        if (n >= 2 && !memcmp(&header, "#!", 2))
+                return 0;
+        return n == sizeof header && !memcmp(header.e_ident, ELFMAG, SELFMAG) ? header.e_machine : -1;
+}
+
+static int check_programs(const struct assembly *a, struct error *e) {
+        int own = machine_of("/proc/self/exe");
+        char path[PATH_MAX];
+
+        for (const struct bundle_file *f = a->bundle->files; f < a->bundle->files + a->bundle->n_files; f++) {
+                int machine = machine_of(store_path(a->download.store, f->digest, path));
+
+                if (machine != 0 && machine != own && own > 0)
+                        return error_set(e, EXIT_INPUT, "%s is not a program for linux/%s. Replace the file",
+                                         f->name, oci_arch());
+        }
+        return 0;
+}
+
+/* Adds the etcd version that an upgrade from the previous minor version passes through, if there is one. */
+static int add_intermediate_etcd(const struct config *c, struct str_list *images, struct error *e) {
+        const struct tmpl_version *now = tmpl_version_find(c->kubernetes_version), *before;
+        char previous[32], *name, **items;
+        unsigned from, to;
+        const char *tag;
+
+        snprintf(previous, sizeof previous, "v1.%u.0", tmpl_version_minor(c->kubernetes_version) - 1);
+        if (!now || !(before = tmpl_version_find(previous)) || c->etcd_image_tag ||
+            sscanf(before->etcd, "3.%2u", &from) != 1 || sscanf(now->etcd, "3.%2u", &to) != 1 || from == to ||
+            !(tag = tmpl_etcd_intermediate(from)))
+                return 0;
+        for (size_t i = 0; i < images->n; i++) {
+                const char *at = strstr(images->items[i], "/etcd:");
+
+                if (!at)
+                        continue;
+                if (!(items = reallocarray(images->items, images->n + 2, sizeof *items)))
+                        return error_memory(e);
+                images->items = items;
+                if (asprintf(&name, "%.*s/etcd:%s", (int)(at - items[i]), items[i], tag) < 0)
+                        return error_memory(e);
+                items[images->n++] = name;
+                items[images->n] = NULL;
+                break;
+        }
+        return 0;
+}
+
+static int add_given_images(struct assembly *a, const struct str_list *needed, struct error *e) {
+        CLEANUP(image_archive_freep) struct image_archive *archive = NULL;
+        int r = image_archive_read(a->recipe->images, &archive, e);
+
+        if (r < 0 || (r = digests_verify_file(a->download.digests, a->recipe->images, e)) < 0)
+                return r;
+        for (size_t i = 0; i < archive->n_blobs; i++)
+                digests_confirm(a->download.digests, archive->blobs[i].digest);
+        for (size_t i = 0; i < archive->n_images; i++)
+                json_array_append_new(a->bundle->images, json_string(archive->images[i]->name));
+        for (size_t i = 0; i < needed->n; i++)
+                if (!bundle_has_image(a->bundle, needed->items[i]))
+                        progress_print("[bundle] warning: %s does not contain %s, so nodes must pull it",
+                                       a->recipe->images, needed->items[i]);
+        return add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, a->recipe->images, e);
+}
+
+static int add_images(struct assembly *a, const struct config *c, struct error *e) {
+        CLEANUP(images_list_done) struct str_list images = { 0 };
+        char path[PATH_MAX];
+        int r;
+
+        if ((r = images_list(c, &images, e)) < 0 || (r = add_intermediate_etcd(c, &images, e)) < 0)
+                return r;
+        if (a->recipe->images)
+                return add_given_images(a, &images, e);
+        for (size_t i = 0; i < images.n; i++)
+                json_array_append_new(a->bundle->images, json_string(images.items[i]));
+        unlink(store_path(a->download.store, BUNDLE_IMAGES_TAR, path));
+        if ((r = download_images(&a->download, c, &images, path, e)) == 0)
+                r = add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, path, e);
+        unlink(path);
+        return r;
+}
+
+const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]) {
+        char path[PATH_MAX], said[256], version[TMPL_VERSION_SIZE];
+        const char *const argv[] = { path, "--version", NULL };
+
+        if (root_path(path, dir, "/kubelet") < 0)
+                return NULL;
+        if (program_output(argv, VERSION_TIMEOUT_MS, said, sizeof said) < 0 ||
+            sscanf(said, " Kubernetes %63s", version) != 1)
+                return claims_program_version(path, out); /* it is not executable, or on a noexec mount */
+        return tmpl_version_upstream(version, out);
+}
+
+static int check_version(const struct bundle_recipe *r, const struct config *c, struct error *e) {
+        char found[TMPL_VERSION_SIZE], wanted[TMPL_VERSION_SIZE];
+
+        tmpl_version_upstream(c->kubernetes_version, wanted);
+        if (!r->from && strcmp(wanted, c->kubernetes_version) != 0)
+                return error_set(e, EXIT_INPUT,
+                                 "cannot download the vendor's release %s. Give its programs with `triarch "
+                                 "bundle create --from DIR`",
+                                 c->kubernetes_version);
+        if (!r->from || !root_has(r->from, "/kubelet"))
+                return 0;
+        if (!bundle_kubelet_version(r->from, found))
+                progress_print(
+                        "[bundle] warning: failed to find the version of %s/kubelet. Make sure that it is %s",
+                        r->from, wanted);
+        else if (strcmp(found, wanted) != 0)
+                return error_at(
+                        e, r->from, 0, 0,
+                        "the kubelet is %s, but the bundle is for Kubernetes %s. Replace the kubelet, or "
+                        "use --kubernetes-version %s",
+                        found, c->kubernetes_version, found);
+        return 0;
+}
+
+static int read_recipe(const struct bundle_recipe *r, struct mirror *mirror, struct digests *digests,
+                       struct error *e) {
+        struct stat st;
+        int k;
+
+        if ((k = mirror_parse(r->mirror, mirror, e)) < 0 ||
+            (r->digests && (k = digests_load(r->digests, digests, e)) < 0))
+                return k;
+        if (r->from && (stat(r->from, &st) < 0 || !S_ISDIR(st.st_mode)))
+                return error_at(e, r->from, 0, 0, "--from requires an existing directory");
+        if (r->images && access(r->images, R_OK) < 0)
+                return error_at(e, r->images, 0, 0, "%s", strerror(errno));
+        return 0;
+}
+
+int bundle_recipe_check(const struct bundle_recipe *r, struct error *e) {
+        CLEANUP(digests_done) struct digests digests = { 0 };
+        struct mirror mirror;
+
+        return read_recipe(r, &mirror, &digests, e);
+}
+
+int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
+                    const struct store *into, struct bundle *ret, struct error *e) {
+        CLEANUP(digests_done) struct digests digests = { 0 };
+        CLEANUP(web_freep) struct web *web = NULL;
+        struct mirror mirror;
+        struct assembly a;
+        int k;
+
+        *ret = (struct bundle){ .images = json_array() };
+        snprintf(ret->version, sizeof ret->version, "%s", c->kubernetes_version);
+        snprintf(ret->arch, sizeof ret->arch, "%s", oci_arch());
+        if ((k = read_recipe(r, &mirror, &digests, e)) < 0 || (k = check_version(r, c, e)) < 0 ||
+            (k = web_new(&c->registries, root, &web, e)) < 0 || (k = store_create(into, e)) < 0)
+                return k;
+        a = (struct assembly){ r, { web, &mirror, &digests, into }, ret };
+        for (const struct program *p = programs; k == 0 && p < programs + ARRAY_SIZE(programs); p++)
+                k = r->from ? add_from_directory(&a, p, e) : add_downloaded(&a, p, e);
+        if (k < 0 || (k = check_programs(&a, e)) < 0 || (k = digests_verify_bundle(&digests, ret, e)) < 0 ||
+            (k = add_images(&a, c, e)) < 0 || (k = claims_check_store(ret, into, e)) < 0 ||
+            (k = bundle_render(ret, e)) < 0 || (k = store_commit(into, ret, e)) < 0) {
+                rmdir(into->dir); /* if nothing was downloaded */
+                return k;
+        }
+        digests_warn_unused(&digests, ret);
+        store_prune(into, NULL);
+        return 0;
+}
+
+/* Accepts only a directory that this user owns and that holds nothing but a store's files. Its files are
+ * trusted to match their names, and are deleted at the end. */
+static int check_workspace(const struct store *s, struct error *e) {
+        const struct dirent *x;
+        bool ours = true;
+        struct stat st;
+        DIR *d;
+
+        if (lstat(s->dir, &st) < 0)
+                return 0;
+        if (!S_ISDIR(st.st_mode) || st.st_uid != geteuid() || !(d = opendir(s->dir)))
+                return error_at(e, s->dir, 0, 0, "this path is needed for the downloads. Move it away");
+        while (ours && (x = readdir(d)))
+                ours = *x->d_name == '.' || strspn(x->d_name, "0123456789abcdef") == 64 ||
+                       !strcmp(x->d_name, "new.part") || strstr(x->d_name, BUNDLE_IMAGES_TAR) == x->d_name ||
+                       !strncmp(x->d_name, "v1.", 3);
+        closedir(d);
+        return ours ? 0
+                    : error_at(e, s->dir, 0, 0,
+                               "the directory has files that triarch did not download. Move it away");
+}
+
+int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
+                  struct error *e) {
+        static const char *const nothing[] = { NULL };
+        const char *slash = strrchr(file, '/');
+        char parent[PATH_MAX];
+        struct store s;
+        int k;
+
+        *ret = (struct bundle){ 0 };
+        snprintf(parent, sizeof parent, "%.*s.", slash ? (int)(slash + 1 - file) : 0, file);
+        if (access(file, F_OK) == 0)
+                return error_at(e, file, 0, 0, "the file already exists. Remove it, or specify another file");
+        if (access(parent, W_OK) < 0)
+                return error_at(e, file, 0, 0, "cannot create the file: %s", strerror(errno));
+        if (snprintf(s.dir, sizeof s.dir, "%s.partial", file) >= (int)sizeof s.dir)
+                return error_set(e, EXIT_INPUT, "the path of the bundle is too long");
+        if ((k = check_workspace(&s, e)) < 0)
+                return k;
+        if ((k = bundle_assemble(r, "", c, &s, ret, e)) == 0)
+                k = bundle_tar_write(file, ret, &s, e);
+        if (k == 0 || (r->from && r->images && k != -EBUSY))
+                store_prune(&s, nothing);
+        else if (access(s.dir, F_OK) == 0)
+                progress_print("[bundle] the downloads are kept in %s. Run the command again to resume",
+                               s.dir);
+        return k;
+}

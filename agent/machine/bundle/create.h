@@ -1,0 +1,30 @@
+/* The assembly of a bundle, from downloads or from the operator's own files. Progress is printed to stdout.
+ * Calls return 0, or a negative errno with *e. */
+#ifndef AGENT_BUNDLE_CREATE_H
+#define AGENT_BUNDLE_CREATE_H
+
+#include "agent/base/config/settings.h"
+#include "agent/machine/bundle/store.h"
+
+struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if not given */
+        const char *mirror, *digests;
+        const char *from;   /* a directory with the programs */
+        const char *images; /* an image archive */
+};
+
+/* Validates the options without downloading or writing anything. */
+int bundle_recipe_check(const struct bundle_recipe *r, struct error *e);
+/* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it is unknown.
+ */
+const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);
+
+/* Adds a bundle with the Kubernetes version and the images of `c` to the store. After a failure, the store
+ * keeps the downloads for the next attempt. `root` is "" or the --root directory. *ret needs bundle_done() in
+ * every case. */
+int bundle_assemble(const struct bundle_recipe *r, const char *root, const struct config *c,
+                    const struct store *into, struct bundle *ret, struct error *e);
+/* Writes a bundle to a new file, with the directory FILE.partial as a temporary store. */
+int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
+                  struct error *e);
+
+#endif

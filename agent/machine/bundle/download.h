@@ -1,0 +1,29 @@
+/* Downloads of the upstream programs and images. The content may come from a mirror, but its digest never
+ * does: it comes from the operator, from the compiled table (digests.h), or from the original host. If an
+ * image is not available that way, it comes from the registryMirrors, which the cluster trusts with tags too.
+ */
+#ifndef AGENT_BUNDLE_DOWNLOAD_H
+#define AGENT_BUNDLE_DOWNLOAD_H
+
+#include "agent/base/config/settings.h"
+#include "agent/machine/bundle/digests.h"
+#include "agent/machine/bundle/mirror.h"
+#include "agent/machine/bundle/web.h"
+
+struct download { /* all borrowed */
+        struct web *web;
+        const struct mirror *mirror;
+        struct digests *digests; /* the operator's; may be empty */
+        const struct store *store;
+};
+
+/* Downloads the release file of a component into the store. `kubernetes` is the version for the kubelet and
+ * kubectl. */
+int download_program(const struct download *d, const char *component, const char *kubernetes,
+                     char ret_digest[OCI_DIGEST], struct error *e);
+/* Downloads images for this machine's architecture, and writes them to a new image archive. The store keeps
+ * their layers, so that a second attempt does not download them again. */
+int download_images(const struct download *d, const struct config *c, const struct str_list *images,
+                    const char *file, struct error *e);
+
+#endif

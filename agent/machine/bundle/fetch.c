@@ -1,0 +1,200 @@
+#include "agent/machine/bundle/fetch.h"
+#include "agent/base/common/progress.h"
+#include "agent/machine/bundle/wire.h"
+#include "agent/machine/runtime/images.h"
+#include "agent/setup/enroll/client.h"
+#include "pki/cert.h"
+#include "pki/key.h"
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <signal.h>
+
+/* A busy master closes further connections at once, so those are retried for as long as several transfers may
+ * take. */
+enum { PROBE_MS = 3000, CONNECT_MS = 10000, RETRY_MS = 1000, CUTS_MAX = 5, BUSY_MAX = 600 };
+
+struct fetch {
+        const struct bundle_peer *from;
+        const char *wanted;
+        const struct store *into;
+        struct bundle *bundle;
+        struct enroll_trust trust;
+        struct enroll_conn conn;
+        bool connected;    /* the handshake of this attempt has completed */
+        uint64_t received; /* over all attempts */
+        struct progress progress;
+        struct waiting since;
+};
+
+bool bundle_is_served(const char *host, uint16_t port) {
+        char local[ENROLL_ADDRESS_SIZE];
+        struct error unused;
+        CLEANUP(closep) int fd = enroll_connect(host, port, NULL, PROBE_MS, local, &unused);
+
+        return fd >= 0;
+}
+
+static int use_certificate(SSL_CTX *tls, const struct bundle_peer *p, struct error *e) {
+        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+        CLEANUP(X509_freep) X509 *crt = NULL;
+
+        if (pki_cert_from_pem(p->certificate, strlen(p->certificate), &crt) < 0 ||
+            pki_key_from_pem(p->key, strlen(p->key), &key) < 0 || SSL_CTX_use_certificate(tls, crt) != 1 ||
+            SSL_CTX_use_PrivateKey(tls, key) != 1)
+                return error_set(e, EXIT_FAILED, "failed to load this node's client certificate");
+        return 0;
+}
+
+/* Requests a file, and gives the number of bytes that follow. */
+static int ask(struct fetch *f, const char *file, uint64_t offset, uint64_t max, uint64_t *ret,
+               struct error *e) {
+        int64_t size = 0;
+        int r;
+
+        if ((r = wire_request_send(&f->conn, file, offset, e)) < 0 ||
+            (r = wire_size_recv(&f->conn, &size, e)) < 0)
+                return r;
+        if (size < 0)
+                return error_file(e, -ENOENT, NULL, "that master does not have it");
+        if ((uint64_t)size > max)
+                return error_file(e, -EBADMSG, NULL, "its copy of %s is too large", file);
+        *ret = (uint64_t)size;
+        return 0;
+}
+
+static int get_manifest(struct fetch *f, struct error *e) {
+        CLEANUP(freep) char *text = malloc(BUNDLE_MAX_MANIFEST);
+        const struct bundle *b = f->bundle;
+        uint64_t size = 0;
+        int r = text ? ask(f, f->wanted, 0, BUNDLE_MAX_MANIFEST, &size, e) : error_memory(e);
+
+        bundle_done(f->bundle);
+        if (r < 0 || (r = wire_read(&f->conn, text, size, e)) < 0 ||
+            (r = bundle_parse(text, size, NULL, f->bundle, e)) < 0)
+                return r;
+        if (strcmp(f->wanted, b->id) != 0 && strcmp(f->wanted, b->version) != 0)
+                return error_file(e, -EBADMSG, NULL, "that master sent the manifest of another bundle");
+        return bundle_check_arch(b, NULL, e);
+}
+
+static int get_rest(struct fetch *f, const struct bundle_file *file, struct store_part *part,
+                    struct error *e) {
+        char block[STORE_BLOCK], what[160], have[24], all[24];
+        uint64_t left = 0;
+        int r = ask(f, file->digest, part->size, file->size, &left, e);
+
+        while (r == 0 && left > 0) {
+                size_t n = left < sizeof block ? left : sizeof block;
+
+                if ((r = wire_read(&f->conn, block, n, e)) < 0 ||
+                    (r = store_part_write(part, block, n, e)) < 0)
+                        return r;
+                left -= n;
+                f->received += n;
+                snprintf(what, sizeof what, "for %s, %s of %s", file->name, images_size(part->size, have),
+                         images_size(file->size, all));
+                progress_update(&f->progress, &f->since, what, NULL);
+        }
+        if (r == 0 && (r = store_part_end(part, e)) == -EBADMSG)
+                error_set(e, EXIT_FAILED,
+                          "its copy of %s does not match its digest. Run `triarch init phase install "
+                          "--bundle FILE` "
+                          "there to repair it",
+                          file->name);
+        return r;
+}
+
+static int get_file(struct fetch *f, const struct bundle_file *file, struct error *e) {
+        CLEANUP(store_part_done) struct store_part part = STORE_PART;
+        int r = store_part_begin(&part, f->into, file->digest, e);
+        bool resumed = part.size > 0;
+
+        if (r == 0 && (r = get_rest(f, file, &part, e)) == -EBADMSG && resumed && part.size == 0)
+                r = get_rest(f, file, &part, e); /* the earlier bytes were wrong */
+        return r;
+}
+
+static int get_all(struct fetch *f, struct error *e) {
+        const struct bundle *b = f->bundle;
+        int r;
+
+        if ((r = get_manifest(f, e)) < 0 ||
+            (r = store_check_space(f->into->dir, store_missing_bytes(f->into, b), e)) < 0 ||
+            (r = store_create(f->into, e)) < 0)
+                return r;
+        for (size_t i = 0; r == 0 && i < b->n_files; i++)
+                if (!store_has(f->into, b->files[i].digest))
+                        r = get_file(f, &b->files[i], e);
+        return r < 0 ? r : store_commit(f->into, b, e);
+}
+
+static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
+        char local[ENROLL_ADDRESS_SIZE];
+        CLEANUP(closep) int fd = enroll_connect(f->from->host, f->from->port, NULL, CONNECT_MS, local, e);
+        int r;
+
+        f->connected = false;
+        if (fd < 0)
+                return error_file(
+                        e, -EHOSTUNREACH, NULL,
+                        "failed to connect to port %u: %s. Check `systemctl status triarch-bundle.socket` "
+                        "on that master, and that no firewall blocks the port",
+                        f->from->port, strerror(-fd));
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
+        r = enroll_conn_open(&f->conn, tls, fd, false, WIRE_IDLE_MS, e);
+        if (r < 0 && *f->trust.refusal.message) {
+                *e = f->trust.refusal;
+                r = -EKEYREJECTED;
+        }
+        f->connected = r == 0;
+        if (r == 0)
+                r = get_all(f, e);
+        enroll_conn_close(&f->conn);
+        return r;
+}
+
+static int attempts(struct fetch *f, SSL_CTX *tls, struct error *e) {
+        for (unsigned cuts = 0, busy = 0;;) {
+                uint64_t before = f->received;
+                int r = attempt(f, tls, e);
+
+                if (r != -ECONNRESET && r != -ETIMEDOUT)
+                        return r;
+                if (f->received > before)
+                        cuts = 0;
+                if (f->connected || r == -ETIMEDOUT ? ++cuts == CUTS_MAX
+                                                    : ++busy == (f->from->optional ? CUTS_MAX : BUSY_MAX))
+                        return r;
+                progress_update(&f->progress, &f->since, "for the master's bundle service", e->message);
+                wait_pause(RETRY_MS);
+        }
+}
+
+int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
+                 struct bundle *ret, struct error *e) {
+        struct fetch f = { .from = from,
+                           .wanted = version_or_id,
+                           .into = into,
+                           .bundle = ret,
+                           .trust = { .pins = *from->pins },
+                           .progress = { .phase = "bundle" },
+                           .since = wait_begin((uint64_t)BUSY_MAX * RETRY_MS * 1000, 0) };
+        CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
+        struct error why = { 0 };
+        char size[24];
+        int r;
+
+        *ret = (struct bundle){ 0 };
+        if ((r = enroll_tls_client(&f.trust, &tls, e)) < 0 || (r = use_certificate(tls, from, e)) < 0)
+                return r;
+        signal(SIGPIPE, SIG_IGN);
+        r = attempts(&f, tls, &why);
+        progress_clear();
+        if (r < 0)
+                return error_file(e, r, *why.file ? why.file : NULL,
+                                  "failed to get the bundle %s from %s: %.700s", version_or_id, from->host,
+                                  why.message);
+        progress_print("[bundle] received Kubernetes %s from %s (%s in %.1f s)", ret->version, from->host,
+                       images_size(f.received, size), wait_seconds(&f.since));
+        return 0;
+}

@@ -1,0 +1,171 @@
+#include "agent/machine/bundle/manifest.h"
+#include "agent/base/common/jread.h"
+#include <errno.h>
+
+/* The files without which a bundle cannot set up a bare machine. */
+static const struct {
+        const char *component, *name;
+} required[] = {
+        { BUNDLE_KUBELET, "kubelet" },
+        { BUNDLE_KUBECTL, "kubectl" },
+        { BUNDLE_CONTAINERD, "containerd" },
+        { BUNDLE_CONTAINERD, "containerd-shim-runc-v2" },
+        { BUNDLE_RUNC, "runc" },
+        { BUNDLE_CNI, "loopback" },
+        { BUNDLE_IMAGES, BUNDLE_IMAGES_TAR },
+};
+
+void bundle_done(struct bundle *b) {
+        json_decref(TAKE_PTR(b->images));
+        free(TAKE_PTR(b->text));
+}
+
+bool bundle_name_valid(const char *name) {
+        size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+-");
+
+        return n > 0 && n < BUNDLE_NAME && !name[n] && *name != '.' && *name != '-';
+}
+
+const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name) {
+        for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++)
+                if (!strcmp(f->component, component) && (!name || !strcmp(f->name, name)))
+                        return f;
+        return NULL;
+}
+
+bool bundle_has_image(const struct bundle *b, const char *name) {
+        for (size_t i = 0; i < json_array_size(b->images); i++)
+                if (!strcmp(json_string_value(json_array_get(b->images, i)), name))
+                        return true;
+        return false;
+}
+
+uint64_t bundle_size(const struct bundle *b) {
+        uint64_t size = 0;
+
+        for (size_t i = 0; i < b->n_files; i++)
+                size += b->files[i].size;
+        return size;
+}
+
+static int invalid(const char *what, const char *field, const char *value, struct error *e) {
+        return error_file(e, -EBADMSG, what,
+                          BUNDLE_MANIFEST " has an invalid %s%s%.100s. Create the bundle again with `triarch "
+                                          "bundle create`",
+                          field, *value ? ": " : "", value);
+}
+
+static int read_file(const json_t *o, const char *what, struct bundle *b, struct error *e) {
+        struct bundle_file *f = &b->files[b->n_files];
+        int64_t size;
+        const struct jread_field fields[] = {
+                { .name = "component", .type = JREAD_STRING, .target = f->component, .size = BUNDLE_NAME },
+                { .name = "name", .type = JREAD_STRING, .target = f->name, .size = BUNDLE_NAME },
+                { .name = "digest", .type = JREAD_STRING, .target = f->digest, .size = OCI_DIGEST },
+                { .name = "size", .type = JREAD_INT, .target = &size, .min = 1, .max = BUNDLE_MAX_FILE_SIZE },
+                { 0 },
+        };
+        const char *bad = "";
+
+        if (jread_object(o, fields, &bad) < 0)
+                return invalid(what, "field in a file entry", bad, e);
+        if (!bundle_name_valid(f->component))
+                return invalid(what, "component", f->component, e);
+        if (!bundle_name_valid(f->name) || bundle_find(b, f->component, f->name))
+                return invalid(what, "or repeated file name", f->name, e);
+        if (!oci_digest_valid(f->digest))
+                return invalid(what, "digest", f->digest, e);
+        f->size = (uint64_t)size;
+        b->n_files++;
+        return 0;
+}
+
+static int check_contents(const struct bundle *b, const char *what, struct error *e) {
+        char full[OCI_NAME];
+
+        if (!bundle_name_valid(b->version) || *b->version != 'v')
+                return invalid(what, "kubernetesVersion", b->version, e);
+        for (size_t i = 0; i < json_array_size(b->images); i++) {
+                const char *name = json_string_value(json_array_get(b->images, i));
+
+                if (!name || !oci_name_full(name, full) || strcmp(name, full) != 0)
+                        return invalid(what, "image name", name ? name : "", e);
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(required); i++)
+                if (!bundle_find(b, required[i].component, required[i].name))
+                        return error_file(e, -EBADMSG, what, "the bundle is incomplete: %s/%s is missing",
+                                          required[i].component, required[i].name);
+        return 0;
+}
+
+static int set_id(struct bundle *b, struct error *e) {
+        CLEANUP(oci_hash_freep) struct oci_hash *hash = NULL;
+
+        if (!b->text || oci_hash_new(&hash) < 0)
+                return error_memory(e);
+        oci_hash_feed(hash, b->text, strlen(b->text));
+        oci_hash_end(hash, b->id);
+        return 0;
+}
+
+int bundle_parse(const char *text, size_t size, const char *what, struct bundle *ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = size <= BUNDLE_MAX_MANIFEST ? jread_parse(text, size) : NULL;
+        json_t *files = NULL, *images = NULL;
+        const struct jread_field fields[] = {
+                { .name = "kubernetesVersion",
+                  .type = JREAD_STRING,
+                  .target = ret->version,
+                  .size = sizeof ret->version },
+                { .name = "architecture",
+                  .type = JREAD_STRING,
+                  .target = ret->arch,
+                  .size = sizeof ret->arch },
+                { .name = "files", .type = JREAD_ARRAY, .target = &files, .size = BUNDLE_MAX_FILES },
+                { .name = "images", .type = JREAD_ARRAY, .target = &images, .size = OCI_MAX_ENTRIES },
+                { 0 },
+        };
+        const char *bad = "";
+        int r;
+
+        *ret = (struct bundle){ 0 };
+        if ((r = jread_object(o, fields, &bad)) == -EPROTO)
+                return error_file(e, -EBADMSG, what,
+                                  "a newer release of triarch created this bundle. Update triarch");
+        if (r < 0)
+                return invalid(what, *bad ? "field" : "JSON syntax", bad, e);
+        ret->images = json_incref(images);
+        for (size_t i = 0; i < json_array_size(files); i++)
+                if ((r = read_file(json_array_get(files, i), what, ret, e)) < 0)
+                        return r;
+        if ((r = check_contents(ret, what, e)) < 0)
+                return r;
+        ret->text = strndup(text, size);
+        return set_id(ret, e);
+}
+
+int bundle_render(struct bundle *b, struct error *e) {
+        CLEANUP(jread_decref) json_t *files = json_array(), *o = NULL;
+        int r = check_contents(b, NULL, e);
+
+        if (r < 0)
+                return r;
+        for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++)
+                if (json_array_append_new(files, json_pack("{s:s, s:s, s:I, s:s}", "component", f->component,
+                                                           "name", f->name, "size", (json_int_t)f->size,
+                                                           "digest", f->digest)) < 0)
+                        return error_memory(e);
+        o = json_pack("{s:s, s:s, s:O, s:O}", "kubernetesVersion", b->version, "architecture", b->arch,
+                      "images", b->images, "files", files);
+        free(b->text);
+        b->text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
+        return set_id(b, e);
+}
+
+int bundle_check_arch(const struct bundle *b, const char *what, struct error *e) {
+        if (!strcmp(b->arch, oci_arch()))
+                return 0;
+        return error_file(e, -ENOEXEC, what,
+                          "the bundle is for the %s architecture, but this machine is %s. Create a bundle on "
+                          "an %s machine",
+                          b->arch, oci_arch(), oci_arch());
+}

@@ -1,0 +1,59 @@
+/* The manifest of a bundle, which lists the programs and images of one Kubernetes version for one
+ * architecture. It is a JSON object, and the member bundle.json of the bundle's tar file:
+ *
+ *      {"kubernetesVersion": "v1.36.2", "architecture": "amd64", "images": [NAME, ...],
+ *       "files": [{"component": "kubelet", "name": "kubelet", "size": N, "digest": "sha256:HEX"}, ...]}
+ *
+ * Each file is the member COMPONENT/NAME. A newer release may add fields and components; files of an unknown
+ * component are verified and distributed, but not installed. Pure. */
+#ifndef AGENT_BUNDLE_MANIFEST_H
+#define AGENT_BUNDLE_MANIFEST_H
+
+#include "agent/machine/runtime/oci.h"
+#include "templates/versions.h"
+#include <jansson.h>
+
+#define BUNDLE_MANIFEST   "bundle.json"
+#define BUNDLE_KUBELET    "kubelet"
+#define BUNDLE_KUBECTL    "kubectl"
+#define BUNDLE_CONTAINERD "containerd"
+#define BUNDLE_RUNC       "runc"
+#define BUNDLE_CNI        "cni"
+#define BUNDLE_IMAGES     "images"
+#define BUNDLE_IMAGES_TAR "images.tar" /* agent/machine/runtime/image_archive.h */
+
+#define BUNDLE_MAX_FILE_SIZE (INT64_C(1) << 40)
+enum { BUNDLE_NAME = 64, BUNDLE_MAX_FILES = 96, BUNDLE_MAX_MANIFEST = 256 << 10 };
+
+struct bundle_file {
+        char component[BUNDLE_NAME], name[BUNDLE_NAME]; /* see bundle_name_valid() */
+        char digest[OCI_DIGEST];
+        uint64_t size;
+};
+struct bundle {
+        char version[TMPL_VERSION_SIZE], arch[32];
+        struct bundle_file files[BUNDLE_MAX_FILES];
+        size_t n_files;
+        json_t *images;      /* owned; an array of full image names */
+        char *text;          /* owned; the JSON, from bundle_parse() or bundle_render() */
+        char id[OCI_DIGEST]; /* the digest of `text`, which identifies the bundle */
+};
+void bundle_done(struct bundle *b);
+
+/* Tests whether the text is safe as a file name: letters, digits and "._+-", not beginning with "." or "-".
+ */
+bool bundle_name_valid(const char *name);
+/* Parses a manifest. `what` names its origin in messages. Returns 0, or -EBADMSG with *e. *ret needs
+ * bundle_done() in every case. */
+int bundle_parse(const char *text, size_t size, const char *what, struct bundle *ret, struct error *e);
+/* Sets b->text and b->id from the other fields. */
+int bundle_render(struct bundle *b, struct error *e);
+/* Fails unless the bundle is for this machine's architecture. */
+int bundle_check_arch(const struct bundle *b, const char *what, struct error *e);
+
+/* Finds a file. A NULL name matches the component's first file. Returns NULL if there is none. */
+const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name);
+bool bundle_has_image(const struct bundle *b, const char *name);
+uint64_t bundle_size(const struct bundle *b);
+
+#endif

@@ -1,0 +1,40 @@
+/* The bundle that `init` or `upgrade` is given: a file (--bundle), or one to download (--download). Calls
+ * return 0, or a negative errno with *e. */
+#ifndef AGENT_BUNDLE_SOURCE_H
+#define AGENT_BUNDLE_SOURCE_H
+
+#include "agent/base/config/context.h"
+#include "agent/machine/bundle/create.h"
+
+struct bundle_source {
+        const char *file; /* the options, borrowed */
+        bool download;
+        struct bundle_recipe recipe;
+        struct bundle bundle; /* the file's manifest, after bundle_source_open() */
+};
+static inline void bundle_source_done(struct bundle_source *s) {
+        bundle_done(&s->bundle);
+}
+static inline bool bundle_source_given(const struct bundle_source *s) {
+        return s->file || s->download;
+}
+
+/* Validates the options, and reads the file's manifest. Changes nothing. */
+int bundle_source_open(struct bundle_source *s, struct error *e);
+/* Fails if the file is for another Kubernetes version. */
+int bundle_source_check(const struct bundle_source *s, const char *version, struct error *e);
+/* Warns if the bundle will not supply all images of `c`. */
+void bundle_source_warn(const struct bundle_source *s, const struct config *c);
+/* Adds the bundle to the machine's store, and loads its manifest from there. A download gets the version and
+ * images of `c`. *ret needs bundle_done() in every case. */
+int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
+                        struct bundle *ret, struct error *e);
+
+/* Works like images_load(), but also accepts a bundle in place of an image archive. */
+int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
+                       struct error *e);
+
+/* The phase `install` of init. It stores and installs ctx->bundle, and does nothing if that is NULL. */
+int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e);
+
+#endif

@@ -1,0 +1,35 @@
+/* The protocol through which nodes get a bundle from a master, on TCP port 7646. It runs over TLS 1.3: the
+ * server presents its enrollment certificate (agent/setup/enroll/tls.h), and the client a node certificate of
+ * the cluster. Messages are framed as in agent/setup/enroll/proto.h, and a connection carries any number of
+ * requests.
+ *
+ *   client  {"file": NAME, "offset": N}   NAME is a digest, or a Kubernetes version for its manifest
+ *   server  {"size": N}                   followed by N bytes: the file from that offset on
+ *           {"size": -1}                  this master has no such file
+ *
+ * A later release may add fields. */
+#ifndef AGENT_BUNDLE_WIRE_H
+#define AGENT_BUNDLE_WIRE_H
+
+#include "agent/machine/bundle/manifest.h"
+#include "agent/setup/enroll/tls.h"
+
+enum { WIRE_MESSAGE_MAX = 1024, WIRE_HANDSHAKE_MS = 10000, WIRE_IDLE_MS = 60000 };
+
+struct wire_request {
+        char file[OCI_DIGEST];
+        int64_t offset;
+};
+/* Parses a request. Returns -EBADMSG unless the name is a digest or a version, and so safe in a path. Pure.
+ */
+int wire_request_parse(const char *text, size_t size, struct wire_request *ret);
+
+/* Each of these calls may take WIRE_IDLE_MS, and fails like enroll_conn_open(), or with -EBADMSG. */
+int wire_request_send(struct enroll_conn *c, const char *file, uint64_t offset, struct error *e);
+int wire_request_recv(struct enroll_conn *c, struct wire_request *ret, struct error *e);
+int wire_size_send(struct enroll_conn *c, int64_t size, struct error *e);
+int wire_size_recv(struct enroll_conn *c, int64_t *ret, struct error *e);
+int wire_write(struct enroll_conn *c, const void *data, size_t size, struct error *e);
+int wire_read(struct enroll_conn *c, void *data, size_t size, struct error *e);
+
+#endif

@@ -1,0 +1,400 @@
+#include "agent/machine/host/firewall.h"
+#include "agent/base/common/ports.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
+#include <errno.h>
+#include <systemd/sd-bus.h>
+
+/* firewalld's D-Bus interface (firewalld.dbus(5)). The runtime and permanent configurations are changed
+ * separately: a reload would discard the operator's runtime-only rules, and runtimeToPermanent would make
+ * them permanent. */
+#define FW_NAME   "org.fedoraproject.FirewallD1"
+#define FW_PATH   "/org/fedoraproject/FirewallD1"
+#define FW_ZONE   FW_NAME ".zone"
+#define FW_CONFIG FW_NAME ".config"
+#define FW_STORE  FW_NAME ".config.zone"
+
+enum { MAX_CHAINS = 8 };
+
+static void add_port(struct host_port *out, size_t *n, unsigned port, const char *protocol,
+                     const char *what) {
+        if (*n == HOST_MAX_PORTS)
+                return;
+        snprintf(out[*n].port, sizeof out[*n].port, "%u", port);
+        snprintf(out[*n].protocol, sizeof out[*n].protocol, "%s", protocol);
+        out[(*n)++].what = what;
+}
+
+static void add_vips(const struct config *c, struct host_port *out, size_t *n) {
+        bool ip = false;
+
+        for (size_t i = 0; i < c->vips.n; i++) {
+                const struct vip_config *v = &c->vips.items[i];
+                bool sealed = v->transport == VIP_TRANSPORT_SEALED, seen = false;
+
+                ip |= !sealed;
+                for (size_t k = 0; k < i; k++)
+                        seen |= c->vips.items[k].transport == VIP_TRANSPORT_SEALED &&
+                                c->vips.items[k].port == v->port;
+                if (sealed && !seen)
+                        add_port(out, n, v->port, "udp", "VIP, authenticated transport");
+        }
+        if (ip && *n < HOST_MAX_PORTS)
+                out[(*n)++] = (struct host_port){ "", "vrrp", "VIP, VRRP (protocol 112)" };
+}
+
+size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST_MAX_PORTS]) {
+        size_t n = 0;
+
+        add_port(out, &n, PORT_KUBELET, "tcp", "kubelet");
+        if (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_VXLAN)
+                add_port(out, &n, PORT_FLANNEL_VXLAN, "udp", "flannel, VXLAN");
+        if (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_WIREGUARD) {
+                add_port(out, &n, PORT_FLANNEL_WIREGUARD, "udp", "flannel, WireGuard");
+                add_port(out, &n, PORT_FLANNEL_WIREGUARD_6, "udp", "flannel, WireGuard over IPv6");
+        }
+        if (worker)
+                return n;
+        if (!c->witness)
+                add_port(out, &n, c->bind_port, "tcp", "API server");
+        if (c->etcd_external.endpoints.n == 0) {
+                add_port(out, &n, PORT_ETCD_CLIENTS, "tcp", "etcd, clients");
+                add_port(out, &n, PORT_ETCD_MEMBERS, "tcp", "etcd, peers");
+        }
+        add_port(out, &n, c->enroll_port, "tcp", "enrollment");
+        if (c->metrics_family)
+                add_port(out, &n, c->metrics_port, "tcp", "metrics");
+        add_port(out, &n, PORT_BUNDLE, "tcp", "bundles for other nodes");
+        add_port(out, &n, PORT_LOGS, "tcp", "logs between the masters");
+        if (c->time_servers.n > 0)
+                add_port(out, &n, 123, "udp", "NTP between the masters");
+        add_vips(c, out, &n);
+        return n;
+}
+
+static bool needs_port(const struct config *c, bool worker, const struct host_port *p) {
+        struct host_port ports[HOST_MAX_PORTS];
+
+        for (size_t i = host_ports(c, worker, ports); i-- > 0;)
+                if (!strcmp(ports[i].port, p->port) && !strcmp(ports[i].protocol, p->protocol))
+                        return true;
+        return false;
+}
+
+size_t host_ports_added(const struct config *from, const struct config *to,
+                        struct host_port out[HOST_MAX_PORTS]) {
+        size_t all = host_ports(to, false, out), n = 0;
+
+        for (size_t i = 0; i < all; i++)
+                if (!needs_port(from, false, &out[i]))
+                        out[n++] = out[i];
+        return n;
+}
+
+struct fw {
+        sd_bus *bus;
+        char zone[128];
+        char store[256]; /* D-Bus object of the permanent zone */
+};
+
+static int failed(struct error *e, int r, const sd_bus_error *be, const char *what) {
+        error_set(e, EXIT_FAILED, "firewalld: %s: %s", what, be && be->message ? be->message : strerror(-r));
+        return r;
+}
+
+/* Returns 1 if firewalld is running. */
+static int is_running(sd_bus *bus) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        int there = 0, r;
+
+        r = sd_bus_call_method(bus, "org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus",
+                               "NameHasOwner", &be, &reply, "s", FW_NAME);
+        if (r < 0 || sd_bus_message_read(reply, "b", &there) < 0)
+                return 0;
+        return there;
+}
+
+struct query_call {
+        const char *path, *interface, *method, *arg; /* arg may be NULL */
+};
+
+static int query_text(struct fw *f, const struct query_call *q, char *out, size_t size, struct error *e) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        const char *s = "";
+        int r;
+
+        if (q->arg)
+                r = sd_bus_call_method(f->bus, FW_NAME, q->path, q->interface, q->method, &be, &reply, "s",
+                                       q->arg);
+        else
+                r = sd_bus_call_method(f->bus, FW_NAME, q->path, q->interface, q->method, &be, &reply, "");
+        if (r >= 0)
+                r = sd_bus_message_read_basic(reply, sd_bus_message_has_signature(reply, "o") ? 'o' : 's',
+                                              &s);
+        if (r < 0)
+                return failed(e, r, &be, q->method);
+        snprintf(out, size, "%s", s);
+        return 0;
+}
+
+static int find_store(struct fw *f, const char *zone, struct error *e) {
+        const struct query_call q = { FW_PATH "/config", FW_CONFIG, "getZoneByName", zone };
+
+        if (strcmp(f->zone, zone) != 0 || !*f->store) {
+                snprintf(f->zone, sizeof f->zone, "%s", zone);
+                return query_text(f, &q, f->store, sizeof f->store, e);
+        }
+        return 0;
+}
+
+/* Finds the zone of the interface that connects the nodes, or else the default zone. */
+static int find_zone(struct fw *f, const struct config *c, char out[128], struct error *e) {
+        const struct vip_config *vip = config_vip(c);
+        int r = 0;
+
+        *out = '\0';
+        if (vip && vip->interface)
+                r = query_text(f,
+                               &(struct query_call){ FW_PATH, FW_ZONE, "getZoneOfInterface", vip->interface },
+                               out, 128, e);
+        if (r == 0 && !*out)
+                r = query_text(f, &(struct query_call){ FW_PATH, FW_NAME, "getDefaultZone", NULL }, out, 128,
+                               e);
+        return r;
+}
+
+/* One rule in a zone. call() applies a verb ("query", "add" or "remove") to it, in the permanent or the
+ * runtime configuration. A query returns 1 if the rule exists, else 0. */
+struct rule {
+        const char *kind, *a, *b; /* "Port" 6443 tcp; "Protocol" vrrp; "Source" 10.244.0.0/16 */
+        const char *what;         /* the traffic that it allows */
+};
+
+static int call(struct fw *f, bool permanent, const char *verb, const char *zone, const struct rule *x,
+                struct error *e) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *m = NULL, *reply = NULL;
+        bool query = !strcmp(verb, "query");
+        char method[64];
+        int r, yes = 1;
+
+        if (permanent && (r = find_store(f, zone, e)) < 0)
+                return r;
+        snprintf(method, sizeof method, "%s%s", verb, x->kind);
+        r = sd_bus_message_new_method_call(f->bus, &m, FW_NAME, permanent ? f->store : FW_PATH,
+                                           permanent ? FW_STORE : FW_ZONE, method);
+        if (r >= 0 && !permanent)
+                r = sd_bus_message_append(m, "s", zone);
+        if (r >= 0)
+                r = sd_bus_message_append(m, "s", x->a);
+        if (r >= 0 && x->b)
+                r = sd_bus_message_append(m, "s", x->b);
+        /* A timeout of 0 means that the rule never expires. Sources have no timeout. */
+        if (r >= 0 && !permanent && !strcmp(verb, "add") && strcmp(x->kind, "Source") != 0)
+                r = sd_bus_message_append(m, "i", 0);
+        if (r >= 0)
+                r = sd_bus_call(f->bus, m, 0, &be, &reply);
+        if (r >= 0 && query)
+                r = sd_bus_message_read(reply, "b", &yes);
+        return r < 0 ? failed(e, r, &be, method) : yes;
+}
+
+static struct rule rule_of(const struct host_port *p) {
+        return *p->port ? (struct rule){ "Port", p->port, p->protocol, p->what }
+                        : (struct rule){ "Protocol", p->protocol, NULL, p->what };
+}
+
+static void journal_key(bool permanent, const char *zone, const struct rule *x, char out[256]) {
+        snprintf(out, 256, "%s %s %s %s %s", permanent ? "permanent" : "runtime", zone, x->kind, x->a,
+                 x->b ? x->b : "-");
+}
+
+static int ensure(struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone, const struct rule *x,
+                  struct error *e) {
+        char key[256];
+        int r = call(f, permanent, "query", zone, x, e);
+
+        if (r != 0)
+                return r < 0 ? r : 0;
+        journal_key(permanent, zone, x, key);
+        if ((r = managed_note(ctx, "firewalld", key, "", e)) < 0 ||
+            (r = call(f, permanent, "add", zone, x, e)) < 0)
+                return r;
+        ctx->made++;
+        printf("[host] firewalld zone %s%s: allowed %s%s%s for %s\n", zone, permanent ? " (permanent)" : "",
+               x->a, x->b ? "/" : "", x->b ? x->b : "", x->what);
+        return 0;
+}
+
+static int ensure_both(struct phase_ctx *ctx, struct fw *f, const char *zone, const struct rule *x,
+                       struct error *e) {
+        int r = ensure(ctx, f, false, zone, x, e);
+
+        return r < 0 ? r : ensure(ctx, f, true, zone, x, e);
+}
+
+/* Tracks the zone files for reset. firewalld rewrites the whole file and keeps the previous one as .old. */
+static int guard_zones(const struct phase_ctx *ctx, const char *zone, bool seal, struct error *e) {
+        const char *const zones[] = { zone, "trusted" }, *const ends[] = { "xml", "xml.old" };
+        char path[PATH_MAX];
+        int r = 0;
+
+        for (size_t i = 0; i < 4 && r == 0; i++) {
+                snprintf(path, sizeof path, "/etc/firewalld/zones/%.100s.%s", zones[i / 2], ends[i % 2]);
+                r = (seal ? managed_guard_seal : managed_guard)(ctx, path, e);
+        }
+        return r;
+}
+
+/* Adds the pod or service subnets to the trusted zone, because an external zone must not filter them. */
+static int trust_subnets(struct phase_ctx *ctx, struct fw *f, const char *list, struct error *e) {
+        char one[64];
+        int r = 0;
+
+        for (const char *s = list ? list : ""; *s && r == 0; s += strcspn(s, ","), s += *s == ',') {
+                snprintf(one, sizeof one, "%.*s", (int)strcspn(s, ","), s);
+                r = ensure_both(ctx, f, "trusted", &(struct rule){ "Source", one, NULL, "pods and services" },
+                                e);
+        }
+        return r;
+}
+
+static int allow_traffic(struct phase_ctx *ctx, struct fw *f, const char *zone, struct error *e) {
+        struct host_port ports[HOST_MAX_PORTS];
+        size_t n = host_ports(ctx->config, ctx->worker, ports);
+        int r = 0;
+
+        for (size_t i = 0; i < n && r == 0; i++) {
+                const struct rule rule = rule_of(&ports[i]);
+
+                r = ensure_both(ctx, f, zone, &rule, e);
+        }
+        if (r == 0)
+                r = trust_subnets(ctx, f, ctx->config->pod_subnet, e);
+        return r < 0 ? r : trust_subnets(ctx, f, ctx->config->service_subnet, e);
+}
+
+static int configure(struct phase_ctx *ctx, struct fw *f, struct error *e) {
+        unsigned before = ctx->made;
+        char zone[128];
+        int r;
+
+        if ((r = find_zone(f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
+            (r = allow_traffic(ctx, f, zone, e)) < 0 || ctx->made == before)
+                return r;
+        return guard_zones(ctx, zone, true, e);
+}
+
+/* Prints the ports that must be open if a packet filter other than firewalld drops input by default. */
+static void advise(const struct phase_ctx *ctx) {
+        char chains[MAX_CHAINS][HOST_CHAIN_SIZE];
+        struct host_port ports[HOST_MAX_PORTS];
+        int n = host_dropping_chains(false, chains, MAX_CHAINS);
+        size_t n_ports = n > 0 ? host_ports(ctx->config, ctx->worker, ports) : 0;
+
+        for (int i = 0; i < n; i++)
+                host_warn("the packet filter chain \"%s\" drops incoming traffic by default and is not "
+                          "managed by firewalld. Allow the following ports",
+                          chains[i]);
+        for (size_t i = 0; i < n_ports; i++)
+                printf("[host]   %s %s: %s\n", *ports[i].port ? ports[i].protocol : "protocol",
+                       *ports[i].port ? ports[i].port : ports[i].protocol, ports[i].what);
+        n = host_dropping_chains(true, chains, MAX_CHAINS);
+        for (int i = 0; i < n; i++)
+                host_warn("the packet filter chain \"%s\" drops forwarded traffic by default. Allow traffic "
+                          "from and to the pod network",
+                          chains[i]);
+}
+
+int host_firewall(struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        struct fw f = { 0 };
+
+        if (*ctx->root || ctx->config->dry_run)
+                return 0;
+        if (sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
+                advise(ctx);
+                return 0;
+        }
+        f.bus = bus;
+        return configure(ctx, &f, e);
+}
+
+static int withdraw(const struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone,
+                    const struct rule *x, struct error *e) {
+        char key[256];
+        int r;
+
+        journal_key(permanent, zone, x, key);
+        if (!managed_noted(ctx->root, "firewalld", key))
+                return 0;
+        if ((r = call(f, permanent, "query", zone, x, e)) > 0 &&
+            (r = call(f, permanent, "remove", zone, x, e)) > 0)
+                printf("[host] firewalld zone %s%s: removed %s%s%s\n", zone, permanent ? " (permanent)" : "",
+                       x->a, x->b ? "/" : "", x->b ? x->b : "");
+        return r < 0 ? r : managed_forget(ctx, "firewalld", key, e);
+}
+
+/* The ports of the pod network stay open, because flannel keeps running after a change to `cni: none`. */
+static int change_ports(struct phase_ctx *ctx, struct fw *f, const char *zone, const struct config *before,
+                        struct error *e) {
+        struct host_port ports[HOST_MAX_PORTS];
+        int r = 0;
+
+        for (size_t i = host_ports_added(before, ctx->config, ports); r == 0 && i-- > 0;) {
+                const struct rule rule = rule_of(&ports[i]);
+
+                r = ensure_both(ctx, f, zone, &rule, e);
+        }
+        for (size_t i = host_ports_added(ctx->config, before, ports); r == 0 && i-- > 0;) {
+                const struct rule rule = rule_of(&ports[i]);
+
+                if (!needs_port(before, true, &ports[i]) &&
+                    (r = withdraw(ctx, f, false, zone, &rule, e)) == 0)
+                        r = withdraw(ctx, f, true, zone, &rule, e);
+        }
+        return r;
+}
+
+int host_firewall_change(struct phase_ctx *ctx, const struct config *before, struct error *e) {
+        CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        struct fw f = { 0 };
+        char zone[128];
+        int r;
+
+        if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0)
+                return 0;
+        f.bus = bus;
+        if ((r = find_zone(&f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
+            (r = change_ports(ctx, &f, zone, before, e)) < 0)
+                return r;
+        return guard_zones(ctx, zone, true, e);
+}
+
+/* A runtime rule needs no undo if firewalld has stopped. Neither does a rule that was already removed. */
+int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why) {
+        CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        char permanent[16], zone[128], kind[16], a[64], b[16];
+        struct fw f = { 0 };
+        struct rule x;
+        int r;
+
+        (void)userdata, (void)before;
+        if (sscanf(key, "%15s %127s %15s %63s %15s", permanent, zone, kind, a, b) != 5)
+                return error_set(why, EXIT_FAILED, "firewalld: invalid journal entry \"%s\"", key);
+        x = (struct rule){ kind, a, strcmp(b, "-") ? b : NULL, NULL };
+        if (sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
+                if (strcmp(permanent, "permanent") != 0)
+                        return 0;
+                return error_set(why, EXIT_FAILED,
+                                 "firewalld is not running, so its zone %s still allows %s%s%s. Remove the "
+                                 "rule with firewall-offline-cmd",
+                                 zone, a, x.b ? "/" : "", x.b ? x.b : "");
+        }
+        f.bus = bus;
+        if ((r = call(&f, !strcmp(permanent, "permanent"), "query", zone, &x, why)) <= 0)
+                return r;
+        return call(&f, !strcmp(permanent, "permanent"), "remove", zone, &x, why);
+}

@@ -1,0 +1,176 @@
+#include "agent/base/common/root_file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
+#include "agent/state/render/addon.h"
+#include <errno.h>
+#include <libkmod.h>
+#include <stdarg.h>
+
+#define BRIDGE_FILTER "br_netfilter"
+#define BRIDGE_SIGN   "/proc/sys/net/bridge"
+#define INSTALL_MODULES                                                                                      \
+        "Install the modules of the running kernel (RHEL 10 and its relatives: kernel-modules-extra), or, "  \
+        "in a container, load the module on the host"
+
+/* `sign` is a path that exists if the kernel has the feature, however it was built. */
+static const struct module {
+        const char *name, *sign, *what;
+        bool ipvs, vxlan; /* needed only with this feature */
+} modules[] = {
+        { "overlay", "/sys/module/overlay", "container file systems", false, false },
+        { BRIDGE_FILTER, BRIDGE_SIGN, "filtering of traffic between pods", false, false },
+        { "nf_conntrack", "/proc/sys/net/netfilter/nf_conntrack_max", "kube-proxy", false, false },
+        { "ip_vs", "/proc/sys/net/ipv4/vs", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_rr", "/sys/module/ip_vs_rr", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_wrr", "/sys/module/ip_vs_wrr", "kube-proxy in ipvs mode", true, false },
+        { "ip_vs_sh", "/sys/module/ip_vs_sh", "kube-proxy in ipvs mode", true, false },
+        { "vxlan", "/sys/module/vxlan", "the pod network between nodes", false, true },
+};
+
+DEFINE_CLEANUP(struct kmod_ctx *, kmod_unref)
+DEFINE_CLEANUP(struct kmod_module *, kmod_module_unref)
+
+static bool wanted(const struct config *c, const struct module *m) {
+        char mode[32];
+
+        if (m->ipvs && (!host_proxy_value(c, "mode", mode, sizeof mode) || strcmp(mode, "ipvs") != 0))
+                return false;
+        return !m->vxlan || (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_VXLAN);
+}
+
+/* Detects a module by its link kind. /sys/module omits built-in modules without parameters, and may be
+ * empty in a container. */
+static bool is_link_kind(const struct module *m) {
+        return m->vxlan && host_link_kind(m->name) > 0;
+}
+
+/* Detects a module in /proc/filesystems, which works for built-in modules and in containers without
+ * /sys/module. */
+static bool is_file_system(const char *name) {
+        CLEANUP(freep) char *text = NULL;
+        char line[64];
+        size_t size;
+
+        snprintf(line, sizeof line, "\t%s\n", name);
+        return file_read("/proc/filesystems", 65536, &text, &size) == 0 && strstr(text, line);
+}
+
+/* Discards libkmod's log, because we report failures ourselves. */
+static void no_log(void *data, int priority, const char *file, int line, const char *fn, const char *format,
+                   va_list args) {
+        (void)data, (void)priority, (void)file, (void)line, (void)fn, (void)format, (void)args;
+}
+
+/* Loads a module. Returns 1 if it was loaded now, or 0 if it was already loaded or is built in. modprobe
+ * is not run: libkmod handles aliases, dependencies and blacklists. */
+static int load(struct kmod_ctx *kmod, const struct module *m) {
+        CLEANUP(kmod_module_unrefp) struct kmod_module *mod = NULL;
+        int r, state;
+
+        if (access(m->sign, F_OK) == 0 || is_file_system(m->name) || is_link_kind(m))
+                return 0;
+        if ((r = kmod_module_new_from_name(kmod, m->name, &mod)) < 0)
+                return r;
+        state = kmod_module_get_initstate(mod);
+        if (state == KMOD_MODULE_BUILTIN || state == KMOD_MODULE_LIVE)
+                return 0;
+        r = kmod_module_probe_insert_module(mod, KMOD_PROBE_APPLY_BLACKLIST, NULL, NULL, NULL, NULL);
+        if (r == KMOD_PROBE_APPLY_BLACKLIST)
+                return -EPERM;
+        if (r < 0)
+                return r;
+        return access(m->sign, F_OK) == 0 ? 1 : -EPERM; /* "install NAME /bin/true" disables a module */
+}
+
+bool host_needs_bridge_filter(const struct config *c) {
+        return !addon_unwanted(c, "flannel") && !host_phase_skipped(c, "addon", "flannel");
+}
+
+static bool is_in_files(const char *root, const char *pattern, const char *expression) {
+        CLEANUP(globfree) glob_t g = { 0 };
+
+        root_glob(root, pattern, &g);
+        for (size_t i = 0; i < g.gl_pathc; i++)
+                if (root_grep(root, g.gl_pathv[i], expression))
+                        return true;
+        return false;
+}
+
+/* A tree may get its kernel later, and any of its kernels may boot. */
+static bool tree_has_bridge_filter(const char *root) {
+        CLEANUP(globfree) glob_t kernels = { 0 }, files = { 0 };
+
+        root_glob(root, "{,/usr}/lib/modules/*/", &kernels);
+        root_glob(root, "{,/usr}/lib/modules/*/kernel/net/bridge/" BRIDGE_FILTER ".ko*", &files);
+        return !kernels.gl_pathc || files.gl_pathc ||
+               is_in_files(root, "{,/usr}/lib/modules/*/modules.builtin", BRIDGE_FILTER);
+}
+
+static bool kernel_has_bridge_filter(void) {
+        CLEANUP(kmod_unrefp) struct kmod_ctx *kmod = kmod_new(NULL, NULL);
+        CLEANUP(kmod_module_unrefp) struct kmod_module *mod = NULL;
+        const char *path;
+
+        if (!kmod)
+                return true; /* unknown; the phase reports a failure to load it */
+        kmod_set_log_fn(kmod, no_log, NULL);
+        return kmod_module_new_from_name(kmod, BRIDGE_FILTER, &mod) == 0 &&
+               (path = kmod_module_get_path(mod)) && access(path, F_OK) == 0;
+}
+
+const char *host_bridge_filter_problem(const char *root) {
+        if (root_has(root, BRIDGE_SIGN))
+                return NULL;
+        if (is_in_files(
+                    root, "/etc/modprobe.d/*.conf",
+                    "^blacklist[ \t]+br[_-]netfilter|^install[ \t]+br[_-]netfilter[ \t]+[a-z/]*(true|false)"))
+                return "is disabled in /etc/modprobe.d. Remove its line there";
+        return (*root ? tree_has_bridge_filter(root) : kernel_has_bridge_filter())
+                       ? NULL
+                       : "is not installed. " INSTALL_MODULES;
+}
+
+/* A missing module does not stop the repair or recovery of an existing master. */
+static bool is_required(const struct phase_ctx *ctx, const struct module *m) {
+        return !strcmp(m->name, BRIDGE_FILTER) && host_needs_bridge_filter(ctx->config) &&
+               !phase_ignored(ctx->config, HOST_BRIDGE_CHECK) && !root_has("", TRIARCH_CONFIG_FILE);
+}
+
+static int load_all(struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(kmod_unrefp) struct kmod_ctx *kmod = kmod_new(NULL, NULL);
+
+        if (kmod)
+                kmod_set_log_fn(kmod, no_log, NULL);
+        for (size_t i = 0; i < ARRAY_SIZE(modules); i++) {
+                int r;
+
+                if (!wanted(ctx->config, &modules[i]))
+                        continue;
+                r = kmod ? load(kmod, &modules[i]) : -ENOMEM;
+                if (r < 0 && is_required(ctx, &modules[i]))
+                        return error_set(e, EXIT_FAILED,
+                                         "failed to load kernel module %s, without which flannel does not "
+                                         "start: %s. " INSTALL_MODULES,
+                                         modules[i].name, strerror(-r));
+                if (r < 0)
+                        host_warn("failed to load kernel module %s (needed for %s): %s. " INSTALL_MODULES,
+                                  modules[i].name, modules[i].what, strerror(-r));
+                else if (r > 0)
+                        printf("[host] loaded kernel module %s\n", modules[i].name);
+        }
+        return 0;
+}
+
+int host_modules(struct phase_ctx *ctx, struct error *e) {
+        char text[1024] = "# Written by triarch; `triarch reset` removes it.\n";
+        int r;
+
+        for (size_t i = 0; i < ARRAY_SIZE(modules); i++)
+                if (wanted(ctx->config, &modules[i]))
+                        snprintf(text + strlen(text), sizeof text - strlen(text), "%s\n", modules[i].name);
+        r = managed_own(ctx, "host", HOST_MODULES_FILE, text, e);
+        if (r < 0)
+                return r;
+        return *ctx->root || ctx->config->dry_run ? 0 : load_all(ctx, e);
+}

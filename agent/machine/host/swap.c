@@ -1,0 +1,235 @@
+#include "agent/base/common/root_file.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
+#include <ctype.h>
+#include <errno.h>
+#include <sys/swap.h>
+
+#define ZRAM_CONFIG "/systemd/zram-generator.conf"
+#define UNITS       "/etc/systemd/system/"
+
+/* Escapes the path as described in systemd.unit(5). */
+int host_swap_unit(const char *path, char out[256]) {
+        size_t n = 0;
+
+        path += strspn(path, "/");
+        for (const char *s = path; *s; s++) {
+                bool plain = isalnum((unsigned char)*s) || *s == ':' || *s == '_' || (*s == '.' && s > path);
+
+                if (n + 10 >= 256)
+                        return -ENAMETOOLONG;
+                if (*s == '/')
+                        out[n++] = '-';
+                else if (plain)
+                        out[n++] = *s;
+                else
+                        n += (size_t)snprintf(out + n, 5, "\\x%02x", (unsigned char)*s);
+                while (*s == '/' && s[1] == '/')
+                        s++;
+        }
+        snprintf(out + n, 256 - n, ".swap");
+        return 0;
+}
+
+/* Decodes the octal escapes of fstab(5) and /proc/swaps, such as \040 for a space, in place. */
+static void unescape(char *path) {
+        char *out = path;
+
+        for (const char *s = path; *s; s++)
+                if (*s == '\\' && s[1] <= '3' && strspn(s + 1, "01234567") >= 3) {
+                        *out++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
+                        s += 3;
+                } else
+                        *out++ = *s;
+        *out = '\0';
+}
+
+static void source_path(const char *what, size_t n, char path[256]) {
+        static const struct {
+                const char *tag, *dir;
+        } tags[] = {
+                { "UUID=", "/dev/disk/by-uuid/" },
+                { "LABEL=", "/dev/disk/by-label/" },
+                { "PARTUUID=", "/dev/disk/by-partuuid/" },
+                { "PARTLABEL=", "/dev/disk/by-partlabel/" },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(tags); i++) {
+                size_t k = strlen(tags[i].tag);
+
+                if (n > k && !strncmp(what, tags[i].tag, k)) {
+                        if (what[k] == '"' && n > k + 2)
+                                snprintf(path, 256, "%s%.*s", tags[i].dir, (int)(n - k - 2), what + k + 1);
+                        else
+                                snprintf(path, 256, "%s%.*s", tags[i].dir, (int)(n - k), what + k);
+                        return;
+                }
+        }
+        snprintf(path, 256, "%.*s", (int)n, what);
+        unescape(path);
+}
+
+/* The fields are device, mount point, type and options. "noauto" entries are not enabled at boot; systemd
+ * handles that distinction, so the options are not read here. */
+bool host_fstab_swap(const char *fstab, size_t i, unsigned *ret_line, char path[256]) {
+        unsigned line = 0;
+
+        for (const char *s = fstab; *s; s += strcspn(s, "\n"), s += *s == '\n') {
+                const char *field[3];
+                size_t size[3];
+                const char *at = s;
+
+                line++;
+                for (size_t k = 0; k < 3; k++) {
+                        at += strspn(at, " \t");
+                        field[k] = at;
+                        size[k] = strcspn(at, " \t\n");
+                        at += size[k];
+                }
+                if (*field[0] == '#' || size[2] != 4 || strncmp(field[2], "swap", 4) != 0 || i-- > 0)
+                        continue;
+                *ret_line = line;
+                source_path(field[0], size[0], path);
+                return true;
+        }
+        return false;
+}
+
+/* Masks the swap unit. The mask is triarch's own file and removing it undoes the change, so /etc/fstab is
+ * never edited. */
+static int mask(struct phase_ctx *ctx, const char *path, const char *where, struct error *e) {
+        char unit[256], link[PATH_MAX];
+        int r = host_swap_unit(path, unit);
+
+        if (r < 0)
+                return error_set(e, EXIT_FAILED, "the path of the swap area %s is too long", path), r;
+        snprintf(link, sizeof link, UNITS "%s", unit);
+        r = managed_link(ctx, "host", link, "/dev/null", e);
+        if (r == MANAGED_MADE && !ctx->config->dry_run)
+                printf("[host] swap on %s (%s) is no longer enabled by systemd at boot: masked %s\n", path,
+                       where, unit);
+        return r;
+}
+
+static int mask_fstab(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char real[PATH_MAX], path[256], where[64];
+        unsigned line;
+        size_t size;
+        int r = 0;
+
+        if (!phase_path(ctx, "/etc/fstab", real) || file_read(real, 1 << 20, &text, &size) < 0)
+                return 0;
+        for (size_t i = 0; r >= 0 && host_fstab_swap(text, i, &line, path); i++) {
+                snprintf(where, sizeof where, "/etc/fstab line %u", line);
+                r = mask(ctx, path, where, e);
+                *ret_changed |= r == MANAGED_MADE;
+        }
+        return r;
+}
+
+/* zram-generator creates a swap unit at each boot. Its file in /etc replaces the vendor's. */
+static int mask_zram(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
+        const char *file =
+                root_has_entry(ctx->root, "/etc" ZRAM_CONFIG) ? "/etc" ZRAM_CONFIG : "/usr/lib" ZRAM_CONFIG;
+        CLEANUP(freep) char *text = root_read(ctx->root, file);
+        char number[4], path[32];
+        int r = 0;
+
+        for (char *rest = text, *line; r >= 0 && (line = strsep(&rest, "\n"));) {
+                if (sscanf(line, " [zram%3[0-9]", number) != 1)
+                        continue;
+                snprintf(path, sizeof path, "/dev/zram%s", number);
+                r = mask(ctx, path, file, e);
+                *ret_changed |= r == MANAGED_MADE;
+        }
+        return r;
+}
+
+static int off(struct phase_ctx *ctx, const char *path, const char *priority, struct error *e) {
+        int r = managed_note(ctx, "swap", path, priority, e);
+
+        if (r < 0)
+                return r;
+        if (swapoff(path) < 0 && errno != EINVAL) {
+                r = -errno;
+                error_set(e, EXIT_FAILED,
+                          "failed to disable swap on %s: %s. Either %s, or let the kubelet run with swap "
+                          "(failSwapOn: false in a KubeletConfiguration)",
+                          path, strerror(-r),
+                          r == -ENOMEM ? "stop some programs so that the swapped-out pages fit into memory"
+                                       : "disable it on the host that runs this machine");
+                return r;
+        }
+        printf("[host] disabled swap on %s\n", path);
+        ctx->made++;
+        return 0;
+}
+
+static bool is_in_fstab(const char *area) {
+        CLEANUP(freep) char *text = root_read("", "/etc/fstab");
+        char path[256], device[PATH_MAX];
+        unsigned line;
+
+        for (size_t i = 0; text && host_fstab_swap(text, i, &line, path); i++)
+                if (root_resolve("", path, device) == 0 && !strcmp(device, area))
+                        return true;
+        return false;
+}
+
+/* Disables all swap areas. After its header, /proc/swaps has one line per area: path (with a space written
+ * as \040), type, size, used, priority. */
+static int off_all(struct phase_ctx *ctx, bool warned, bool *ret_changed, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        char path[256], priority[16];
+        int r = 0;
+
+        if (file_read("/proc/swaps", 65536, &text, &size) < 0)
+                return 0;
+        for (const char *s = strchr(text, '\n'); s && s[1] && r >= 0; s = strchr(s + 1, '\n')) {
+                if (sscanf(s + 1, "%255s %*s %*s %*s %15s", path, priority) != 2)
+                        continue;
+                unescape(path);
+                if ((r = off(ctx, path, priority, e)) == 0)
+                        r = mask(ctx, path, "in use", e);
+                if (r >= 0 && !warned && !is_in_fstab(path))
+                        host_warn("swap on %s is not in /etc/fstab. If a service enables it again at boot, "
+                                  "the kubelet fails to start. Check `swapon --show` after a reboot",
+                                  path);
+                *ret_changed |= r == MANAGED_MADE;
+        }
+        return r;
+}
+
+int host_swap(struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        bool changed = false, warned;
+        char value[16];
+        int r;
+
+        if (host_kubelet_value(ctx->config, "failSwapOn", value, sizeof value) && !strcmp(value, "false"))
+                return 0;
+        if ((r = mask_fstab(ctx, &changed, e)) < 0 || (r = mask_zram(ctx, &changed, e)) < 0)
+                return r;
+        warned = host_swap_warn_of_boot(ctx->root);
+        if (*ctx->root || ctx->config->dry_run)
+                return 0;
+        if ((r = off_all(ctx, warned, &changed, e)) < 0 || !changed)
+                return r < 0 ? r : 0;
+        return (r = unit_bus_open(&b, e)) < 0 ? r : unit_daemon_reload(b, e);
+}
+
+/* A negative priority was assigned by the kernel, and is not passed as a flag. */
+int host_swap_undo(void *userdata, const char *key, const char *before, struct error *why) {
+        long priority = strtol(before, NULL, 10);
+        int flags = priority >= 0 ? SWAP_FLAG_PREFER | ((int)priority & SWAP_FLAG_PRIO_MASK) : 0, r = 0;
+
+        (void)userdata;
+        if (swapon(key, flags) < 0 && errno != EBUSY) {
+                r = -errno;
+                error_set(why, EXIT_FAILED, "failed to re-enable swap on %s: %s", key, strerror(-r));
+        }
+        return r;
+}

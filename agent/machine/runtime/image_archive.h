@@ -1,0 +1,76 @@
+/* Image archives: a tar file with the OCI image layout (image-spec 1.1), plus the manifest.json that
+ * `docker load` needs. Both `ctr images import` and `docker load` can read it. triarch also reads archives
+ * from `ctr images export` and from `docker save` of Docker 25 or later, optionally compressed
+ * (packing.h).
+ *
+ * An archive is read twice. The first pass verifies every digest, so that a truncated or corrupt archive
+ * is rejected before any of it is used. */
+#ifndef AGENT_RUNTIME_IMAGE_ARCHIVE_H
+#define AGENT_RUNTIME_IMAGE_ARCHIVE_H
+
+#include "agent/machine/runtime/oci.h"
+#include <sys/types.h>
+
+struct archive_blob {
+        char digest[OCI_DIGEST];
+        uint64_t size;
+        char *document; /* the content, if it may be an index or manifest: small, and apparently JSON */
+        bool wanted;    /* set by the caller */
+};
+struct archive_image {
+        char name[OCI_NAME];  /* full name */
+        struct oci_blob blob; /* the manifest for this machine */
+        struct oci_manifest manifest;
+        char arch[32]; /* from its configuration; "" if not specified */
+        bool wanted;   /* set by the caller */
+};
+struct image_archive {
+        char file[PATH_MAX];
+        struct archive_blob *blobs;
+        size_t n_blobs;
+        struct archive_image **images; /* all their blobs are in the archive */
+        size_t n_images;
+};
+
+/* Reads and verifies `file`. Returns 0, -EBADMSG with *e if it is truncated, corrupt or not an image
+ * archive, -ENOEXEC if its index is for another architecture, or another negative errno. */
+int image_archive_read(const char *file, struct image_archive **ret, struct error *e);
+/* Does the same for data in memory. `name` is used as the file name in messages. */
+int image_archive_parse(const void *data, size_t size, const char *name, struct image_archive **ret,
+                        struct error *e);
+/* Does the same for a stream. `next` returns the size of the next block, 0 at the end, or a negative errno.
+ */
+struct block_source {
+        ssize_t (*next)(void *userdata, const void **ret_block);
+        void *userdata;
+};
+int image_archive_scan(struct block_source *source, const char *name, struct image_archive **ret,
+                       struct error *e);
+/* Returns -ENOEXEC with *e if all images are for another architecture. If only some are, prints a warning for
+ * each. */
+int image_archive_check_arch(const struct image_archive *a, struct error *e);
+void image_archive_free(struct image_archive *a);
+DEFINE_CLEANUP(struct image_archive *, image_archive_free)
+struct archive_blob *image_archive_blob(const struct image_archive *a, const char *digest);
+
+/* The second pass: image_archive_each() calls `take` for each `wanted` blob, in archive order. `take` may
+ * read the content with image_archive_data(), and stops the pass by returning a negative errno. */
+struct archive_stream;
+typedef int (*archive_take_fn)(void *userdata, const struct archive_blob *blob, struct archive_stream *s,
+                               struct error *e);
+int image_archive_each(const struct image_archive *a, archive_take_fn take, void *userdata, struct error *e);
+/* Returns the number of bytes stored in `to`, 0 at the end of the blob, or a negative errno. */
+ssize_t image_archive_data(struct archive_stream *s, void *to, size_t room);
+
+/* An archive being written. It has a temporary name until it is complete, and never overwrites an existing
+ * file. */
+struct archive_writer;
+int archive_writer_new(const char *file, struct archive_writer **ret, struct error *e); /* -EEXIST */
+void archive_writer_free(struct archive_writer *w); /* removes an unfinished archive */
+DEFINE_CLEANUP(struct archive_writer *, archive_writer_free)
+int archive_writer_document(struct archive_writer *w, const char *path, const char *text, struct error *e);
+int archive_writer_blob(struct archive_writer *w, const struct oci_blob *blob, struct error *e);
+int archive_writer_data(struct archive_writer *w, const void *data, size_t size, struct error *e);
+int archive_writer_end(struct archive_writer *w, struct error *e);
+
+#endif

@@ -1,0 +1,290 @@
+#include "agent/base/common/clean.h"
+#include "agent/machine/runtime/containerd.h"
+#include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/image_pin.h"
+#include "agent/machine/runtime/images.h"
+#include "agent/machine/runtime/meter.h"
+#include <errno.h>
+#include <sys/statvfs.h>
+
+enum { GC_LABELS = OCI_MAX_LAYERS + 1 };
+
+struct load {
+        struct containerd *c;
+        struct image_archive *a;
+        uint64_t bytes;  /* total size of the blobs to write */
+        struct error *e; /* receives the source's error while a blob is written */
+        struct archive_stream *from;
+        struct image_store store;
+        bool *damaged; /* for each blob of the archive: containerd had a damaged copy */
+};
+
+static bool is_named(const struct str_list *names, const char *name) {
+        for (size_t i = 0; i < names->n; i++)
+                if (!strcmp(names->items[i], name))
+                        return true;
+        return names->n == 0;
+}
+
+static bool has_image(const struct image_archive *a, const char *name) {
+        for (size_t i = 0; i < a->n_images; i++)
+                if (!strcmp(a->images[i]->name, name))
+                        return true;
+        return false;
+}
+
+static int select_images(const struct image_archive *a, const struct str_list *names, struct error *e) {
+        for (size_t i = 0; i < names->n; i++)
+                if (!has_image(a, names->items[i]))
+                        return error_set(e, EXIT_FAILED, "%s: the archive does not contain the image %s",
+                                         a->file, names->items[i]),
+                               -ENOENT;
+        for (size_t i = 0; i < a->n_images; i++)
+                a->images[i]->wanted = is_named(names, a->images[i]->name);
+        return 0;
+}
+
+/* Returns the image's manifest, configuration and layers in turn, and then NULL. */
+static const struct oci_blob *blob_at(const struct archive_image *image, size_t i) {
+        if (i < 2)
+                return i == 0 ? &image->blob : &image->manifest.config;
+        return i - 2 < image->manifest.n_layers ? &image->manifest.layers[i - 2] : NULL;
+}
+
+static bool *damaged_flag(const struct load *l, const char *digest) {
+        return &l->damaged[image_archive_blob(l->a, digest) - l->a->blobs];
+}
+
+/* Marks the blob as wanted if containerd lacks an intact copy. An existing blob is also protected by the
+ * lease. */
+static int want_blob(struct load *l, const struct oci_blob *which, struct error *e) {
+        struct archive_blob *blob = image_archive_blob(l->a, which->digest);
+        int r;
+
+        if (blob->wanted)
+                return 0;
+        if ((r = containerd_lease_add(l->c, blob->digest, e)) < 0 ||
+            (r = containerd_has(l->c, blob->digest, e)) < 0)
+                return r;
+        if (r > 0) {
+                if ((r = containerd_is_intact(l->c, which, e)) != 0)
+                        return r < 0 ? r : 0;
+                *damaged_flag(l, blob->digest) = true;
+        }
+        blob->wanted = true;
+        l->bytes += blob->size;
+        return 0;
+}
+
+static int want_images(struct load *l, struct error *e) {
+        CLEANUP(meter_end) struct meter meter = meter_begin("images", "for the check of existing images", 0);
+        const struct oci_blob *blob;
+        int r = 0;
+
+        for (size_t i = 0; i < l->a->n_images; i++)
+                for (size_t k = 0; r == 0 && l->a->images[i]->wanted && (blob = blob_at(l->a->images[i], k));
+                     k++) {
+                        r = want_blob(l, blob, e);
+                        meter_add(&meter, blob->size);
+                }
+        return r;
+}
+
+/* Checks the free space before anything is written. If the runtime's directory is not accessible, the
+ * runtime reports a full disk itself. */
+static int check_free_space(const struct load *l, struct error *e) {
+        char need[24], have[24];
+        struct statvfs st;
+
+        if (statvfs(l->store.directory, &st) < 0)
+                return 0;
+        if (l->bytes <= (uint64_t)st.f_bavail * st.f_frsize)
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "not enough disk space to load %s: %s is needed in %s, but only %s is free, and unpacking "
+                  "needs more. No image was loaded. Free up space, then run the command again",
+                  l->a->file, images_size(l->bytes, need), l->store.directory,
+                  images_size((uint64_t)st.f_bavail * st.f_frsize, have));
+        return -ENOSPC;
+}
+
+static ssize_t from_archive(void *userdata, void *to, size_t room) {
+        struct load *l = userdata;
+        ssize_t n = image_archive_data(l->from, to, room);
+
+        if (n > 0)
+                return n;
+        error_set(l->e, EXIT_FAILED, "%s: the file changed while it was being read. Run the command again",
+                  l->a->file);
+        return -EIO;
+}
+
+static int replace_blob(struct load *l, const struct oci_blob *blob, struct error *e) {
+        int r;
+
+        if ((r = containerd_delete(l->c, blob->digest, e)) < 0 ||
+            (r = containerd_write(l->c, blob, from_archive, l, e)) < 0 ||
+            (r = containerd_is_intact(l->c, blob, e)) != 0)
+                return r < 0 ? r : 0;
+        error_set(
+                e, EXIT_FAILED,
+                "blob %s is damaged, and containerd did not replace it. Another containerd namespace may use "
+                "it. Delete its file in io.containerd.content.v1.content/blobs/sha256 below containerd's "
+                "root "
+                "directory, then run the command again",
+                blob->digest);
+        return -EUCLEAN;
+}
+
+static int take_blob(void *userdata, const struct archive_blob *blob, struct archive_stream *s,
+                     struct error *e) {
+        struct load *l = userdata;
+        struct oci_blob target = { .size = blob->size };
+
+        memcpy(target.digest, blob->digest, sizeof target.digest);
+        l->from = s;
+        l->e = e;
+        if (*damaged_flag(l, blob->digest))
+                return replace_blob(l, &target, e);
+        return containerd_write(l->c, &target, from_archive, l, e);
+}
+
+/* Labels the manifest with references to its blobs, because containerd garbage-collects
+ * unreferenced content. */
+static int label_manifest(struct load *l, const struct archive_image *image, struct error *e) {
+        CLEANUP(freep) struct containerd_label *labels = calloc(GC_LABELS + 1, sizeof *labels);
+        size_t n = 0;
+
+        if (!labels)
+                return error_memory(e);
+        snprintf(labels[n].key, sizeof labels[n].key, "containerd.io/gc.ref.content.config");
+        memcpy(labels[n++].value, image->manifest.config.digest, OCI_DIGEST);
+        for (size_t i = 0; i < image->manifest.n_layers; i++) {
+                snprintf(labels[n].key, sizeof labels[n].key, "containerd.io/gc.ref.content.l.%zu", i);
+                memcpy(labels[n++].value, image->manifest.layers[i].digest, OCI_DIGEST);
+        }
+        return containerd_label(l->c, image->blob.digest, labels, e);
+}
+
+/* Returns 1 if the name already points to this image, directly or through an index. */
+static int is_same(struct load *l, const struct archive_image *image, struct oci_blob *ret_was,
+                   struct error *e) {
+        CLEANUP(freep) struct oci_index *index = NULL;
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = containerd_get_image(l->c, image->name, ret_was, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        if (!strcmp(ret_was->digest, image->blob.digest))
+                return 1;
+        if (!oci_is_index(ret_was->media_type) ||
+            containerd_read_document(l->c, ret_was, &text, &size, e) < 0 ||
+            !(index = calloc(1, sizeof *index)) || oci_index_parse(text, size, ret_was->digest, index, e) < 0)
+                return 0;
+        for (size_t i = 0; i < index->n; i++)
+                if (!strcmp(index->v[i].blob.digest, image->blob.digest))
+                        return 1;
+        return 0;
+}
+
+static int name_image(struct load *l, const struct archive_image *image, bool repaired, struct error *e) {
+        struct oci_blob was = { 0 };
+        int r;
+
+        if ((r = is_same(l, image, &was, e)) < 0)
+                return r;
+        if (r == 1) {
+                clean_line(stdout, "[images] %s %s", repaired ? "repaired" : "kept", image->name);
+                return 0;
+        }
+        if ((r = containerd_put_image(l->c, image->name, &image->blob, e)) < 0)
+                return r;
+        if (*was.digest)
+                clean_line(stdout, "[images] loaded %s (previously %s)", image->name, was.digest);
+        else
+                clean_line(stdout, "[images] loaded %s", image->name);
+        return 0;
+}
+
+/* Unpacks the image, as a pull does, and returns 1 if it needed a repair. If a new layer fails, containerd
+ * tries again when a container first needs it, so that is only a warning. */
+static int unpack(struct load *l, const struct archive_image *image, struct error *e) {
+        struct error why;
+        int r;
+
+        if (!*l->store.snapshotter)
+                return 0;
+        r = containerd_unpack(l->c, &image->manifest, &(struct containerd_unpack){ &l->store, true }, &why);
+        if (r == -EUCLEAN)
+                error_set(e, EXIT_FAILED,
+                          "image %s is damaged, and the repair failed: %.400s. Fix the cause, or remove the "
+                          "image "
+                          "and its containers, then run the command again",
+                          image->name, why.message);
+        else if (r == -EIO) /* the kernel reports a failed sync only once */
+                *e = why;
+        else if (r < 0) {
+                clean_line(stderr, "triarch: warning: failed to unpack %s in advance: %s", image->name,
+                           why.message);
+                return 0;
+        }
+        return r;
+}
+
+/* Names the image last, so that an image with a name is complete, even after a power failure. */
+static int finish_image(struct load *l, const struct archive_image *image, struct error *e) {
+        const struct oci_blob *blob;
+        bool repaired = false;
+        int r;
+
+        for (size_t i = 0; (blob = blob_at(image, i)); i++)
+                repaired |= *damaged_flag(l, blob->digest);
+        if ((r = label_manifest(l, image, e)) < 0 || (r = unpack(l, image, e)) < 0)
+                return r;
+        r = name_image(l, image, repaired || r > 0, e);
+        fflush(stdout);
+        return r;
+}
+
+static int import_images(struct load *l, const struct config *c, struct error *e) {
+        int r;
+
+        image_store_find(c->cri_socket, &l->store);
+        if ((r = containerd_lease(l->c, e)) < 0 || (r = want_images(l, e)) < 0 ||
+            (r = check_free_space(l, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0 ||
+            (r = image_store_sync(&l->store, e)) < 0)
+                return r;
+        for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
+                if (l->a->images[i]->wanted)
+                        r = finish_image(l, l->a->images[i], e);
+        if (r == 0)
+                r = image_pin_archive(l->c, c, l->a, e);
+        fflush(stdout);
+        return r;
+}
+
+int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e) {
+        CLEANUP(containerd_freep) struct containerd *containerd = NULL;
+        CLEANUP(image_archive_freep) struct image_archive *a = NULL;
+        CLEANUP(freep) bool *damaged = NULL;
+        struct load l;
+        int r;
+
+        if (access(file, R_OK) < 0) /* fail before any slow step */
+                return r = -errno, error_at(e, file, 0, 0, "%s", strerror(-r)), r;
+        if ((r = containerd_open(cri_socket_path(c->cri_socket), &containerd, e)) < 0)
+                return r;
+        printf("[images] reading %s\n", file);
+        fflush(stdout);
+        if ((r = image_archive_read(file, &a, e)) < 0 || (r = select_images(a, images, e)) < 0)
+                return r;
+        if (image_archive_check_arch(a, e) < 0) /* an emulator may run them */
+                clean_line(stderr, "triarch: warning: %s: %s", file, e->message);
+        if (!(damaged = calloc(a->n_blobs, sizeof *damaged)))
+                return error_memory(e);
+        l = (struct load){ .c = containerd, .a = a, .damaged = damaged };
+        r = import_images(&l, c, e);
+        containerd_lease_end(containerd);
+        return r;
+}

@@ -1,0 +1,77 @@
+/* The release of containerd on this node, and the configuration format that belongs to it. */
+#include "agent/base/common/program.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/machine/host/software.h"
+#include "agent/machine/runtime/containerd.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/machine/runtime/cri.h"
+#include "agent/machine/runtime/files.h"
+
+enum { VERSION_TIMEOUT_MS = 30000, MINORS = 1000, DEFAULTS_MAX = 1 << 16 };
+#define RELEASE(major, minor) ((major)*MINORS + (minor))
+
+/* Parses "1.6.20~ds1" or "v2.1.4". Returns 0 for anything else. */
+static unsigned parse(const char *version) {
+        char *end;
+        unsigned long major = strtoul(version + (*version == 'v'), &end, 10);
+
+        return *end == '.' ? (unsigned)RELEASE(major, strtoul(end + 1, NULL, 10)) : 0;
+}
+
+/* Under --root, the running containerd belongs to another tree. */
+static unsigned running_release(const struct phase_ctx *ctx) {
+        CLEANUP(containerd_freep) struct containerd *c = NULL;
+        struct error ignored;
+
+        if (*ctx->root || containerd_open(cri_socket_path(ctx->config->cri_socket), &c, &ignored) < 0)
+                return 0;
+        return parse(containerd_version(c));
+}
+
+/* Of several programs the oldest counts, because all of them read its format. */
+static unsigned installed_release(const char *root) {
+        static const char *const dirs[] = { "/usr/local/bin", "/usr/local/sbin", "/usr/bin", "/usr/sbin",
+                                            "/opt/bin" };
+        char path[PATH_MAX], output[256], version[64];
+        const char *const argv[] = { path, "--version", NULL };
+        unsigned oldest = 0, release;
+
+        for (size_t i = 0; i < ARRAY_SIZE(dirs); i++)
+                if (root_path_below(path, root, dirs[i], "containerd") == 0 && access(path, X_OK) == 0 &&
+                    program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output) == 0 &&
+                    sscanf(output, "containerd %*s %63s", version) == 1 && (release = parse(version)) &&
+                    (!oldest || release < oldest))
+                        oldest = release;
+        return oldest;
+}
+
+unsigned runtime_major(const struct phase_ctx *ctx) {
+        return running_release(ctx) / MINORS;
+}
+
+#define HEADER  "# Written by triarch.\n"
+#define IMPORTS "imports = [\"/etc/containerd/conf.d/*.toml\"]\n"
+
+/* Source: ConfigVersion and platformAgnosticDefaultConfig() in each release. */
+const char *runtime_new_config(const struct phase_ctx *ctx) {
+        unsigned release = running_release(ctx);
+
+        if (!release)
+                release = installed_release(ctx->root);
+        if (release >= RELEASE(2, 3))
+                return HEADER "version = 4\n" IMPORTS;
+        if (release >= RELEASE(2, 2))
+                return HEADER "version = 3\n" IMPORTS;
+        return release >= RELEASE(2, 0) ? HEADER "version = 3\n" : HEADER "version = 2\n";
+}
+
+char *runtime_default_config(const char *root) {
+        CLEANUP(freep) char *text = malloc(DEFAULTS_MAX);
+        char path[PATH_MAX], real[PATH_MAX];
+        const char *const argv[] = { real, "config", "default", NULL };
+
+        if (!text || !software_find(root, "containerd", path) || root_path(real, root, path) < 0 ||
+            program_output(argv, VERSION_TIMEOUT_MS, text, DEFAULTS_MAX) < 0)
+                return NULL;
+        return TAKE_PTR(text);
+}

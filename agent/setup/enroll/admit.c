@@ -1,0 +1,441 @@
+#include "agent/setup/enroll/admit.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/enroll/clock.h"
+#include "agent/setup/enroll/position.h"
+#include "agent/state/members/vip_key.h"
+#include "agent/state/render/named_files.h"
+#include "pki/node.h"
+#include <errno.h>
+#include <syslog.h>
+#include <time.h>
+
+enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10, CHANGE_RETRY_S = 10 };
+
+static int refuse(struct session *x, enum enroll_code code, unsigned retry_s, const struct error *e) {
+        x->refusal.code = code;
+        x->refusal.retry_s = retry_s;
+        snprintf(x->refusal.message, sizeof x->refusal.message, "%s", e->message);
+        return -EACCES;
+}
+
+/* Refuses because of an internal error. The details go to the journal, not to the joiner. */
+static int refuse_failed(struct session *x, const struct error *e) {
+        char line[PATH_MAX + 1200];
+
+        snprintf(line, sizeof line, "enrollment failed on this master: %s%s%s", e->file, *e->file ? ": " : "",
+                 e->message);
+        x->s->ops.audit(x->s->ops.userdata, LOG_ERR, line);
+        x->refusal = (struct enroll_refusal){
+                .code = ENROLL_FAILED,
+                .message =
+                        "internal error on the master. Run `journalctl -u triarch-enroll` there for details"
+        };
+        return -EACCES;
+}
+
+/* Refuses without including etcd's error, because the joiner may not be authenticated yet. */
+static int refuse_without_etcd(struct session *x) {
+        struct error e;
+
+        error_set(&e, EXIT_FAILED,
+                  "etcd is currently unavailable. Run `triarch status` on that master for details");
+        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+}
+
+/* Verifies the proof. An unknown ID takes the same path with the decoy, whose Kp is not known to anyone. */
+static int check_proof(struct session *x) {
+        struct error e = { 0 };
+        int known = token_get(&x->store, x->q.token_id, &x->token, &e), r;
+        const char *id = known == 0 ? x->token.id : ENROLL_DECOY_ID;
+
+        if (known == -EAGAIN)
+                return refuse_without_etcd(x);
+        if (known < 0 && known != -ENOENT)
+                return refuse_failed(x, &e);
+        r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
+        if (r < 0 && r != -EBADMSG) { /* -EBADMSG: the previous CA's key has wrapped it */
+                error_set(&e, EXIT_FAILED, "failed to unwrap the token with the CA key: %s", strerror(-r));
+                return refuse_failed(x, &e);
+        }
+        if (r == 0)
+                r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
+        if (known == 0 && r == 0)
+                return 0;
+        x->wrong = true;
+        error_set(&e, EXIT_FAILED,
+                  "invalid token: it is mistyped, deleted, expired, older than the last rotation of the "
+                  "cluster CA, or known only to the master that created it. Run `triarch token create "
+                  "--print-join-command` on a master to create a new one");
+        return refuse(x, ENROLL_DENIED, 0, &e);
+}
+
+static int check_address(struct session *x) {
+        struct error e;
+
+        if (!strcmp(x->q.node_address, x->peer))
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "the joining node advertises the address %s, but its connection comes from %s. Connect "
+                  "from the advertised address (--apiserver-advertise-address), without NAT in between",
+                  x->q.node_address, x->peer);
+        return refuse(x, ENROLL_ADDRESS, 0, &e);
+}
+
+static int check_role(struct session *x) {
+        bool worker = x->token.role == ENROLL_WORKER;
+        struct error e;
+
+        if (x->q.role == x->token.role)
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  worker ? "the token %s is for workers. Join with --worker, or create a token for a master "
+                           "with `triarch token create --print-join-command`"
+                         : "the token %s is for masters. Create a token for a worker with `triarch token "
+                           "create --worker --print-join-command`",
+                  x->token.id);
+        return refuse(x, ENROLL_ROLE, 0, &e);
+}
+
+static int check_token(struct session *x) {
+        struct error e = { 0 };
+
+        switch (token_usable(&x->token, time(NULL), &x->q, &e)) {
+        case 0:
+                return 0;
+        case -EKEYEXPIRED:
+                return refuse(x, ENROLL_EXPIRED, 0, &e);
+        case -EDQUOT:
+                return refuse(x, ENROLL_USED_UP, 0, &e);
+        default:
+                return refuse(x, ENROLL_BOUND, 0, &e);
+        }
+}
+
+/* Returns true if a started member has the joiner's name or address. A learner that never started has no
+ * name, data or vote, so a joiner at its address may take it over. */
+static bool is_taken_by(const struct etcd_member *m, const struct enroll_request *q) {
+        char url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+
+        snprintf(url, sizeof url, "https://%s", config_host_port(q->node_address, PORT_ETCD_MEMBERS, host));
+        return *m->name && (!strcmp(m->name, q->node_name) || !strcmp(m->peer_url, url));
+}
+
+/* Refuses the name of a Ready node, or of a master in any state. The name of any other node may be reused.
+ * A joining master does not need the API server to be available, because etcd's members are checked
+ * anyway. */
+static int check_node(struct session *x) {
+        struct error e = { 0 }, why = { 0 };
+        int r = x->s->ops.node ? x->s->ops.node(x->s->ops.userdata, x->q.node_name, &why) : 0;
+
+        if (r == 0 || (r < 0 && x->q.role == ENROLL_MASTER))
+                return 0;
+        if (r < 0) {
+                error_set(&e, EXIT_FAILED,
+                          "failed to check with the API server whether the node name is in use: %.900s",
+                          why.message);
+                return refuse(x, ENROLL_BUSY, 5, &e);
+        }
+        error_set(&e, EXIT_FAILED,
+                  "the node name is in use: the cluster already has a node %s. Choose a different "
+                  "--node-name, or run `triarch reset` on that machine and then `kubectl delete node %s`",
+                  x->q.node_name, x->q.node_name);
+        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+}
+
+/* Refuses the name or address of the replaced master, whose certificates remain valid for both until they
+ * expire. */
+static int check_successor(struct session *x) {
+        const struct leaver *old = &x->token.replaces;
+        bool named = !strcmp(old->name, x->q.node_name);
+        struct error e;
+
+        if (!old->id || old->destroyed || (!named && strcmp(old->address, x->q.node_address) != 0))
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "this machine has the same %s as %s, which it replaces. Choose a different %s. If the old "
+                  "machine will never run again, use the join command from `triarch master replace %s "
+                  "--old-machine-destroyed`",
+                  named ? "name" : "address", old->name, named ? "--node-name" : "address", old->name);
+        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+}
+
+/* Removes the replaced master from the list. The joiner must not contact it, and may reuse its name and
+ * position. */
+static void omit_replaced(struct session *x) {
+        size_t kept = 0;
+
+        if (!x->token.replaces.id || x->members.n == 1)
+                return;
+        for (size_t i = 0; i < x->members.n; i++)
+                if (x->members.v[i].id != x->token.replaces.id)
+                        x->members.v[kept++] = x->members.v[i];
+        x->members.n = kept;
+}
+
+static int check_pool(struct session *x) {
+        struct vrrp_ip ip;
+        struct error e;
+
+        if (vrrp_ip_parse(x->q.node_address, &ip) < 0 || pool_find(&x->s->config->pool, &ip) < 0)
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "the joining node's address %s is one of the cluster's serviceAddresses. Give the node "
+                  "another "
+                  "address, or remove this one from the pool with `triarch config apply`",
+                  x->q.node_address);
+        return refuse(x, ENROLL_ADDRESS, 0, &e);
+}
+
+static int check_name(struct session *x) {
+        struct error e = { 0 };
+
+        if (x->s->ops.members(x->s->ops.userdata, &x->members, &e) < 0) {
+                char line[1200];
+
+                snprintf(line, sizeof line, "failed to list the etcd members: %.1000s", e.message);
+                error_set(&e, EXIT_FAILED, "%s", line);
+                return refuse(x, ENROLL_BUSY, 5, &e);
+        }
+        omit_replaced(x);
+        if (token_was_used_by(&x->token, &x->q))
+                return 0;
+        for (size_t i = 0; i < x->members.n; i++) {
+                const struct etcd_member *m = &x->members.v[i];
+
+                if (!is_taken_by(m, &x->q))
+                        continue;
+                error_set(&e, EXIT_FAILED,
+                          "the %s is in use: the cluster already has the member %s at %s. Choose a different "
+                          "--node-name, or run `triarch reset` on that machine. If that machine is lost, run "
+                          "`triarch master replace %s`",
+                          strcmp(m->name, x->q.node_name) ? "address" : "name", m->name, m->peer_url,
+                          m->name);
+                return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+        }
+        return strcmp(x->token.replaces.name, x->q.node_name) ? check_node(x) : 0;
+}
+
+/* Refuses during a rollout. The joiner would receive an outdated configuration, and the rollout would not
+ * include it. */
+static int check_change(struct session *x) {
+        struct error e;
+
+        if (!x->s->ops.changes || !x->s->ops.changes(x->s->ops.userdata, &e))
+                return 0;
+        return refuse(x, ENROLL_BUSY, CHANGE_RETRY_S, &e);
+}
+
+static int check_clock(struct session *x) {
+        double off = enroll_clock_distance(x->q.clock_ns, x->sent_ns, x->received_ns);
+        char theirs[TIME_TEXT_SIZE], ours[TIME_TEXT_SIZE];
+        struct error e;
+
+        if (x->received_ns - x->sent_ns > MAX_ROUND_TRIP_MS * INT64_C(1000000)) {
+                error_set(&e, EXIT_FAILED,
+                          "the joining node took %.1f s to respond, which is too long to compare the clocks",
+                          (double)(x->received_ns - x->sent_ns) / 1e9);
+                return refuse(x, ENROLL_BUSY, 2, &e);
+        }
+        if (off <= x->s->max_offset_s && off >= -x->s->max_offset_s)
+                return 0;
+        error_set(&e, EXIT_FAILED,
+                  "the clocks differ by %.3f s, but the limit is %.3f s: the joining node has %s, and the "
+                  "master has %s. Correct the wrong clock (chrony), then join again",
+                  off < 0 ? -off : off, x->s->max_offset_s, enroll_time_text(x->q.clock_ns, theirs),
+                  enroll_time_text(x->received_ns, ours));
+        return refuse(x, ENROLL_CLOCK, 0, &e);
+}
+
+/* Comes last, because it is the only one that writes. A master can join without it, because its own approver
+ * records the address later. */
+static int record_address(struct session *x) {
+        struct error e, why = { 0 };
+        int r = x->s->ops.record ? x->s->ops.record(x->s->ops.userdata, x->q.node_name, x->peer, &why) : 0;
+
+        if (r == 0 || x->q.role != ENROLL_WORKER)
+                return 0;
+        if (r == -EADDRINUSE)
+                return refuse(x, ENROLL_ADDRESS, 0, &why);
+        error_set(&e, EXIT_FAILED, "failed to record the node's address for its serving certificate: %.900s",
+                  why.message);
+        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+}
+
+static int (*const checks[])(struct session *x) = { check_proof, check_address,   check_role, check_token,
+                                                    check_pool,  check_successor, check_name, check_change,
+                                                    check_clock, record_address };
+
+/* Building the bundle. */
+
+static bool uses_vip_key(const struct config *c) {
+        for (size_t i = 0; i < c->vips.n; i++)
+                if (c->vips.items[i].transport == VIP_TRANSPORT_SEALED)
+                        return true;
+        return false;
+}
+
+static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        bool external = s->external_etcd->endpoints.n > 0;
+
+        for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
+                char path[PATH_MAX] = "";
+                size_t size;
+                int r;
+
+                if (!enroll_entry_of(b->role, external, i))
+                        continue;
+                r = enroll_entry_path(i, s->root, s->cert_dir, s->external_etcd, path);
+                if (r == -ENOENT)
+                        continue;
+                if (r == 0)
+                        r = file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size);
+                /* An adopted master on plain VRRP has no key, but the protocol requires one. It stays unused.
+                 */
+                if (r == -ENOENT && i == ENROLL_VIP_KEY && !uses_vip_key(s->config)) {
+                        if ((r = vip_key_new_text(&b->entries[i], e)) < 0)
+                                return r;
+                } else if (r < 0) {
+                        error_set(e, EXIT_FAILED, "failed to read %s for the joining node: %s%s", path,
+                                  strerror(-r),
+                                  r == -ENOENT && i == ENROLL_VIP_KEY
+                                          ? ". Run `triarch init phase certs vip-key` to create it"
+                                          : "");
+                        return r;
+                }
+        }
+        return 0;
+}
+
+/* Signs the certificate of a worker's kubelet, for the name that the token proof covers. */
+static int sign_worker(struct session *x, struct enroll_bundle *b, struct error *e) {
+        const struct pki_params p = { .root = x->s->root,
+                                      .cert_dir = x->s->cert_dir,
+                                      .now = (time_t)(x->received_ns / 1000000000) };
+        struct pki_error pe = { 0 };
+
+        if (pki_node_issue(&p, x->q.csr, x->q.node_name, &b->certificate, &pe) < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        return 0;
+}
+
+static int find_config(const struct enroll_server *s, enum enroll_role role, char **ret, struct error *e) {
+        int r = s->ops.config ? s->ops.config(s->ops.userdata, role, ret, e) : 0;
+
+        if (r < 0) {
+                char why[sizeof e->message];
+
+                snprintf(why, sizeof why, "%.200s%s%.700s", e->file, *e->file ? ": " : "", e->message);
+                error_set(e, EXIT_FAILED,
+                          "this master cannot provide a configuration for the joining node: %s", why);
+                return -ENOTSUP;
+        }
+        if (*ret)
+                return 0;
+        *ret = strdup(role == ENROLL_WORKER ? s->worker_config : s->shared_config);
+        return *ret ? 0 : -ENOMEM;
+}
+
+/* The joiner gets the shared files, and compares its own copies of the other files that flags name. */
+static int add_files(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        CLEANUP(named_files_done) struct named_files named = { .root = s->root, .config = s->config };
+        const char *dir = s->config->files_dir;
+
+        named_files_add_running(&named);
+        b->digests = named_files_digests(&named);
+        if (!file_set_is_stored(dir) || file_set_load(s->root, dir, &b->files, e) == 0)
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the shared files in %s are missing or edited on this master. Run `triarch config diff` "
+                  "there, or join through another master",
+                  dir);
+        return -ENOTSUP;
+}
+
+/* A witness gets the keys too, because its snapshots must contain them. */
+static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+        const struct key_state keys = key_state_of(s->config);
+        const struct rotations rotations = rotations_of(s->config);
+        const struct pki_id *signer;
+        const struct key_id *missing;
+
+        ring_load(s->root, s->cert_dir, &keys, &b->keys);
+        ring_load_signers(s->root, s->cert_dir, NULL, &rotations, &b->keys);
+        if ((signer = ring_missing_signer(&b->keys, NULL, &rotations))) {
+                error_set(e, EXIT_FAILED,
+                          "the signing key %s is missing or damaged on this master. Join through another "
+                          "master",
+                          signer->v);
+                return -ENOTSUP;
+        }
+        if (!(missing = ring_missing(&b->keys, &keys)))
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the encryption key %s is missing or damaged on this master. Join through another master",
+                  missing->v);
+        return -ENOTSUP;
+}
+
+static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct error *e) {
+        struct enroll_bundle b = { .role = x->token.role,
+                                   .members = x->members,
+                                   .replaces = x->token.replaces };
+        int r = read_entries(x->s, &b, e);
+
+        host_identity(x->s->root, b.machine);
+        if (r == 0 && b.role == ENROLL_WORKER)
+                r = sign_worker(x, &b, e);
+        else if (r == 0 && (r = add_files(x->s, &b, e)) == 0 && (r = add_keys(x->s, &b, e)) == 0)
+                r = enroll_position_take(&x->store,
+                                         &(struct enroll_newcomer){ x->q.node_name, x->q.node_address,
+                                                                    b.replaces.name, &x->members },
+                                         &b.position, e);
+        if (r == 0)
+                r = find_config(x->s, b.role, &b.config, e);
+        if (r == 0 && (r = enroll_bundle_encode(&b, ret, ret_size)) < 0)
+                error_set(e, EXIT_FAILED, "failed to encode the enrollment bundle: %s", strerror(-r));
+        enroll_bundle_done(&b);
+        return r;
+}
+
+/* Everything that can fail happens before the token's use is consumed, and the use is consumed before the
+ * bundle is sent. */
+static int grant(struct session *x, struct enroll_grant *ret) {
+        struct error e = { 0 };
+        char *plain = NULL;
+        size_t size = 0;
+        int r = make_bundle(x, &plain, &size, &e);
+
+        if (r == -EAGAIN)
+                return refuse_without_etcd(x);
+        if (r < 0)
+                return r == -EBUSY     ? refuse(x, ENROLL_BUSY, RIVAL_RETRY_S, &e)
+                       : r == -ENOTSUP ? refuse(x, ENROLL_FAILED, 0, &e)
+                                       : refuse_failed(x, &e);
+        r = pki_bundle_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
+        secret_free(plain);
+        if (r < 0) {
+                error_set(&e, EXIT_FAILED, "failed to encrypt the enrollment bundle: %s", strerror(-r));
+                return refuse_failed(x, &e);
+        }
+        r = token_consume(&x->store, time(NULL), &x->q, &e);
+        if (r == 0)
+                return 0;
+        free(ret->sealed);
+        ret->sealed = NULL;
+        if (r == -EAGAIN) /* possibly consumed; the same joiner retries for free */
+                return refuse_without_etcd(x);
+        return refuse(x,
+                      r == -EDQUOT        ? ENROLL_USED_UP
+                      : r == -EKEYEXPIRED ? ENROLL_EXPIRED
+                                          : ENROLL_FAILED,
+                      0, &e);
+}
+
+int enroll_admit(struct session *x, struct enroll_grant *ret) {
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(checks) && r == 0; i++)
+                r = checks[i](x);
+        return r < 0 ? r : grant(x, ret);
+}

@@ -1,0 +1,36 @@
+/* The enrollment client, which connects to a master and returns the decrypted bundle. All calls block. */
+#ifndef AGENT_ENROLL_CLIENT_H
+#define AGENT_ENROLL_CLIENT_H
+
+#include "agent/setup/enroll/tls.h"
+
+enum { ENROLL_ADDRESS_SIZE = 46 };
+
+/* Connects to `host` (a name or an address) from `local` (NULL: any), trying each of its addresses in
+ * order. Returns the socket, with the local address in canonical form in ret_local. A failure is
+ * EXIT_FAILED, and the message names the target. */
+int enroll_connect(const char *host, uint16_t port, const char *local, unsigned timeout_ms,
+                   char ret_local[ENROLL_ADDRESS_SIZE], struct error *e);
+
+struct enroll_joiner {
+        const char *token, *node_name, *address; /* address: from enroll_connect(), or advertised */
+        enum enroll_role role;
+        const char *csr; /* a worker's kubelet CSR in PEM, else NULL */
+        const struct enroll_pins *pins;
+        uint8_t priv[PKI_X25519_SIZE], pub[PKI_X25519_SIZE];
+        int64_t (*clock_ns)(void *userdata); /* this node's clock: enroll_clock_now() */
+        void *userdata;
+};
+struct enroll_result {
+        struct enroll_bundle bundle;          /* owned; set if granted */
+        char cluster_id[PKI_CLUSTER_ID_SIZE]; /* of the pinned CA */
+        struct enroll_refusal refusal;        /* set if the server refused (-EACCES) */
+        bool sent; /* the request was sent, so the token may be bound to this joiner's key */
+};
+/* Performs one exchange. Returns 0, -EACCES if the server refused (*e has its message), -EIO if this side
+ * rejected the server, or another negative errno if the connection failed. */
+int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e);
+/* Computes the pin of the cluster CA in the bundle. May return -EBADMSG. */
+int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]);
+
+#endif

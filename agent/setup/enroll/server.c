@@ -1,0 +1,194 @@
+#include "agent/setup/enroll/server.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/monotonic.h"
+#include "agent/setup/enroll/admit.h"
+#include <errno.h>
+#include <syslog.h>
+#include <time.h>
+
+enum { HELLO_TIMEOUT_MS = 10000, ANSWER_TIMEOUT_MS = 20000, TOKEN_CHECK_MS = 1000 };
+
+/* Rate-limits the logging of refusals, so that a client cannot flood the journal. */
+static bool may_log(const struct enroll_server *s) {
+        struct enroll_reported *t = s->told;
+        int64_t minute = monotonic_us() / 60000000;
+        unsigned n;
+
+        if (!t)
+                return true;
+        if (atomic_exchange(&t->minute, minute) != minute)
+                atomic_store(&t->n, 0);
+        n = atomic_fetch_add(&t->n, 1);
+        if (n == ENROLL_TOLD_MAX)
+                s->ops.audit(s->ops.userdata, LOG_WARNING,
+                             "enrollment refused too often; suppressing further messages for this minute");
+        return n < ENROLL_TOLD_MAX;
+}
+
+static void audit_refusal(const struct enroll_server *s, const char *peer, const struct enroll_request *q,
+                          const struct enroll_refusal *f) {
+        char line[1600];
+
+        if (!may_log(s))
+                return;
+
+        if (q)
+                snprintf(line, sizeof line,
+                         "enrollment refused: from %s, token %s, role %s, name %s, address %s: %s: %s", peer,
+                         q->token_id, enroll_role_name(q->role), q->node_name, q->node_address,
+                         enroll_code_name(f->code), f->message);
+        else
+                snprintf(line, sizeof line, "enrollment refused: from %s: %s: %s", peer,
+                         enroll_code_name(f->code), f->message);
+        clean_blank(line);
+        s->ops.audit(s->ops.userdata, LOG_WARNING, line);
+}
+
+static void answer_refusal(struct enroll_conn *c, const struct enroll_refusal *f) {
+        struct enroll_message m = { .type = ENROLL_REFUSAL, .refusal = *f };
+
+        clean_blank(m.refusal.message); /* it will be printed on a terminal */
+        enroll_conn_send(c, &m, NULL);
+        enroll_conn_close(c);
+}
+
+static void fill_transcript(struct session *x) {
+        struct pki_transcript *t = &x->transcript;
+
+        t->cluster_id = x->s->cluster_id;
+        t->token_id = x->q.token_id;
+        t->role = enroll_role_name(x->q.role);
+        t->csr = x->q.csr;
+        t->node_name = x->q.node_name;
+        t->node_address = x->q.node_address;
+        t->clock_ns = x->q.clock_ns;
+        memcpy(t->joiner_pub, x->q.joiner_pub, sizeof t->joiner_pub);
+}
+
+static void sleep_until(int64_t when_us) {
+        int64_t left = when_us - monotonic_us();
+
+        if (left > 0)
+                nanosleep(&(struct timespec){ left / 1000000, left % 1000000 * 1000 }, NULL);
+}
+
+static struct token_store open_store(const struct enroll_server *s, bool pick, struct etcd_client *etcd) {
+        if (s->ops.etcd)
+                *etcd = s->ops.etcd(s->ops.userdata, pick);
+        return (struct token_store){ s->root, s->ops.etcd ? etcd : NULL };
+}
+
+static enum enroll_outcome answer(struct session *x, struct enroll_conn *c, int64_t came_us) {
+        struct enroll_message m = { .type = ENROLL_GRANT };
+        char line[512];
+        int r;
+
+        x->store = open_store(x->s, true, &x->etcd);
+        if (enroll_admit(x, &m.grant) < 0) {
+                if (x->wrong) /* answer all failed attempts after the same delay, whatever the cause */
+                        sleep_until(came_us + (int64_t)x->s->wrong_delay_ms * 1000);
+                audit_refusal(x->s, x->peer, &x->q, &x->refusal);
+                answer_refusal(c, &x->refusal);
+                return x->wrong ? ENROLL_OUT_WRONG : ENROLL_OUT_REFUSED;
+        }
+        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s", x->q.node_name,
+                 x->q.node_address, enroll_role_name(x->q.role), x->q.token_id);
+        x->s->ops.audit(x->s->ops.userdata, LOG_NOTICE, line);
+        r = enroll_conn_send(c, &m, NULL);
+        enroll_message_done(&m);
+        enroll_conn_close(c);
+        return r < 0 ? ENROLL_OUT_BROKEN : ENROLL_OUT_GRANTED;
+}
+
+static int exchange_hello(struct session *x, struct enroll_conn *c, struct error *e) {
+        struct enroll_message m = { .type = ENROLL_HELLO };
+        int r = enroll_conn_exporter(c, x->transcript.exporter);
+
+        if (r < 0)
+                return r;
+        memcpy(m.hello.cluster_id, x->s->cluster_id, sizeof m.hello.cluster_id);
+        m.hello.clock_ns = x->sent_ns = x->s->ops.clock_ns(x->s->ops.userdata);
+        if ((r = enroll_conn_send(c, &m, e)) < 0 || (r = enroll_conn_recv(c, &m, e)) < 0)
+                return r;
+        x->received_ns = x->s->ops.clock_ns(x->s->ops.userdata);
+        if (m.type != ENROLL_REQUEST) {
+                enroll_message_done(&m);
+                return -EBADMSG;
+        }
+        x->q = m.request;
+        fill_transcript(x);
+        return 0;
+}
+
+static enum enroll_outcome handle_request(const struct enroll_server *s, struct enroll_conn *c,
+                                          const char *peer) {
+        struct session x = { .s = s, .peer = peer };
+        struct error e = { 0 };
+        enum enroll_outcome out;
+        int r = exchange_hello(&x, c, &e);
+
+        if (r == -EBADMSG || r == -EMSGSIZE || r == -EPROTO) {
+                x.refusal = (struct enroll_refusal){ .code = ENROLL_MALFORMED };
+                snprintf(x.refusal.message, sizeof x.refusal.message,
+                         "not a valid request for enrollment protocol version %d", ENROLL_VERSION);
+                audit_refusal(s, peer, NULL, &x.refusal);
+                answer_refusal(c, &x.refusal);
+                return ENROLL_OUT_REFUSED;
+        }
+        if (r < 0)
+                return ENROLL_OUT_BROKEN;
+        if (s->heard)
+                atomic_store(s->heard, true);
+        c->deadline_us = monotonic_us() + ANSWER_TIMEOUT_MS * INT64_C(1000);
+        out = answer(&x, c, monotonic_us());
+        OPENSSL_cleanse(x.kp, sizeof x.kp);
+        return out;
+}
+
+static bool has_tokens(const struct enroll_server *s) {
+        struct etcd_client etcd;
+        struct token_store store = open_store(s, false, &etcd);
+
+        etcd.timeout_ms = TOKEN_CHECK_MS;
+        return token_any(&store);
+}
+
+/* Returns true, and fills *f, if the connection is refused before its request is read. */
+static bool refuse_early(const struct enroll_server *s, unsigned hold_s, struct enroll_refusal *f) {
+        if (s->busy) {
+                *f = (struct enroll_refusal){ .code = ENROLL_BUSY,
+                                              .retry_s = BUSY_RETRY_S,
+                                              .message =
+                                                      "this master is handling the maximum number of joins" };
+                return true;
+        }
+        if (hold_s > 0) {
+                *f = (struct enroll_refusal){ .code = ENROLL_SLOW_DOWN, .retry_s = hold_s };
+                snprintf(f->message, sizeof f->message,
+                         "too many failed attempts from this address. Try again in %u s", hold_s);
+                return true;
+        }
+        if (has_tokens(s))
+                return false;
+        *f = (struct enroll_refusal){ .code = ENROLL_NO_TOKEN,
+                                      .message = "this master has no enrollment token. Run `triarch token "
+                                                 "create --print-join-command` there to create one" };
+        return true;
+}
+
+enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const char *peer, unsigned hold_s) {
+        enum enroll_outcome out = ENROLL_OUT_BROKEN;
+        struct enroll_refusal f;
+        struct enroll_conn c;
+
+        if (enroll_conn_open(&c, s->ctx, fd, true, HELLO_TIMEOUT_MS, NULL) == 0) {
+                if (refuse_early(s, hold_s, &f)) {
+                        audit_refusal(s, peer, NULL, &f);
+                        answer_refusal(&c, &f);
+                        out = ENROLL_OUT_REFUSED;
+                } else
+                        out = handle_request(s, &c, peer);
+        }
+        enroll_conn_close(&c);
+        return out;
+}

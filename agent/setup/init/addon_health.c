@@ -1,0 +1,292 @@
+#include "agent/setup/init/addon_health.h"
+#include "agent/base/clients/kube_raw.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/time_text.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/runtime/log_tail.h"
+#include <errno.h>
+
+enum { START_S = 120, LIST_LIMIT = 200, LOG_MAX = 16 << 20 };
+enum { KUBE_PROXY, FLANNEL, COREDNS }; /* each needs those before it */
+
+static const struct addon {
+        const char *name, *selector;
+        struct kube_ref ref;
+} addons[ADDONS_MAX] = {
+        [KUBE_PROXY] = { "kube-proxy",
+                         "k8s-app%3Dkube-proxy",
+                         { "apps/v1", "DaemonSet", "kube-system", "kube-proxy" } },
+        [FLANNEL] = { "flannel",
+                      "app%3Dflannel",
+                      { "apps/v1", "DaemonSet", "kube-flannel", "kube-flannel-ds" } },
+        [COREDNS] = { "CoreDNS",
+                      "k8s-app%3Dkube-dns",
+                      { "apps/v1", "Deployment", "kube-system", "coredns" } },
+};
+
+const char *addon_state_name(enum addon_state s) {
+        static const char *const names[] = { "ready", "waiting", "starting", "failing" };
+
+        return names[s];
+}
+
+static const json_t *field(const json_t *o, const char *outer, const char *inner) {
+        return json_object_get(json_object_get(o, outer), inner);
+}
+
+static const char *text(const json_t *o, const char *outer, const char *inner) {
+        return json_text(json_object_get(o, outer), inner);
+}
+
+static int number(const json_t *o, const char *outer, const char *inner) {
+        return (int)json_integer_value(field(o, outer, inner));
+}
+
+static const json_t *condition(const json_t *o, const char *type) {
+        const json_t *list = field(o, "status", "conditions");
+
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (!strcmp(json_text(json_array_get(list, i), "type"), type))
+                        return json_array_get(list, i);
+        return NULL;
+}
+
+/* ---- one pod ---- */
+
+enum fault { FAULT_NONE, FAULT_NOT_READY, FAULT_CANNOT_START, FAULT_CRASH };
+
+/* The strings are borrowed from the pod. */
+struct pod {
+        enum fault fault;
+        time_t since;
+        const char *name, *uid, *node, *container;
+        const char *reason, *message;
+        int exit_status, restarts;
+};
+
+/* One exit is not a crash loop, and a reboot terminates every container with the reason "Unknown". */
+static void read_container(const json_t *c, struct pod *p) {
+        const json_t *waiting = field(c, "state", "waiting"), *now = field(c, "state", "terminated");
+        const json_t *before = field(c, "lastState", "terminated"), *last = now ?: before;
+        bool twice = now && before && strcmp(json_text(now, "reason"), "Unknown") != 0 &&
+                     strcmp(json_text(before, "reason"), "Unknown") != 0;
+
+        p->container = json_text(c, "name");
+        p->restarts = (int)json_integer_value(json_object_get(c, "restartCount"));
+        p->exit_status = (int)json_integer_value(json_object_get(last, "exitCode"));
+        p->reason = json_text(waiting, "reason");
+        p->message = json_text(waiting, "message");
+        if (!strcmp(p->reason, "CrashLoopBackOff") || (twice && p->exit_status != 0)) {
+                p->fault = FAULT_CRASH;
+                p->reason = strcmp(json_text(last, "reason"), "OOMKilled") ? "CrashLoopBackOff" : "OOMKilled";
+                p->message = json_text(last, "message");
+        } else if (strstr(p->reason, "Err") || strstr(p->reason, "Image"))
+                p->fault = FAULT_CANNOT_START;
+        else
+                p->fault = FAULT_NOT_READY;
+}
+
+static const json_t *first_unready(const json_t *containers) {
+        for (size_t i = 0; i < json_array_size(containers); i++)
+                if (!json_is_true(json_object_get(json_array_get(containers, i), "ready")))
+                        return json_array_get(containers, i);
+        return NULL;
+}
+
+/* A pod whose node is down, or that has no node, counts only if no other pod serves. */
+static struct pod read_pod(const json_t *o, bool others_serve) {
+        const json_t *container = first_unready(field(o, "status", "initContainerStatuses"))
+                                          ?: first_unready(field(o, "status", "containerStatuses"));
+        const json_t *ready = condition(o, "Ready");
+        struct pod p = { .name = text(o, "metadata", "name"),
+                         .uid = text(o, "metadata", "uid"),
+                         .node = text(o, "spec", "nodeName"),
+                         .container = "",
+                         .reason = "",
+                         .message = json_text(condition(o, "PodScheduled"), "message"),
+                         .since = time_text_seconds(json_text(ready, "lastTransitionTime"))
+                                          ?: time_text_seconds(text(o, "metadata", "creationTimestamp")) };
+
+        if (field(o, "metadata", "deletionTimestamp") || !strcmp(text(o, "status", "phase"), "Failed") ||
+            !strcmp(text(o, "status", "phase"), "Succeeded"))
+                return p;
+        if (container)
+                read_container(container, &p);
+        else if (!others_serve)
+                p.fault = FAULT_NOT_READY;
+        return p;
+}
+
+/* Among equal faults, a crash on this node comes first because its log is here, and then the oldest. */
+static bool is_worse(const struct addon_query *q, const struct pod *a, const struct pod *b) {
+        if (a->fault != b->fault)
+                return a->fault > b->fault;
+        return a->fault == FAULT_CRASH ? !strcmp(a->node, q->node) : a->since < b->since;
+}
+
+/* ---- causes ---- */
+
+#define SET_CAUSE(h, ...) snprintf((h)->cause, sizeof((h)->cause), __VA_ARGS__)
+
+/* Reads only the first page of a list, so that the request stays small in a large cluster. */
+static int get_page(const struct addon_query *q, const struct addon *a, const char *query, const char *value,
+                    json_t **ret, struct error *e) {
+        CLEANUP(freep) char *body = NULL;
+        char path[640];
+        int r;
+
+        snprintf(path, sizeof path, "/api/v1/namespaces/%s/%s%.253s&limit=%d", a->ref.namespace, query, value,
+                 LIST_LIMIT);
+        if ((r = kube_get_raw(q->kube, path, &body, e)) < 0)
+                return r;
+        *ret = json_loads(body, JSON_ALLOW_NUL, NULL);
+        return *ret ? 0 : error_file(e, -EBADMSG, NULL, "the response for %s is not valid JSON", path);
+}
+
+/* Appends the object's newest warning, such as a sandbox that cannot be created or a probe that fails. A
+ * normal start causes such warnings too, so they are shown only for an add-on that is failing. */
+static int append_event(const struct addon_query *q, const struct addon *a, const char *object,
+                        struct addon_health *h, struct error *e) {
+        CLEANUP(jread_decref) json_t *page = NULL;
+        const json_t *event, *newest = NULL;
+        size_t i, used = strlen(h->cause);
+        int r;
+
+        if (h->state != ADDON_FAILING)
+                return 0;
+        r = get_page(q, a, "events?fieldSelector=type%3DWarning,involvedObject.name%3D", object, &page, e);
+        json_array_foreach(json_object_get(page, "items"), i, event) {
+                if (strcmp(json_text(event, "lastTimestamp"), json_text(newest, "lastTimestamp")) >= 0)
+                        newest = event;
+        }
+        if (newest)
+                snprintf(h->cause + used, sizeof h->cause - used, ": %s", json_text(newest, "message"));
+        return r;
+}
+
+/* Reads the file itself, because the API server may be unable to reach the kubelet. */
+static void read_log(const struct addon_query *q, const struct addon *a, const struct pod *p,
+                     char out[LOG_TAIL_SIZE]) {
+        CLEANUP(freep) char *log = NULL;
+        char path[PATH_MAX];
+        size_t size;
+
+        if (!strchr(p->container, '/') &&
+            snprintf(path, sizeof path, "%s/var/log/pods/%s_%s_%s/%s/%d.log", q->root, a->ref.namespace,
+                     p->name, p->uid, p->container, p->restarts) < (int)sizeof path &&
+            file_read(path, LOG_MAX, &log, &size) == 0)
+                log_tail_pick(log, size, out);
+}
+
+static void describe_crash(const struct addon_query *q, const struct addon *a, const struct pod *p,
+                           struct addon_health *h) {
+        char line[LOG_TAIL_SIZE] = "";
+        const char *detail;
+
+        read_log(q, a, p, line);
+        detail = *line ? line : p->message;
+        SET_CAUSE(h,
+                  "its pod on %.253s keeps exiting with status %d (%.20s)%s%.399s. See `kubectl -n %.20s "
+                  "logs %.100s -c %.63s`",
+                  p->node, p->exit_status, p->reason, *detail ? ": " : "", detail, a->ref.namespace, p->name,
+                  p->container);
+}
+
+static int describe(const struct addon_query *q, const struct addon *a, const struct pod *p,
+                    struct addon_health *h, struct error *e) {
+        h->state =
+                p->fault > FAULT_NOT_READY || q->now - p->since >= START_S ? ADDON_FAILING : ADDON_STARTING;
+        if (p->fault == FAULT_CRASH)
+                describe_crash(q, a, p, h);
+        else if (p->fault == FAULT_CANNOT_START)
+                SET_CAUSE(h, "its pod on %.253s cannot start (%.40s): %.600s", p->node, p->reason,
+                          p->message);
+        else if (!*p->node)
+                SET_CAUSE(h, "pod %.253s is not scheduled%s%.600s", p->name, *p->message ? ": " : "",
+                          p->message);
+        else {
+                SET_CAUSE(h, "pod %.253s on %.253s is not ready", p->name, p->node);
+                return append_event(q, a, p->name, h, e);
+        }
+        return 0;
+}
+
+/* ---- one add-on ---- */
+
+static int read_pods(const struct addon_query *q, const struct addon *a, struct addon_health *h,
+                     struct error *e) {
+        CLEANUP(jread_decref) json_t *page = NULL;
+        struct pod worst = read_pod(NULL, true);
+        const json_t *o;
+        size_t i;
+        int r = get_page(q, a, "pods?labelSelector=", a->selector, &page, e);
+
+        json_array_foreach(json_object_get(page, "items"), i, o) {
+                struct pod p = read_pod(o, h->ready > 0);
+
+                if (is_worse(q, &p, &worst))
+                        worst = p;
+        }
+        if (worst.fault != FAULT_NONE)
+                return describe(q, a, &worst, h, e);
+        if (r < 0 || h->ready > 0)
+                return r;
+        h->state = q->now - h->created >= START_S ? ADDON_FAILING : ADDON_STARTING;
+        SET_CAUSE(h, "%s %s/%s has no pods", a->ref.kind, a->ref.namespace, a->ref.name);
+        return append_event(q, a, a->ref.name, h, e);
+}
+
+static int read_addon(const struct addon_query *q, const struct addon *a, struct addon_health *h,
+                      struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        bool daemons = !strcmp(a->ref.kind, "DaemonSet");
+        int r = kube_get(q->kube, &a->ref, &o, e);
+
+        if (r < 0)
+                return r;
+        *h = (struct addon_health){ .name = a->name,
+                                    .created = time_text_seconds(text(o, "metadata", "creationTimestamp")),
+                                    .ready = number(o, "status", daemons ? "numberReady" : "readyReplicas"),
+                                    .desired = daemons ? number(o, "status", "desiredNumberScheduled")
+                                                       : number(o, "spec", "replicas") };
+        /* A DaemonSet wants no pods until its controller has seen it. */
+        if (daemons && h->desired == 0 && number(o, "status", "observedGeneration") == 0)
+                h->desired = 1;
+        return h->ready >= h->desired ? 0 : read_pods(q, a, h, e);
+}
+
+/* CoreDNS cannot start without a pod network. That is not a failure if the operator has to install one. */
+static int explain_by_network(const struct addon_query *q, bool flannel, struct addon_health *h,
+                              struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        int r = kube_get(q->kube, &(struct kube_ref){ "v1", "Node", NULL, q->node }, &node, e);
+
+        if (r < 0 || !strstr(json_text(condition(node, "Ready"), "message"), "NetworkPluginNotReady"))
+                return r == -ENOENT ? 0 : r;
+        if (!flannel)
+                h->state = ADDON_WAITING;
+        SET_CAUSE(h, "%s",
+                  flannel ? "the pod network (flannel) is not ready"
+                          : "it starts when you have installed a pod network");
+        return 0;
+}
+
+int addon_health_read(const struct addon_query *q, struct addon_healths *ret, struct error *e) {
+        bool flannel = false;
+
+        *ret = (struct addon_healths){ 0 };
+        for (size_t i = 0; i < ADDONS_MAX; i++) {
+                struct addon_health *h = &ret->v[ret->n];
+                int r = read_addon(q, &addons[i], h, e);
+
+                if (r == -ENOENT)
+                        continue;
+                if (r == 0 && i == COREDNS && h->state != ADDON_READY && h->ready == 0)
+                        r = explain_by_network(q, flannel, h, e);
+                if (r < 0)
+                        return r;
+                flannel |= i == FLANNEL;
+                ret->n++;
+        }
+        return 0;
+}

@@ -1,0 +1,39 @@
+/* The health of kube-proxy, flannel and CoreDNS, for init and status. An add-on that is not installed is not
+ * listed. While all pods are ready, each add-on costs one small request. */
+#ifndef AGENT_INIT_ADDON_HEALTH_H
+#define AGENT_INIT_ADDON_HEALTH_H
+
+#include "agent/base/clients/kube.h"
+#include <time.h>
+
+enum addon_state {                /* in ascending order of urgency */
+                   ADDON_READY,   /* at least one pod is ready, and none has a fault of its own */
+                   ADDON_WAITING, /* for the operator to install a pod network */
+                   ADDON_STARTING,
+                   ADDON_FAILING, /* a pod crashes, cannot start, or has not been ready for two minutes */
+};
+const char *addon_state_name(enum addon_state s); /* "failing" */
+
+enum { ADDONS_MAX = 3, ADDON_CAUSE_SIZE = 1024 };
+
+struct addon_health {
+        const char *name; /* static */
+        enum addon_state state;
+        int ready, desired; /* pods */
+        time_t created;
+        char cause[ADDON_CAUSE_SIZE]; /* "" if ready; may contain any bytes from a log */
+};
+struct addon_healths {
+        struct addon_health v[ADDONS_MAX];
+        size_t n;
+};
+
+struct addon_query {
+        struct kube *kube;
+        const char *root, *node; /* this machine, whose container logs are read */
+        time_t now;
+};
+/* Reads the health. Stops at the first request that fails; errors are as in agent/base/clients/kube.h. */
+int addon_health_read(const struct addon_query *q, struct addon_healths *ret, struct error *e);
+
+#endif

@@ -1,0 +1,133 @@
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/init/phase.h"
+#include "agent/state/keys/ring.h"
+#include "agent/state/members/masters.h"
+#include "agent/state/render/file_set.h"
+#include "agent/state/render/profile_files.h"
+#include <errno.h>
+#include <sys/stat.h>
+
+enum { ETCD_MS = 9000 };
+
+/* Registers the first master in an external etcd, which has no member that represents it. A joining master
+ * registers later. */
+static int register_external(struct phase_ctx *ctx, struct error *e) {
+        struct etcd_client client;
+        struct etcd_files files;
+        int r;
+
+        if (ctx->join || *ctx->root || !ctx->config->etcd_external.endpoints.n)
+                return 0;
+        if (phase_is_dry(ctx)) {
+                phase_would(ctx, "etcd", "registered this master in the external etcd");
+                return 0;
+        }
+        if ((r = etcd_own_client(ctx->config, ctx->root, ETCD_MS, &files, &client, e)) < 0)
+                return r;
+        r = masters_enlist_first(ctx->root, ctx->config, &client, e);
+        if (r > 0)
+                printf("[etcd] registered this master in the external etcd at %s\n", client.endpoint);
+        return r < 0 ? r : 0;
+}
+
+/* A dry run names the shared files and never shows them, because they may be secrets. */
+static int store_files(struct phase_ctx *ctx, struct error *e) {
+        int r;
+
+        if (!ctx->files || ctx->files->n == 0)
+                return 0;
+        if (phase_is_dry(ctx)) {
+                if (!root_has(ctx->root, ctx->files->dir))
+                        phase_would(ctx, "control-plane", "stored %zu shared file%s in %s", ctx->files->n,
+                                    ctx->files->n == 1 ? "" : "s", ctx->files->dir);
+                return 0;
+        }
+        if ((r = file_set_store(ctx->root, ctx->files, e)) > 0)
+                phase_report(ctx, "control-plane", true, ctx->files->dir);
+        return r < 0 ? r : 0;
+}
+
+/* The key is on disk before the manifest that names it. */
+static int store_keys(struct phase_ctx *ctx, struct error *e) {
+        const struct key_state keys = key_state_of(ctx->config);
+        const char *dir = ctx->config->cert_dir;
+        char path[PATH_MAX];
+        int r;
+
+        if (key_state_is_off(&keys) || !key_state_path(&keys, dir, path))
+                return 0;
+        if (phase_is_dry(ctx)) {
+                if (!root_has(ctx->root, path))
+                        phase_would(ctx, "control-plane", "stored the key that encrypts Secrets in %s/%s",
+                                    dir, KEY_RING_DIR);
+                return 0;
+        }
+        if ((ctx->ring && (r = ring_store(ctx->root, dir, ctx->ring, e)) < 0) ||
+            (r = ring_install(ctx->root, dir, &keys, e)) < 0)
+                return r;
+        phase_report(ctx, "control-plane", r > 0, path);
+        return 0;
+}
+
+int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        const char *dir = ctx->config->etcd_data_dir;
+        char real[PATH_MAX];
+        int r;
+
+        (void)sub;
+        if ((r = phase_values_new(ctx, &v, e)) < 0)
+                return r;
+        if (!phase_wanted(v, "etcd"))
+                return register_external(ctx, e);
+        r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
+        if (r < 0)
+                return error_errno(e, r, dir, "failed to create the directory");
+        /* The mount point of a separate disk already exists, usually with mode 0755. */
+        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) && chmod(real, 0700) < 0)
+                return error_errno(e, -errno, dir, "failed to set the directory's mode to 0700");
+        if (phase_is_dry(ctx) && access(real, F_OK) < 0)
+                phase_would(ctx, "etcd", "created %s/", dir);
+        return phase_put_template(ctx, "etcd", v, "etcd", e);
+}
+
+static const struct {
+        const char *sub, *template;
+} pods[] = {
+        { "apiserver", "kube-apiserver" },
+        { "controller-manager", "kube-controller-manager" },
+        { "scheduler", "kube-scheduler" },
+};
+
+/* Creates the manifests directory on a witness. With an external etcd a witness has no static pod, and the
+ * kubelet logs errors if the directory is missing. */
+static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
+        char dir[PATH_MAX];
+        int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
+                : phase_is_dry(ctx)                       ? 0
+                                                          : file_mkdir_p(dir, 0700);
+
+        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "failed to create the directory") : 0;
+}
+
+int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        int r;
+
+        if (ctx->config->witness)
+                return no_control_plane(ctx, e);
+        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
+            (r = store_keys(ctx, e)) < 0)
+                return r;
+        if ((!sub || !strcmp(sub, "all") || !strcmp(sub, "apiserver")) &&
+            (r = profile_files_put(ctx, "control-plane", e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
+                if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
+                        if ((r = phase_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
+                                return r;
+        return 0;
+}

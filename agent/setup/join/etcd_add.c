@@ -1,0 +1,248 @@
+/* The step that adds this machine to etcd as a learner, or adds it again after a removal. */
+#include "agent/base/common/paths.h"
+#include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/join/etcd.h"
+#include "agent/setup/join/learner_cause.h"
+#include "agent/setup/join/reset.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/static_pod.h"
+#include <inttypes.h>
+
+enum { PATIENCE_MIN_US = 10000000, RESTART_S = 90, SLOT_PAUSE_MS = 800 };
+
+int join_initial_cluster(const struct etcd_members *m, const char *name, const char *peer_url, char *out,
+                         size_t size) {
+        size_t at = 0;
+
+        *out = '\0';
+        for (size_t i = 0; i < m->n; i++) {
+                const struct etcd_member *v = &m->v[i];
+                bool own = !strcmp(v->peer_url, peer_url);
+                char id[17];
+                int n;
+
+                /* A member that has not started has no name yet. etcd compares only URLs, so any name
+                 * works. */
+                snprintf(id, sizeof id, "%" PRIx64, v->id);
+                n = snprintf(out + at, size - at, "%s%s=%s", i ? "," : "",
+                             own        ? name
+                             : *v->name ? v->name
+                                        : id,
+                             v->peer_url);
+                if (n < 0 || (size_t)n >= size - at)
+                        return -E2BIG;
+                at += (size_t)n;
+        }
+        return 0;
+}
+
+/* Records the member list for --initial-cluster. The list must be current until this member has started,
+ * so a manifest with an outdated list is removed. */
+static int note_cluster(struct join *j, const struct etcd_members *m, const char *url, bool started,
+                        struct error *e) {
+        char list[sizeof j->state.initial_cluster], path[PATH_MAX];
+        int r;
+
+        if (started && *j->state.initial_cluster)
+                return 0;
+        if ((r = join_initial_cluster(m, j->state.node_name, url, list, sizeof list)) < 0)
+                return error_set(e, EXIT_FAILED, "etcd has too many members to list in --initial-cluster");
+        if (*j->state.initial_cluster && strcmp(j->state.initial_cluster, list) != 0 &&
+            phase_path(&j->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
+                return error_errno(e, r, NULL, "failed to replace %s", path);
+        }
+        memcpy(j->state.initial_cluster, list, sizeof list);
+        return join_state_save(j->root, &j->state, e);
+}
+
+/* Parses the major and minor version of "3.6.8" or "v3.6.8-0" as 3006. Returns 0 if the text is invalid. */
+static unsigned minor_version(const char *text) {
+        unsigned major, minor;
+
+        return sscanf(text + (*text == 'v'), "%3u.%3u", &major, &minor) == 2 ? major * 1000 + minor : 0;
+}
+
+/* Returns -EPROTONOSUPPORT with *e if all members run a newer minor version than this machine would. Such
+ * an etcd refuses to start, and once it is added, it blocks all other joins. The check passes if a version
+ * cannot be fetched or parsed. */
+static int check_version(const struct join *j, const struct etcd_client *client, struct error *e) {
+        struct static_pod_image image;
+        struct etcd_version v;
+        struct error unused;
+
+        if (phase_image_named(&j->ctx, "etcd", &image) < 0 || !minor_version(image.tag) ||
+            etcd_version(client, &v, &unused) < 0 || minor_version(v.cluster) <= minor_version(image.tag))
+                return 0;
+        error_set(e, EXIT_FAILED,
+                  "the cluster runs etcd %s, but this machine would run %s (%s/etcd), which is too old to "
+                  "join. The master that enrolled this machine sent an outdated configuration. Upgrade "
+                  "triarch on that master, then run `triarch join --undo` here and join again",
+                  v.server, image.tag, image.repository);
+        return -EPROTONOSUPPORT;
+}
+
+static bool has_data(const struct join *j) {
+        return root_has_below(j->root, j->config->etcd_data_dir, "member");
+}
+
+/* Restarts the kubelet to clear its crash loop back-off, which can delay a container by five minutes. */
+static int clear_back_off(const struct join *j, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
+
+        if (*j->root || !join_state_has(&j->state, "kubelet"))
+                return 0;
+        return (r = unit_bus_open(&b, e)) < 0 ? r : unit_restart(b, UNIT_KUBELET, RESTART_S, e);
+}
+
+/* Stops the removed learner and deletes its data, because etcd does not start with the data of a removed
+ * member. A learner's data is only a copy, so nothing is lost. */
+static int drop_learner(struct join *j, struct error *e) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int k;
+
+        progress_print("[etcd] this machine's learner was removed from the cluster; adding it again");
+        if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
+            (k = reset_manifests(&r, true, e)) < 0 || (!*j->root && (k = unit_bus_open(&b, e)) < 0))
+                return k;
+        if (b)
+                reset_wait_for_pods(&r, b, true);
+        return (k = reset_etcd_data(&r, e)) < 0 ? k : clear_back_off(j, e);
+}
+
+static int rewind_to_add(struct join *j, struct error *e) {
+        bool later = false;
+
+        for (const struct join_step *step = join_steps(j->state.role); step->word; step++)
+                if ((later |= !strcmp(step->word, "etcd-add")))
+                        join_state_drop(&j->state, step->word);
+        return join_state_save(j->root, &j->state, e);
+}
+
+/* Lists the members, after completing a removal of this machine's learner that was announced but not
+ * carried out. */
+static bool list_settled(struct join_etcd *x) {
+        struct learner_note note;
+
+        if (!join_etcd_list(x))
+                return false;
+        if (!x->own || !x->own->learner)
+                return true;
+        if (learner_note_get(&x->client, x->own, &note, &x->why) < 0)
+                return false;
+        return !*note.removed_by ||
+               (etcd_member_remove(&x->client, x->own->id, &x->why) == 0 && join_etcd_list(x));
+}
+
+/* Returns true if the stored member list is outdated. An etcd without data starts only with the current
+ * list. */
+static bool list_is_stale(const struct join_etcd *x) {
+        const struct join_state *s = &x->join->state;
+        size_t n = 1;
+
+        for (const char *c = s->initial_cluster; *c; c++)
+                n += *c == ',';
+        for (size_t i = 0; i < x->members.n; i++)
+                if (!strstr(s->initial_cluster, x->members.v[i].peer_url))
+                        return true;
+        return n != x->members.n;
+}
+
+int join_etcd_resume(struct join *j, struct error *e) {
+        char last_log[LOG_TAIL_SIZE];
+        struct join_etcd x;
+        int r;
+
+        if (join_etcd_is_external(j) || !join_state_has(&j->state, "etcd-add"))
+                return 0;
+        if ((r = join_etcd_begin(&x, j, "for the etcd member list", j->config->timeouts.etcd_call_us, e)) < 0)
+                return r;
+        /* Continue anyway: the quorum may need this machine's vote, which the next steps may restore. */
+        if (!list_settled(&x))
+                return 0;
+        if (!x.own && join_state_has(&j->state, "etcd-promote"))
+                return error_set(e, EXIT_FAILED,
+                                 "this machine was a voting etcd member and has been removed from the "
+                                 "cluster. Run `triarch join --undo`, then join with a new token");
+        if (!x.own)
+                return (r = drop_learner(j, e)) < 0 ? r : rewind_to_add(j, e);
+        /* An API server crash-loops while its etcd is a learner. */
+        if (x.own->learner && root_has(j->root, tmpl_path("kube-apiserver", NULL)) &&
+            (r = clear_back_off(j, e)) < 0)
+                return r;
+        if (!x.own->learner || learner_is_called())
+                return 0;
+        log_tail_of_pod(j->root, "etcd", 0, last_log);
+        if (*last_log && (r = clear_back_off(j, e)) < 0)
+                return r;
+        return (*x.own->name ? !has_data(j) : list_is_stale(&x)) ? rewind_to_add(j, e) : 0;
+}
+
+static void wait_for_slot(struct join_etcd *x, struct learner_watch *watch) {
+        for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
+                if (m->learner) {
+                        if (learner_watch(watch, &x->client, &x->members, m, &x->why))
+                                join_etcd_moved(x);
+                        return;
+                }
+}
+
+/* Returns 1 if this machine is a member, 0 with x->why if not yet, or a negative value with *e on a
+ * permanent failure. */
+static int try_add(struct join_etcd *x, struct learner_watch *watch, struct error *e) {
+        struct join *j = x->join;
+        struct etcd_members with;
+        uint64_t id;
+        int r;
+
+        if (!list_settled(x)) {
+                watch->id = 0; /* do not count this time against the other learner */
+                return 0;
+        }
+        if ((r = join_mark(j->root, JOIN_MEMBER, e)) < 0)
+                return r;
+        if (x->own && *x->own->name && !has_data(j)) {
+                progress_print("[etcd] member %s at %s has lost its data; removing it and adding it again",
+                               x->own->name, x->peer_url);
+                if ((r = etcd_member_remove(&x->client, x->own->id, &x->why)) < 0 && r != -ENOENT)
+                        return 0;
+                x->own = NULL;
+        }
+        if (x->own)
+                return 1;
+        if ((r = check_version(j, &x->client, e)) < 0)
+                return r;
+        if ((r = etcd_member_add_learner(&x->client, x->peer_url, &id, &with, &x->why)) == 0) {
+                progress_print("[etcd] added %s as a learner with ID %" PRIx64, x->peer_url, id);
+                x->members = with;
+                return 1;
+        }
+        /* Compete for the slot only on this error. While a voter is down, etcd adds no member, so freeing
+         * the slot would not help. */
+        if (r == -EAGAIN && strstr(x->why.message, "too many learner"))
+                wait_for_slot(x, watch);
+        return 0; /* after -EEXIST, the next list contains the member */
+}
+
+int join_etcd_add(struct join *j, struct error *e) {
+        const struct timeouts *t = &j->config->timeouts;
+        struct learner_watch watch = { .name = j->state.node_name,
+                                       .patience_us = t->etcd_call_us > PATIENCE_MIN_US ? t->etcd_call_us
+                                                                                        : PATIENCE_MIN_US };
+        struct join_etcd x;
+        int r;
+
+        if (join_etcd_is_external(j))
+                return *j->root ? 0 : preflight_run_external_etcd(&j->ctx, e);
+        if ((r = join_etcd_begin(&x, j, "to be added to etcd as a learner",
+                                 watch.patience_us + t->control_plane_us, e)) < 0)
+                return r;
+        (void)learner_peer_files(j->root, j->config->cert_dir, &watch.peer); /* shorter than x.files */
+        while ((r = try_add(&x, &watch, e)) == 0 && (r = join_etcd_pause(&x, e)) == 0)
+                if (watch.id)
+                        wait_pause(SLOT_PAUSE_MS); /* each refusal adds an entry to etcd's log */
+        return r < 0 ? r : note_cluster(j, &x.members, x.peer_url, x.own && *x.own->name, e);
+}

@@ -1,0 +1,165 @@
+#include "agent/setup/join/first_start.h"
+#include "agent/base/clients/etcd_call.h"
+#include "agent/base/clients/etcd_space.h"
+#include "agent/base/clients/etcd_status.h"
+#include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/config/effective.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/machine/runtime/run.h"
+#include "agent/setup/join/etcd.h"
+#include "agent/setup/join/learner_cause.h"
+#include <errno.h>
+
+#define JOIN_FIRST "first-start" /* holds the runtime's socket while the pod may exist */
+
+enum { PAUSE_MS = 20, ASK_MS = 1000, STALL_US = 5000000 };
+
+struct first {
+        struct join_etcd etcd;
+        struct static_pod pod;
+        struct cri *cri;
+        char metrics[METRICS_URL_SIZE]; /* the only port that responds before etcd serves */
+        uint64_t goal;                  /* a raft index at which this machine is a member */
+};
+
+static void first_done(struct first *f) {
+        static_pod_done(&f->pod);
+        cri_free(f->cri);
+}
+
+/* Returns true if the kubelet is configured, and so may already have started the pod from the manifest. */
+static bool kubelet_can_run(const struct join *j) {
+        return root_has(j->root, tmpl_path("kubelet-config", NULL));
+}
+
+static int read_pod(struct first *f, const struct join *j, struct error *why) {
+        const char *urls, *lacks;
+
+        if (static_pod_load(j->root, "etcd", &f->pod, why) < 0)
+                return error_set(why, EXIT_FAILED, "failed to read the etcd manifest");
+        if ((lacks = run_missing(&f->pod)))
+                return error_set(why, EXIT_FAILED,
+                                 "the etcd pod has a value for \"%s\" that requires a kubelet", lacks);
+        if ((urls = static_pod_flag(&f->pod, "listen-metrics-urls")))
+                config_metrics_url(j->config, urls, f->metrics);
+        return *f->metrics ? 0 : error_set(why, EXIT_FAILED, "etcd has no plain HTTP metrics port");
+}
+
+static int find_image(struct first *f, const struct join *j, struct error *why) {
+        const struct ynode *name = ynode_get(f->pod.container, "image");
+        struct cri_image image;
+        int r = cri_new(j->config->cri_socket, &f->cri, why);
+
+        if (r == 0 && name && name->value)
+                r = cri_image_status(f->cri, name->value, &image, why);
+        return r == 0 ? error_set(why, EXIT_FAILED, "the etcd image has not been pulled yet") : r;
+}
+
+static int find_goal(struct first *f, struct join *j, struct error *why) {
+        struct etcd_status voter;
+        int r = join_etcd_begin(&f->etcd, j, "for the etcd member list", STALL_US, why);
+
+        while (r == 0 && !(join_etcd_list(&f->etcd) && f->etcd.own))
+                r = join_etcd_pause(&f->etcd, why);
+        if (r < 0 || !f->etcd.own->learner)
+                return error_set(why, EXIT_FAILED, "no voter lists this machine as a learner");
+        if ((r = etcd_status(&f->etcd.client, &voter, why)) == 0)
+                f->goal = voter.committed;
+        return r;
+}
+
+/* Starts the pod, or reuses a running pod from an interrupted join. */
+static int start(struct first *f, const struct join *j, struct error *why) {
+        const char *socket = j->config->cri_socket;
+        int r = run_is_running(f->cri, why);
+
+        if (r < 0 || (r == 0 && (r = run_remove(f->cri, why)) < 0))
+                return r;
+        if (join_file_put(j->root, JOIN_FIRST, socket, strlen(socket), why) < 0)
+                return -EIO;
+        return r > 0 ? 0 : run_start(f->cri, &f->pod, runtime_systemd_cgroup(j->config), why);
+}
+
+static bool has_data(const struct first *f) {
+        struct etcd_client own = etcd_client_with(&f->etcd.files, f->metrics, ASK_MS);
+        CLEANUP(freep) char *text = NULL;
+        struct error unused;
+        uint64_t applied;
+        size_t size;
+
+        own.ca_file = own.cert_file = own.key_file = "";
+        return etcd_call_get(&own, "/metrics", &text, &size, &unused) == 0 &&
+               etcd_gauge(text, size, "etcd_server_proposals_applied_total ", &applied) && applied >= f->goal;
+}
+
+/* Returns true if the data is still growing, because a large snapshot takes time. The progress is also
+ * published for any machine that waits for the learner slot. */
+static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
+        struct learner_facts facts;
+        struct error unused;
+
+        learner_probe(x->join->root, x->join->config, &x->client, &x->members, x->own, &facts);
+        if (!facts.called || facts.data_bytes == *bytes)
+                return false;
+        *bytes = facts.data_bytes;
+        progress_print("[etcd] received %llu MiB so far", (unsigned long long)(*bytes >> 20));
+        return learner_describe(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
+               -ECANCELED;
+}
+
+static int fetch(struct first *f, struct error *why) {
+        struct waiting whole = wait_begin(f->etcd.join->config->timeouts.control_plane_us, PAUSE_MS);
+        struct progress progress = { .phase = "etcd" };
+        uint64_t bytes = 0;
+
+        progress_print("[etcd] fetching the cluster's data");
+        do {
+                struct waiting w = wait_begin(STALL_US, PAUSE_MS);
+
+                while (wait_more(&w)) {
+                        if (has_data(f))
+                                return 0;
+                        if (run_is_running(f->cri, why) == 0)
+                                return error_set(why, EXIT_FAILED, "etcd has exited");
+                        progress_update(&progress, &whole, "for the cluster's data", NULL);
+                }
+        } while (!wait_is_over(&whole) && data_grows(&f->etcd, &bytes));
+        return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
+}
+
+int join_first_end(const char *root, struct error *e) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        CLEANUP(freep) char *socket = NULL;
+        size_t size;
+        int r;
+
+        if (!join_has(root, JOIN_FIRST))
+                return 0;
+        if ((r = join_file_get(root, JOIN_FIRST, &socket, &size, e)) < 0 ||
+            (r = cri_new(socket, &cri, e)) < 0 || (r = run_remove(cri, e)) < 0)
+                return r;
+        return join_file_remove(root, JOIN_FIRST, e);
+}
+
+static bool get_data(struct join *j) {
+        CLEANUP(first_done) struct first f = { 0 };
+        struct error why = { 0 };
+
+        if (read_pod(&f, j, &why) < 0 || find_image(&f, j, &why) < 0 || find_goal(&f, j, &why) < 0 ||
+            start(&f, j, &why) < 0 || fetch(&f, &why) < 0) {
+                progress_print("[etcd] leaving the first start to the kubelet: %s", why.message);
+                return false;
+        }
+        progress_clear();
+        return true;
+}
+
+int join_first_start(struct join *j, struct error *e) {
+        bool fetched = !*j->root && !join_etcd_is_external(j) && !kubelet_can_run(j) && get_data(j);
+        int r = join_first_end(j->root, e);
+
+        /* This etcd will be a voter before an API server queries it, so the kubelet may start all pods
+         * together. */
+        return r < 0 || !fetched ? r : phase_control_plane(&j->ctx, "all", e);
+}

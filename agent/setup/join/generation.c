@@ -1,0 +1,154 @@
+/* Access to the current generation for a joining master. The generation is read from etcd, because the
+ * bundle has a fixed list of entries that masters of older releases share. */
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/progress.h"
+#include "agent/setup/join/etcd.h"
+#include "agent/state/generation/keys.h"
+#include "agent/state/keys/rotation.h"
+#include "agent/state/keys/rules.h"
+#include "agent/state/members/vip_record.h"
+#include "agent/state/render/live_config.h"
+#include <errno.h>
+#include <sys/stat.h>
+#include <time.h>
+
+typedef int read_fn(const struct etcd_client *client, void *ret, struct error *e);
+
+/* Retries until a member of the cluster's etcd responds. */
+static int read_etcd(struct join *j, const char *what, read_fn *read_once, void *ret, struct error *e) {
+        struct join_etcd x;
+        int r = join_etcd_begin(&x, j, what, j->config->timeouts.etcd_call_us, e);
+
+        if (r == 0 && join_etcd_is_external(j))
+                r = etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x.files, &x.client, e);
+        while (r == 0) {
+                if (join_etcd_is_external(j))
+                        etcd_own_pick(j->config, &x.client);
+                if ((join_etcd_is_external(j) || join_etcd_list(&x)) &&
+                    read_once(&x.client, ret, &x.why) >= 0)
+                        break;
+                r = join_etcd_pause(&x, e);
+        }
+        progress_clear();
+        return r;
+}
+
+static int read_declared(const struct etcd_client *client, void *ret, struct error *e) {
+        return declared_load(client, ret, e);
+}
+
+static int load_declared(struct join *j, struct declared *ret, struct error *e) {
+        return read_etcd(j, "for the cluster's generation", read_declared, ret, e);
+}
+
+static int read_has_lease(const struct etcd_client *client, void *ret, struct error *e) {
+        int r = etcd_any(client, VIP_ETCD_MEMBERS, e);
+
+        *(bool *)ret = r > 0;
+        return r;
+}
+
+/* An adopted cluster may have no generation, so the lease's member list is the evidence. `adopt --finish`
+ * stores it before it commits, and does not commit if etcd has a member that has not switched. */
+int join_check_election(struct join *j, struct error *e) {
+        const struct vip_config *v = config_vip(j->config);
+        bool has_lease = false;
+        int r;
+
+        if (!v || v->transport != VIP_TRANSPORT_IP)
+                return 0;
+        if ((r = read_etcd(j, "for the VIP member list", read_has_lease, &has_lease, e)) < 0 || !has_lease)
+                return r;
+        return error_file(e, -ESTALE, NULL,
+                          "this machine enrolled with plain VRRP, but the cluster has switched to the lease "
+                          "(etcd has the key " VIP_ETCD_MEMBERS
+                          "), so the VIP would have two owners. Run `triarch join --undo` here, then join "
+                          "with a new token");
+}
+
+/* Returns true if the generation is newer than JOIN_CONFIG. Enrollment wrote that file and compared the
+ * clocks. A timestamp in the future came from a wrong clock, and is ignored. */
+static bool changed_since_enrollment(const json_t *generation) {
+        json_int_t at = json_integer_value(json_object_get(generation, "at"));
+        struct stat st;
+
+        return generation_number(generation) > 1 && stat(JOIN_DIR "/" JOIN_CONFIG, &st) == 0 &&
+               at > st.st_mtime && at <= time(NULL);
+}
+
+static bool has_current_signers(const struct config *c, const struct declared *d) {
+        const struct rotations own = rotations_of(c);
+        struct rotations current, wanted;
+        struct error unused;
+
+        return generation_rotations(d->current_gen, c, &current, &unused) == 0 &&
+               generation_rotations(declared_wanted(d) ? declared_wanted(d) : d->current_gen, c, &wanted,
+                                    &unused) == 0 &&
+               rotation_may_join(&own, &current, &wanted);
+}
+
+static bool has_current_keys(const struct config *c, const struct declared *d) {
+        const struct key_state own = key_state_of(c);
+        struct key_state current;
+        struct error unused;
+
+        return !d->current_gen || (generation_keys(d->current_gen, c, &current, &unused) == 0 &&
+                                   key_may_join(&own, &current) && has_current_signers(c, d));
+}
+
+static int stale(struct error *e) {
+        error_set(e, EXIT_FAILED,
+                  "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
+                  "progress. Run `triarch reset` here, then join again");
+        return -ESTALE;
+}
+
+/* A rollout sees a joining master only once it is an etcd member, and pulling images before that can take
+ * long. */
+int join_check_generation(struct join *j, struct error *e) {
+        CLEANUP(config_freep) struct config *current_gen = NULL;
+        CLEANUP(declared_done) struct declared d = { 0 };
+        const struct config *c = j->config;
+        int r;
+
+        if (*j->root)
+                return 0;
+        if ((r = load_declared(j, &d, e)) < 0 || !d.current_gen ||
+            (r = generation_config(d.current_gen, c, &current_gen, e)) < 0)
+                return r;
+        if (!declared_wanted(&d) && !changed_since_enrollment(d.current_gen) && has_current_keys(c, &d) &&
+            live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
+            (!config_vip(c) || !config_vip(current_gen) ||
+             config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
+                return 0;
+        return stale(e);
+}
+
+int join_check_keys(struct join *j, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        int r = *j->root ? 0 : load_declared(j, &d, e);
+
+        return r < 0 || has_current_keys(j->config, &d) ? r : stale(e);
+}
+
+int join_patches(struct join *j, struct error *e) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        char dir[PATH_MAX];
+        size_t size;
+        int r;
+
+        if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
+                return 0;
+        if ((r = load_declared(j, &d, e)) < 0 ||
+            !generation_patches_dir(generation_patches(d.current_gen), dir))
+                return r;
+        if ((r = generation_patches_write(generation_patches(d.current_gen), dir, e)) < 0)
+                return r;
+        printf("[join] stored the patches of generation %lld in %s\n",
+               (long long)generation_number(d.current_gen), dir);
+        if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
+                return error_memory(e);
+        return join_file_put(j->root, JOIN_CONFIG, text, size, e);
+}

@@ -1,0 +1,133 @@
+/* The parts of a join that get the cluster's bundle from a master and install it. A master accepts
+ * connections to its bundle service only if it has a bundle. Without one, they do nothing. */
+#include "agent/machine/bundle/install.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/machine/bundle/fetch.h"
+#include "agent/setup/join/run.h"
+#include "pki/node.h"
+#include <errno.h>
+
+enum { HOST_SIZE = 256 };
+
+struct credentials {
+        char *key, *certificate;
+        struct enroll_pins pins;
+};
+
+static void credentials_done(struct credentials *c) {
+        secret_free(c->key);
+        free(c->certificate);
+}
+
+void join_install_expect(struct join *j) {
+        unsigned needs = bundle_install_needs(&j->ctx);
+
+        j->ctx.gets = needs && j->host && bundle_is_served(j->host, PORT_BUNDLE) ? needs : 0;
+}
+
+/* A master has no kubelet certificate yet. It signs one with the CA key that it has received, and keeps the
+ * pair only in memory. */
+static int sign_own(struct join *j, struct credentials *c, struct error *e) {
+        CLEANUP(freep) char *csr = NULL;
+        struct pki_error pe = { 0 };
+        struct pki_params p;
+        int r;
+
+        if ((r = join_shared_pki(j, e)) < 0 || (r = phase_pki_params(&j->ctx, &p, e)) < 0)
+                return r;
+        if (pki_node_key(&c->key) < 0 || pki_node_request(c->key, &csr) < 0)
+                return error_memory(e);
+        r = pki_node_issue(&p, csr, j->state.node_name, &c->certificate, &pe);
+        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
+}
+
+static int get_credentials(struct join *j, struct credentials *c, struct error *e) {
+        CLEANUP(enroll_bundle_done) struct enroll_bundle enrolled = { 0 };
+        int r = join_bundle_load(j, &enrolled, e);
+
+        if (r < 0)
+                return r;
+        if (enroll_bundle_pin(&enrolled, c->pins.v[c->pins.n++]) < 0)
+                return error_set(e, EXIT_FAILED,
+                                 "the join journal is corrupt. Run `triarch reset` to start over");
+        if (!j->worker)
+                return sign_own(j, c, e);
+        c->certificate = TAKE_PTR(enrolled.certificate);
+        return join_worker_key(j, &c->key, NULL, e);
+}
+
+/* Names the i-th machine to ask: the one on the command line, the etcd members, and last the control plane
+ * endpoint. Gives "" if there is none of that kind, and returns false past the end. */
+static bool candidate(const struct join *j, size_t i, char out[HOST_SIZE]) {
+        const char *host = i == 0 ? j->host : j->config->endpoint_host;
+        size_t n = host ? strlen(host) : 0;
+
+        if (i > 0 && i <= j->state.n_endpoints) {
+                host = strstr(j->state.endpoints[i - 1], "://");
+                host = host ? host + 3 : "";
+                n = *host == '[' ? strcspn(++host, "]") : strcspn(host, ":");
+        }
+        snprintf(out, HOST_SIZE, "%.*s", (int)n, host ? host : "");
+        return i <= j->state.n_endpoints + 1;
+}
+
+/* Returns 1 if the bundle was fetched, or 0 if no master serves one. A machine that lacks nothing asks only
+ * the master on the command line. */
+static int fetch(struct join *j, bool needed, struct bundle *ret, struct error *e) {
+        CLEANUP(credentials_done) struct credentials c = { 0 };
+        struct bundle_peer peer = { .port = PORT_BUNDLE, .pins = &c.pins, .optional = !needed };
+        char host[HOST_SIZE];
+        struct store store;
+        int r = store_of_machine(j->root, &store, e), last = 0;
+
+        for (size_t i = 0; r == 0 && (needed || i == 0) && candidate(j, i, host); i++) {
+                if (!*host || (i > 0 && j->host && !strcmp(host, j->host)) ||
+                    !bundle_is_served(host, PORT_BUNDLE))
+                        continue;
+                if (!c.key && (r = get_credentials(j, &c, e)) < 0)
+                        return r;
+                peer.host = host, peer.certificate = c.certificate, peer.key = c.key;
+                bundle_done(ret);
+                if ((last = bundle_fetch(&peer, j->config->kubernetes_version, &store, ret, e)) == 0)
+                        return 1;
+                if (last == -ENOSPC || last == -ENOEXEC)
+                        break;
+        }
+        return r < 0 ? r : last;
+}
+
+int join_install(struct join *j, struct error *e) {
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        bool needed;
+        int r;
+
+        if (*j->root)
+                return 0;
+        needed = bundle_install_needs(&j->ctx) & (PHASE_GETS_KUBELET | PHASE_GETS_RUNTIME);
+        j->ctx.gets = 0;
+        r = fetch(j, needed, &b, e);
+        if (r < 0 && !needed) {
+                if (r != -ENOENT)
+                        progress_print("[install] warning: %s. Continuing with this machine's own programs",
+                                       e->message);
+                return 0;
+        }
+        if (r <= 0 || (r = bundle_install_check(&j->ctx, &b, e)) < 0)
+                return r;
+        return bundle_install(&j->ctx, &b, e);
+}
+
+/* A worker serves no bundle, so it frees the space. */
+int join_worker_images(struct join *j, struct error *e) {
+        static const char *const nothing[] = { NULL };
+        struct store store;
+        int r;
+
+        if ((r = bundle_install_images(&j->ctx, e)) < 0 || (r = store_of_machine(j->root, &store, e)) < 0)
+                return r;
+        store_prune(&store, nothing);
+        return 0;
+}

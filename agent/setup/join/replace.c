@@ -1,0 +1,43 @@
+/* The record of the master that this machine replaces. It stays in the journal after the bundle is
+ * deleted. */
+#include "agent/setup/join/run.h"
+#include <errno.h>
+
+int join_replace_note(struct join *j, const struct leaver *old, struct error *e) {
+        CLEANUP(freep) char *text = leaver_render(old);
+
+        if (!old->id)
+                return 0;
+        return text ? join_file_put(j->root, JOIN_REPLACES, text, strlen(text), e) : error_memory(e);
+}
+
+static int replace(struct join *j, bool joined, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        struct leaver old;
+        size_t size;
+        int r = join_file_get(j->root, JOIN_REPLACES, &text, &size, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        if (leaver_parse(text, size, &old) < 0)
+                return error_set(e, EXIT_FAILED,
+                                 "the join journal is corrupt. Run `triarch reset` to start over");
+        if (*j->root)
+                return error_set(e, EXIT_INPUT,
+                                 "the token replaces %s, which is not possible with --root. Boot the machine "
+                                 "and run `triarch join` there",
+                                 old.name);
+        return j->replace(j, &old, joined, e);
+}
+
+/* These form one step, so that a join that timed out while being added checks again whether the old master
+ * is still running. */
+int join_replace_and_add(struct join *j, struct error *e) {
+        int r = replace(j, false, e);
+
+        return r < 0 ? r : join_etcd_add(j, e);
+}
+
+int join_replace_end(struct join *j, struct error *e) {
+        return replace(j, true, e);
+}

@@ -1,0 +1,101 @@
+/* The steps of `triarch reset`, which returns a machine to its state before init or join. Reset deletes
+ * exactly what triarch creates. It can be interrupted at any point and run again, because the files that
+ * describe what to delete are deleted last. */
+#ifndef AGENT_JOIN_RESET_H
+#define AGENT_JOIN_RESET_H
+
+#include "agent/base/clients/etcd.h"
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/config/settings.h"
+
+/* Where etcd's manifest is until etcd's data is deleted. It tells a repeated reset where the data is, and
+ * that it belongs to triarch. The kubelet ignores names that begin with a dot. */
+#define RESET_ETCD_MANIFEST (KUBE_MANIFESTS_DIR "/.etcd.yaml.reset")
+
+/* The machine's state. Unknown fields are "" or have their default. */
+struct reset {
+        const char *root;      /* "" or DIR; with DIR, only files are reset */
+        struct config *config; /* /etc/triarch/config.yaml, or the join journal's copy; may be NULL */
+        char cert_dir[PATH_MAX], etcd_dir[PATH_MAX], wal_dir[PATH_MAX], etcd_manifest[PATH_MAX];
+        bool keep_kubernetes; /* another tool set up the static pods, the keys and the kubelet */
+        bool keep_certs; /* no node was set up here, so the operator has provided the files in cert_dir */
+        bool own_etcd;   /* etcd's manifest and certificates belong to triarch */
+        bool own_data;   /* so does the data in etcd_dir and wal_dir */
+
+        bool worker, join_began, join_added_member; /* according to the join journal */
+        bool last_master;                           /* all other members are witnesses */
+        bool left;                                  /* no longer a member of the remaining etcd cluster */
+        bool kept_ring; /* Secrets in an external etcd may need the encryption keys */
+        char node_name[254];
+        char *found;    /* owned; what to keep, in JOIN_FOUND's format, or NULL */
+        char *provided; /* owned; the operator's certificates and keys in that format, or NULL */
+        unsigned removed, warnings;
+};
+
+/* Loads the state from config.yaml and the join journal. cert_dir is the value of --cert-dir, or NULL. */
+int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
+/* Fills in the paths and what belongs to triarch, as a part of reset_load(). */
+void reset_find_scope(struct reset *r);
+void reset_done(struct reset *r);
+bool reset_keeps(const struct reset *r, const char *name); /* true if r->found or r->provided lists it */
+void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
+ * warning. */
+void reset_etcd_member(struct reset *r);
+/* Deletes a master's Node object. Call it after the master has left etcd and its API server has stopped,
+ * because its kubelet would keep reporting through that API server. Never fails, as above. */
+void reset_node(struct reset *r);
+int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, but can fail */
+/* Marks a worker's Node as not Ready, with the kubelet's own credentials. Call it after the kubelet has
+ * stopped, or the kubelet would overwrite the status. Never fails, as above; takes at most 20 seconds. */
+void reset_node_not_ready(struct reset *r);
+/* Removes this machine from the VIP member list. Call it before the etcd member is removed (lease rule
+ * 12). Never fails, as above; waits at most 30 seconds. */
+void reset_vip_member(struct reset *r);
+/* Stops the agent and the enrollment service, removes the VIP from the interface, and stops all static
+ * pods except etcd. With --root, b is NULL here and below. */
+int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
+/* Stops etcd and then the kubelet. This is the next step. */
+int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
+/* Restores the host's settings and calls reset_files(). This is the last step. */
+int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
+/* Deletes the static pod manifests. If `etcd` is set, then moves etcd's to RESET_ETCD_MANIFEST. */
+int reset_manifests(struct reset *r, bool etcd, struct error *e);
+/* Waits at most a minute, and only if the kubelet is running, until the ports of the deleted static pods
+ * are closed. If `etcd` is set, also waits until the kubelet has cleaned up the static pods. */
+void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
+/* Counts the directories of static pods, or of all other pods, in the kubelet's pod directory. */
+unsigned reset_count_pods(const char *dir, bool of_static);
+/* Returns the kubelet's --root-dir. `c` may be NULL. */
+const char *reset_kubelet_dir(const struct config *c);
+int reset_etcd_data(struct reset *r, struct error *e);
+/* Deletes etcd's data and all other files that triarch created. */
+int reset_files(struct reset *r, struct error *e);
+
+/* ---- deleting; all paths are without the root, and reset_keeps() is obeyed ---- */
+
+/* Removes the file, and the temporary file that an interrupted run may have left (agent/base/util/file.h). */
+int reset_remove_file(struct reset *r, const char *path, struct error *e);
+/* Deletes the entries that match one of the NULL-terminated fnmatch(3) patterns (NULL: all), except
+ * lost+found and the paths in `except` (may be NULL). `dir` may be a link or a mount point. Below it, links
+ * are not followed, and mounted file systems are kept with a warning. */
+int reset_dir_clear(struct reset *r, const char *dir, const char *const *patterns, const char *const *except,
+                    struct error *e);
+/* Returns true if `dir` exists inside the root. Warns about a link that leads elsewhere. */
+bool reset_can_enter(struct reset *r, const char *dir);
+bool reset_is_link(const struct reset *r, const char *path);
+/* Prints one line about the remaining entries of `dir`, if there are any. */
+void reset_dir_print_kept(const struct reset *r, const char *dir, const char *reason);
+
+/* etcd's settings, from the command line in its static pod manifest. Parsing them is pure. */
+struct reset_etcd {
+        char name[254], peer_url[256], initial_cluster[2048], data_dir[PATH_MAX], ca_file[PATH_MAX];
+};
+int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e);
+/* Derives the client URL of the i-th other member from initial_cluster ("a=https://x:2380,..."), skipping
+ * peer_url. Returns false past the end. Pure. */
+bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]);
+
+#endif

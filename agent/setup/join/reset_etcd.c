@@ -1,0 +1,322 @@
+#include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/join/reset.h"
+#include "agent/setup/join/run.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/masters.h"
+#include "agent/state/members/vip_record.h"
+#include "agent/state/render/static_pod.h"
+#include <arpa/inet.h>
+#include <errno.h>
+
+enum { TRIES = 10, CALL_TIMEOUT_MS = 10000, MAX_ENDPOINTS = 2 * ETCD_MAX_MEMBERS };
+
+int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e) {
+        const struct {
+                const char *flag;
+                char *target;
+                size_t size;
+        } flags[] = {
+                { "name", ret->name, sizeof ret->name },
+                { "initial-advertise-peer-urls", ret->peer_url, sizeof ret->peer_url },
+                { "initial-cluster", ret->initial_cluster, sizeof ret->initial_cluster },
+                { "data-dir", ret->data_dir, sizeof ret->data_dir },
+                { "trusted-ca-file", ret->ca_file, sizeof ret->ca_file },
+        };
+        CLEANUP(static_pod_done) struct static_pod pod;
+        int r;
+
+        memset(ret, 0, sizeof *ret);
+        if ((r = static_pod_parse(text, size, KUBE_ETCD_MANIFEST, &pod, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(flags); i++) {
+                const char *value = static_pod_flag(&pod, flags[i].flag);
+
+                snprintf(flags[i].target, flags[i].size, "%s", value ? value : "");
+        }
+        return 0;
+}
+
+/* Assumes kubeadm's ports: a member with peer port 2380 serves clients on 2379. */
+bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]) {
+        for (const char *s = m->initial_cluster; *s;) {
+                size_t n = strcspn(s, ",");
+                const char *url = memchr(s, '=', n);
+                int len = url ? (int)(n - (size_t)(++url - s)) : 0;
+
+                if (len > 5 && len < 250 && !strncmp(url + len - 5, ":" PORT_TEXT(PORT_ETCD_MEMBERS), 5) &&
+                    (strlen(m->peer_url) != (size_t)len || strncmp(url, m->peer_url, (size_t)len) != 0) &&
+                    i-- == 0) {
+                        snprintf(out, 256, "%.*s:" PORT_TEXT(PORT_ETCD_CLIENTS), len - 5, url);
+                        return true;
+                }
+                s += n + (s[n] == ',');
+        }
+        return false;
+}
+
+struct endpoints {
+        char v[MAX_ENDPOINTS][256];
+        size_t n;
+};
+
+static void add_endpoint(struct endpoints *l, const char *url) {
+        for (size_t i = 0; i < l->n; i++)
+                if (!strcmp(l->v[i], url))
+                        return;
+        if (*url && l->n < MAX_ENDPOINTS)
+                snprintf(l->v[l->n++], sizeof l->v[0], "%s", url);
+}
+
+/* Adds the VIP members, which are also the etcd members. After `kubeadm upgrade`, a manifest lists only
+ * its own machine. */
+static void add_listed(const struct reset *r, const char *name, struct endpoints *l) {
+        char path[PATH_MAX], url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+        struct vrrp_list list;
+        struct error unused;
+
+        if (root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, &unused) < 0)
+                return;
+        for (size_t i = 0; i < list.n; i++) {
+                snprintf(url, sizeof url, "https://%s",
+                         config_host_port(vrrp_ip_text(&list.v[i].address).v, PORT_ETCD_CLIENTS, host));
+                if (strcmp(list.v[i].name, name) != 0)
+                        add_endpoint(l, url);
+        }
+}
+
+/* Collects the endpoints, other members first: they must agree to the removal, and the local etcd may be
+ * down. */
+static void collect(const struct reset *r, const struct reset_etcd *m, struct endpoints *l) {
+        const struct vip_config *vip = r->config ? config_vip(r->config) : NULL;
+        char url[256], own[256] = "";
+        size_t n = strlen(m->peer_url);
+
+        for (size_t i = 0; reset_etcd_other(m, i, url); i++)
+                add_endpoint(l, url);
+        add_listed(r, m->name, l);
+        for (size_t i = 0; vip && i < vip->n_members; i++) {
+                const struct member *member = &vip->members[i];
+
+                snprintf(url, sizeof url, "https://%s:" PORT_TEXT(PORT_ETCD_CLIENTS),
+                         vrrp_ip_text(&member->address).v);
+                if (strcmp(member->name, m->name) != 0)
+                        add_endpoint(l, url);
+        }
+        if (n > 5)
+                snprintf(own, sizeof own, "%.*s:" PORT_TEXT(PORT_ETCD_CLIENTS), (int)(n - 5), m->peer_url);
+        add_endpoint(l, own);
+}
+
+static int find_files(const struct reset *r, const struct reset_etcd *m, struct etcd_files *f,
+                      struct error *e) {
+        char dir[PATH_MAX];
+        const char *slash = strrchr(m->ca_file, '/');
+
+        if (!slash)
+                return error_set(e, EXIT_FAILED, "%s does not set --trusted-ca-file", KUBE_ETCD_MANIFEST);
+        snprintf(dir, sizeof dir, "%s%.*s", r->root, (int)(slash - m->ca_file), m->ca_file);
+        if (root_path(f->ca, r->root, m->ca_file) < 0 ||
+            root_path(f->crt, dir, "/healthcheck-client.crt") < 0 ||
+            root_path(f->key, dir, "/healthcheck-client.key") < 0)
+                return error_set(e, EXIT_FAILED,
+                                 "the path of an etcd certificate is longer than 4095 bytes. Use a shorter "
+                                 "certificatesDir or etcd.external path");
+        return 0;
+}
+
+static const struct etcd_member *find_self(const struct etcd_members *list, const struct reset_etcd *m) {
+        for (size_t i = 0; i < list->n; i++)
+                if (!strcmp(list->v[i].peer_url, m->peer_url))
+                        return &list->v[i];
+        for (size_t i = 0; i < list->n; i++)
+                if (*list->v[i].name && !strcmp(list->v[i].name, m->name))
+                        return &list->v[i];
+        return NULL;
+}
+
+/* Returns true if the listed member is another machine with the same name. A master that was removed while
+ * it was powered off does not know that, and its name may have been reused. */
+static bool is_other_machine(const struct etcd_member *listed, const struct reset_etcd *m) {
+        struct etcd_member own = { 0 };
+        struct vrrp_ip here, there;
+
+        snprintf(own.peer_url, sizeof own.peer_url, "%s", m->peer_url);
+        return vip_record_address(&own, &here) == 0 && vip_record_address(listed, &there) == 0 &&
+               !vrrp_ip_equal(&here, &there);
+}
+
+/* Gets the member list from the first endpoint that can answer for the cluster. A partitioned or removed
+ * member cannot, so asking only this node is not enough. */
+static int list_members(const struct etcd_files *f, const struct endpoints *l, struct etcd_members *ret,
+                        struct error *e) {
+        int r = -ENOENT;
+
+        for (size_t i = 0; i < l->n; i++) {
+                struct etcd_client c = etcd_client_with(f, l->v[i], CALL_TIMEOUT_MS);
+
+                if ((r = etcd_member_list(&c, ret, e)) == 0)
+                        return 0;
+        }
+        return r;
+}
+
+/* Tries the removal once through each of the other voters, until one succeeds. */
+static int remove_once(const struct etcd_files *f, const struct etcd_members *list,
+                       const struct etcd_member *self, struct error *e) {
+        int r = -ENOENT;
+
+        for (size_t i = 0; i < list->n; i++) {
+                const struct etcd_member *m = &list->v[i];
+                struct etcd_client c = etcd_client_with(f, m->client_url, CALL_TIMEOUT_MS);
+
+                if (m == self || m->learner || !*m->client_url)
+                        continue;
+                r = etcd_member_remove(&c, self->id, e);
+                if (r == 0 || r == -ENOENT)
+                        return 0;
+        }
+        return r;
+}
+
+static int remove_self(const struct etcd_files *f, const struct etcd_members *list,
+                       const struct etcd_member *self, struct error *e) {
+        int r = -EAGAIN;
+
+        for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++) {
+                if (i)
+                        wait_pause(1000);
+                r = remove_once(f, list, self, e);
+        }
+        return r;
+}
+
+static void warn_not_removed(struct reset *r, const struct reset_etcd *m, const struct error *e) {
+        reset_warn(r,
+                   "THIS NODE'S ETCD MEMBER WAS NOT REMOVED: %s. The other masters still count %s (%s) as a "
+                   "member, so they tolerate one failure less. Remove it on one of them",
+                   e->message, m->name, m->peer_url);
+}
+
+static void spare(struct reset *r, const struct etcd_member *namesake) {
+        clean_line(stdout,
+                   "[reset] the master %s at %s is a different machine; keeping its membership and its Node",
+                   namesake->name, namesake->peer_url);
+        *r->node_name = '\0';
+        r->left = false;
+}
+
+static void spare_external(struct reset *r, const struct etcd_client *client) {
+        struct etcd_members rest;
+        struct error unused;
+
+        if (masters_list(r->config, client, &rest, &unused) < 0)
+                return;
+        for (size_t i = 0; i < rest.n; i++)
+                if (!strcmp(rest.v[i].name, r->config->node_name))
+                        spare(r, &rest.v[i]);
+}
+
+/* Removes this machine from the list of masters in an external etcd. That etcd keeps its members and the
+ * cluster's objects. */
+static void leave_external(struct reset *r) {
+        const struct external_etcd *x = &r->config->etcd_external;
+        struct etcd_client client;
+        struct etcd_files files;
+        struct error e = { 0 };
+        char prefix[256];
+        size_t left = 0;
+
+        if (config_resolve(r->config, &e) < 0 ||
+            etcd_own_client(r->config, r->root, CALL_TIMEOUT_MS, &files, &client, &e) < 0 ||
+            masters_delist(r->config, &client, &left, &e) < 0) {
+                reset_warn(r, "the external etcd still lists this machine in " MASTERS_KEY ": %s", e.message);
+                return;
+        }
+        r->left = left > 0;
+        printf("[reset] removed this machine from the list of masters in the external etcd (%zu remaining)\n",
+               left);
+        if (left)
+                spare_external(r, &client);
+        else
+                printf("[reset] kept the cluster's objects in the external etcd. To delete them, run: "
+                       "etcdctl --endpoints %s del %s --prefix\n",
+                       client.endpoint, etcd_objects_prefix(r->config, prefix));
+        if (x->key_file)
+                printf("[reset] kept the client files for the external etcd: %s, %s, %s\n", x->ca_file,
+                       x->cert_file, x->key_file);
+}
+
+/* Leaves etcd using the join journal, because a join adds its member before it writes the manifest. */
+static void leave_by_journal(struct reset *r) {
+        CLEANUP(join_done) struct join j = { .root = r->root };
+        struct error e = { 0 };
+
+        if (join_state_load(r->root, &j.state, &e) < 0 || j.state.finished ||
+            !join_may_be_member(r->root, &j.state) || join_has(r->root, JOIN_LEFT))
+                return;
+        r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
+        if (!r->left)
+                reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
+                           e.message);
+}
+
+void reset_etcd_member(struct reset *r) {
+        CLEANUP(freep) char *text = NULL;
+        CLEANUP(freep) struct endpoints *l = calloc(1, sizeof *l);
+        CLEANUP(freep) struct etcd_members *list = calloc(1, sizeof *list);
+        struct error e = { 0 };
+        struct reset_etcd m;
+        struct etcd_files f;
+        const struct etcd_member *self;
+        char path[PATH_MAX];
+        size_t size;
+
+        if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
+                *r->node_name = '\0'; /* its Node is deleted, and the name may have been reused */
+                return;
+        }
+        if (r->config && !r->worker && r->config->etcd_external.endpoints.n) {
+                leave_external(r);
+                return;
+        }
+        if (!l || !list || r->worker || !*r->etcd_manifest ||
+            !strcmp(r->etcd_manifest, RESET_ETCD_MANIFEST) || (!r->config && !r->own_etcd) ||
+            root_path(path, r->root, r->etcd_manifest) < 0 ||
+            file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
+                leave_by_journal(r);
+                return;
+        }
+        if (reset_etcd_parse(text, size, &m, &e) < 0 || find_files(r, &m, &f, &e) < 0) {
+                warn_not_removed(r, &m, &e);
+                return;
+        }
+        collect(r, &m, l);
+        if (list_members(&f, l, list, &e) < 0) {
+                warn_not_removed(r, &m, &e);
+                return;
+        }
+        self = find_self(list, &m);
+        if (self && is_other_machine(self, &m)) {
+                spare(r, self);
+                return;
+        }
+        if (self && list->n == 1) {
+                puts("[reset] this node is the only etcd member; skipping member removal");
+                return;
+        }
+        if (self && remove_self(&f, list, self, &e) < 0) {
+                warn_not_removed(r, &m, &e);
+                return;
+        }
+        r->left = true;
+        if (self)
+                clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m.name, list->n - 1);
+        else
+                puts("[reset] this node is no longer an etcd member");
+}

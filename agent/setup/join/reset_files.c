@@ -1,0 +1,306 @@
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/config/key_state.h"
+#include "agent/base/config/profile.h"
+#include "agent/base/util/file.h"
+#include "agent/setup/init/provided.h"
+#include "agent/setup/join/journal.h"
+#include "agent/setup/join/reset.h"
+#include "agent/state/render/hidden_manifest.h"
+#include "agent/state/render/profile_files.h"
+#include "agent/state/render/static_pod.h"
+#include "pki/authority.h"
+#include "pki/kubelet.h"
+#include "templates/render.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+
+int reset_remove_file(struct reset *r, const char *path, struct error *e) {
+        char real[PATH_MAX], temp[PATH_MAX];
+        const char *name = strrchr(path, '/') + 1;
+        int k;
+
+        if (reset_keeps(r, path))
+                return 0;
+        if (root_path(real, r->root, path) < 0 ||
+            snprintf(temp, sizeof temp, "%s%.*s.%s.triarch", r->root, (int)(name - path), path, name) >=
+                    (int)sizeof temp)
+                return error_errno(e, -ENAMETOOLONG, path, "failed to remove");
+        if (faccessat(AT_FDCWD, real, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+                r->removed++;
+        if ((k = file_remove(temp)) < 0 || (k = file_remove(real)) < 0)
+                return error_errno(e, k, path, "failed to remove");
+        return 0;
+}
+
+static int empty_dir(struct reset *r, const char *path, struct error *e) {
+        return reset_dir_clear(r, path, NULL, NULL, e);
+}
+
+static void remove_dir_if_empty(const struct reset *r, const char *path) {
+        char real[PATH_MAX];
+
+        if (!reset_keeps(r, path) && root_path(real, r->root, path) == 0)
+                rmdir(real);
+}
+
+static int remove_glob(struct reset *r, const char *pattern, struct error *e) {
+        char real[PATH_MAX];
+        glob_t g = { 0 };
+        int k = 0;
+
+        if (root_path(real, r->root, pattern) < 0)
+                return error_errno(e, -ENAMETOOLONG, pattern, "failed to remove");
+        if (glob(real, GLOB_NOSORT, NULL, &g) == 0)
+                for (size_t i = 0; i < g.gl_pathc && k == 0; i++)
+                        k = reset_remove_file(r, g.gl_pathv[i] + strlen(r->root), e);
+        globfree(&g);
+        return k;
+}
+
+static int move_etcd_manifest(struct reset *r, struct error *e) {
+        char from[PATH_MAX], to[PATH_MAX];
+        int k = hidden_manifest_restore(r->root, "etcd", e);
+
+        if (k < 0 || reset_keeps(r, KUBE_ETCD_MANIFEST))
+                return k;
+        if ((k = root_path(from, r->root, KUBE_ETCD_MANIFEST)) == 0 &&
+            (k = root_path(to, r->root, RESET_ETCD_MANIFEST)) == 0 && rename(from, to) < 0 && errno != ENOENT)
+                k = -errno;
+        return k < 0 ? error_errno(e, k, KUBE_ETCD_MANIFEST, "failed to remove") : 0;
+}
+
+int reset_manifests(struct reset *r, bool etcd, struct error *e) {
+        static const char *const pods[] = { "kube-scheduler", "kube-controller-manager", "kube-apiserver" };
+        char hidden[PATH_MAX];
+        int k;
+
+        for (size_t i = 0; i < ARRAY_SIZE(pods); i++) {
+                snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, pods[i]);
+                if ((k = reset_remove_file(r, tmpl_path(pods[i], NULL), e)) < 0 ||
+                    (k = reset_remove_file(r, hidden, e)) < 0)
+                        return k;
+        }
+        return etcd && r->own_etcd ? move_etcd_manifest(r, e) : 0;
+}
+
+const char *reset_kubelet_dir(const struct config *c) {
+        const char *dir = c ? config_argument(&c->kubelet_extra_args, "root-dir") : NULL;
+
+        return dir && *dir == '/' ? dir : PKI_KUBELET_HOME;
+}
+
+/* A kubelet does not start with a checkpoint of another policy, or one that it cannot read. */
+static int remove_checkpoints(struct reset *r, struct error *e) {
+        static const char *const names[] = {
+                "cpu_manager_state",
+                "memory_manager_state",
+                "dra_manager_state",
+                "pod_status_manager_state",
+                "allocated_pods_state",
+                "actuated_pods_state",
+                "graceful_node_shutdown_state",
+                "device-plugins/kubelet_internal_checkpoint",
+        };
+        const char *const dirs[] = { PKI_KUBELET_HOME, reset_kubelet_dir(r->config) };
+        char path[PATH_MAX];
+        int k = 0;
+
+        for (size_t d = 0; d < ARRAY_SIZE(dirs); d++)
+                for (size_t i = 0; i < ARRAY_SIZE(names) && k == 0; i++)
+                        if (root_path_below(path, "", dirs[d], names[i]) == 0 && root_has(r->root, path))
+                                k = reset_remove_file(r, path, e);
+        return k;
+}
+
+/* Keeps the pods' directories, in which volumes may still be mounted. The next kubelet cleans them up. */
+static int remove_kubelet(struct reset *r, struct error *e) {
+        static const char *const credentials[] = {
+                PKI_KUBELET_DIR "/kubelet-server-*.pem",
+                PKI_KUBELET_DIR "/kubelet.crt",
+                PKI_KUBELET_DIR "/kubelet.key",
+                KUBE_DIR "/bootstrap-kubelet.conf",
+        };
+        const char *name;
+        int k;
+
+        for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++) {
+                const char *path = tmpl_path(name, NULL);
+                char dir[PATH_MAX];
+
+                if ((k = reset_remove_file(r, path, e)) < 0)
+                        return k;
+                snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
+                remove_dir_if_empty(r, dir);
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(credentials); i++)
+                if ((k = remove_glob(r, credentials[i], e)) < 0)
+                        return k;
+        /* kubelet.conf refers to these files. */
+        if (!provided_has(r->provided, KUBE_KUBELET_CONF) &&
+            (k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e)) < 0)
+                return k;
+        return remove_checkpoints(r, e);
+}
+
+/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
+ * repeated reset finds no configuration, and must not delete what the first one has kept. */
+static bool ring_stays(const struct reset *r) {
+        if (r->left || root_has(r->root, TRIARCH_RETIRED_FILE))
+                return false;
+        return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
+}
+
+/* The ring's copies of the CAs go with the CAs. */
+static int remove_signers(struct reset *r, struct error *e) {
+        char pattern[PATH_MAX];
+        int k;
+
+        snprintf(pattern, sizeof pattern, "%.4000s/" KEY_RING_DIR "/" PKI_AUTHORITY_PREFIX "*", r->cert_dir);
+        if ((k = remove_glob(r, pattern, e)) < 0)
+                return k;
+        snprintf(pattern, sizeof pattern, "%.4000s/" KEY_RING_DIR "/installing-*", r->cert_dir);
+        return remove_glob(r, pattern, e);
+}
+
+static int remove_ring(struct reset *r, struct error *e) {
+        char path[PATH_MAX];
+        int k = 0;
+
+        snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
+        if (!ring_stays(r))
+                k = empty_dir(r, path, e);
+        else
+                k = remove_signers(r, e);
+        remove_dir_if_empty(r, path);
+        r->kept_ring = ring_stays(r) && root_has(r->root, path);
+        return k;
+}
+
+/* kubeadm's guide for an external etcd puts its files at the paths that triarch uses for a local one. */
+static bool cert_stays(const struct reset *r, const char *path) {
+        size_t n = strlen(r->cert_dir);
+
+        return !strncmp(path, r->cert_dir, n) &&
+               (r->keep_certs || (!r->own_etcd && strstr(path + n, "etcd")));
+}
+
+/* A joined machine has only copies. A machine that leaves a running cluster must not keep its CA keys, which
+ * the other masters have too. */
+static int find_provided(struct reset *r, struct error *e) {
+        if (r->join_began || r->keep_kubernetes || (r->left && !r->last_master) ||
+            root_has(r->root, TRIARCH_RETIRED_FILE))
+                return 0;
+        return provided_list(r->root, r->cert_dir, &r->provided, e);
+}
+
+/* Deletes in reverse order, because a repeated reset would take a CA without its key for an external one. */
+static int remove_pki(struct reset *r, struct error *e) {
+        char path[PATH_MAX];
+        size_t n = 0;
+        int k;
+
+        while (pki_path(r->cert_dir, KUBE_DIR, n, path))
+                n++;
+        while (n > 0 && pki_path(r->cert_dir, KUBE_DIR, --n, path))
+                if (!cert_stays(r, path) && (k = reset_remove_file(r, path, e)) < 0)
+                        return k;
+        if ((k = remove_ring(r, e)) < 0)
+                return k;
+        snprintf(path, sizeof path, "%.4000s/etcd", r->cert_dir);
+        remove_dir_if_empty(r, path);
+        remove_dir_if_empty(r, r->cert_dir);
+        return 0;
+}
+
+/* Removes the client files for an external etcd. They belong to the operator, unless the journal shows
+ * that a join created them. */
+static int remove_external(struct reset *r, struct error *e) {
+        const struct external_etcd *x = &r->config->etcd_external;
+        const char *const files[] = { x->ca_file, x->cert_file, x->key_file };
+        int k = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(files) && k == 0; i++)
+                if (files[i] && *files[i] == '/')
+                        k = reset_remove_file(r, files[i], e);
+        return k;
+}
+
+/* Snapshots contain every key of the cluster, so they are deleted if the cluster continues without this
+ * machine; the other masters have their own. The last master's snapshots may be all that remains of the
+ * cluster, and a link may lead to storage that the masters share. */
+static int empty_state(struct reset *r, struct error *e) {
+        /* The target of a link may hold the operator's files too. */
+        static const char *const names[] = {
+                "adopt.json",
+                "adopt-vrrp.yaml",
+                "bundles",
+                "certs",
+                "failed-logs",
+                "host",
+                "installed.json",
+                "join",
+                "node",
+                "positions.json",
+                ".positions.lock",
+                "recover",
+                "snapshots",
+                "tokens",
+                "upkeep",
+                ".*.triarch",
+                NULL,
+        };
+        bool keep = !r->left || r->last_master || reset_is_link(r, TRIARCH_SNAPSHOT_DIR);
+        const char *const except[] = { GENERATED_KEYS_FILE, keep ? TRIARCH_SNAPSHOT_DIR : NULL, NULL };
+        int k = reset_dir_clear(r, TRIARCH_STATE_DIR, reset_is_link(r, TRIARCH_STATE_DIR) ? names : NULL,
+                                except, e);
+
+        remove_dir_if_empty(r, TRIARCH_SNAPSHOT_DIR);
+        return k;
+}
+
+/* A repeated reset needs the last two files to find what to delete and what to keep. */
+static const char *const own_files[] = {
+        TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE,
+        TRIARCH_MEMBER_ID,        TRIARCH_VIP_KEY,
+        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_GONE_FILE,
+        TRIARCH_MASTER_ID,        TRIARCH_RETIRED_FILE,
+        TRIARCH_SERVICES_FILE,    (TRIARCH_CONFIG_FILE ".before-recovery"),
+        TRIARCH_CONFIG_FILE,      (GENERATED_KEYS_FILE),
+};
+static const char *const own_dirs[] = {
+        (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
+        TRIARCH_PKI_DIR,   TRIARCH_AGENT_DIR, TRIARCH_ENROLL_DROPIN_DIR, TRIARCH_PATCHES_DIR,
+};
+
+int reset_files(struct reset *r, struct error *e) {
+        char path[PATH_MAX];
+        int k;
+
+        if ((k = find_provided(r, e)) < 0)
+                return k;
+        if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
+                return k;
+        if (!r->keep_kubernetes &&
+            ((k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 || (k = reset_etcd_data(r, e)) < 0))
+                return k;
+        for (size_t i = 0; pki_triarch_path(i, path); i++)
+                if ((k = reset_remove_file(r, path, e)) < 0)
+                        return k;
+        if ((k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0 ||
+            (k = empty_dir(r, KUBE_RETIRED_DIR, e)) < 0 || (k = empty_dir(r, TRIARCH_PATCHES_DIR, e)) < 0)
+                return k;
+        if (r->own_etcd)
+                remove_dir_if_empty(r, r->etcd_dir);
+        for (size_t i = 0; profile_file(i); i++)
+                if ((k = reset_remove_file(r, profile_file(i), e)) < 0)
+                        return k;
+        remove_dir_if_empty(r, PROFILE_DIR);
+        for (size_t i = 0; i < ARRAY_SIZE(own_files); i++)
+                if ((k = reset_remove_file(r, own_files[i], e)) < 0)
+                        return k;
+        for (size_t i = 0; i < ARRAY_SIZE(own_dirs); i++)
+                remove_dir_if_empty(r, own_dirs[i]);
+        return 0;
+}

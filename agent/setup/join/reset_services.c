@@ -1,0 +1,185 @@
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/common/wait.h"
+#include "agent/machine/bundle/install.h"
+#include "agent/setup/join/first_start.h"
+#include "agent/setup/join/reset.h"
+#include "agent/setup/preflight/checks.h"
+#include "vrrp/router/group.h"
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+
+#define KUBELET_PODS "/var/lib/kubelet/pods"
+
+enum { STOP_TIMEOUT_S = 90, PODS_TIMEOUT_S = 60 };
+
+static const struct {
+        const char *name;
+        bool agent; /* false for the kubelet, which is stopped later */
+} units[] = {
+        { UNIT_UPKEEP, true },          { UNIT_RECONCILE, true },     { UNIT_RETIRE, true },
+        { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },
+        { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },   { UNIT_WORKERS, true },
+        { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },     { UNIT_KUBELET, false },
+};
+
+/* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a
+ * missing unit needs nothing. */
+static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct error *e) {
+        bool changed, enabled;
+        char state[32];
+        int r;
+
+        if ((r = unit_state(b, unit, state, e)) < 0)
+                return r;
+        if (!strcmp(state, "not-found"))
+                return 0;
+        if (strcmp(state, "inactive") != 0 && strcmp(state, "failed") != 0) {
+                printf("[reset] stopping %s\n", unit);
+                fflush(stdout);
+                if ((r = unit_stop(b, unit, STOP_TIMEOUT_S, e)) < 0)
+                        return r;
+        }
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled || !disable)
+                return r;
+        return unit_disable(b, unit, &changed, e);
+}
+
+static int units_off(const struct reset *of, struct unit_bus *b, bool agent, struct error *e) {
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
+                if (units[i].agent == agent)
+                        r = unit_off(b, units[i].name, !reset_keeps(of, units[i].name), e);
+        return r;
+}
+
+static bool flush_address(const struct vrrp_ip *ip, struct error *e) {
+        unsigned removed = 0;
+        int k = vrrp_address_flush(ip, NULL, &removed);
+
+        if (k < 0) {
+                error_set(e, EXIT_FAILED, "failed to remove the VIP %s: %s", vrrp_ip_text(ip).v,
+                          strerror(-k));
+                return false;
+        }
+        if (removed)
+                printf("[reset] removed the VIP %s from the interface\n", vrrp_ip_text(ip).v);
+        return true;
+}
+
+static bool flush_addresses(const struct config *c, struct error *e) {
+        for (size_t i = 0; c && i < c->vips.n; i++)
+                for (size_t j = 0; j < c->vips.items[i].n_addresses; j++)
+                        if (!flush_address(&c->vips.items[i].addresses[j].ip, e))
+                                return false;
+        for (size_t i = 0; c && i < c->pool.n; i++)
+                if (!flush_address(&c->pool.v[i], e))
+                        return false;
+        return true;
+}
+
+static int agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = units_off(r, b, true, e);
+
+        if (k < 0)
+                return k;
+        return flush_addresses(r->config, e) ? 0 : -EIO;
+}
+
+/* Returns the first static pod port that is still in use, or 0. */
+static unsigned busy_port(const struct reset *r, bool etcd) {
+        const unsigned ports[] = { r->config ? r->config->bind_port : PORT_API_SERVER, PORT_SCHEDULER,
+                                   PORT_CONTROLLER_MANAGER, PORT_ETCD_CLIENTS, PORT_ETCD_MEMBERS };
+
+        for (size_t i = 0; i < ARRAY_SIZE(ports) - (etcd ? 0 : 2); i++)
+                if (preflight_try_listen((uint16_t)ports[i], (struct in_addr){ INADDR_ANY }) == -EADDRINUSE)
+                        return ports[i];
+        return 0;
+}
+
+/* The kubelet names a pod's directory after its UID. A static pod's UID is a hash, which has no dashes,
+ * unlike a UUID. */
+unsigned reset_count_pods(const char *dir, bool of_static) {
+        DIR *d = opendir(dir);
+        const struct dirent *entry;
+        unsigned n = 0;
+
+        while (d && (entry = readdir(d)))
+                n += *entry->d_name != '.' && (strchr(entry->d_name, '-') == NULL) == of_static;
+        if (d)
+                closedir(d);
+        return n;
+}
+
+static bool kubelet_runs(struct unit_bus *b) {
+        char state[32];
+
+        return unit_state(b, UNIT_KUBELET, state, NULL) == 0 && !strcmp(state, "active");
+}
+
+static void warn_leftovers(struct reset *r, unsigned port) {
+        unsigned others = reset_count_pods(KUBELET_PODS, false);
+
+        if (port)
+                reset_warn(r,
+                           "port %u is still in use. Stop the remaining containers through the container "
+                           "runtime",
+                           port);
+        if (others && !bundle_owns(r->root, BUNDLE_CONTAINERD)) /* else reset_machine() stops them */
+                reset_warn(r,
+                           "%u other pods were running on this machine (" KUBELET_PODS
+                           "). Stop their containers through the container runtime",
+                           others);
+}
+
+/* The kubelet stops a static pod when its manifest is deleted, so the kubelet must still be running here.
+ * A pod's ports close before its sandbox is removed. The pod's directory, which the kubelet removes last,
+ * shows when the sandbox is gone. */
+void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
+        bool runs = kubelet_runs(b);
+        unsigned port = 0, pods = 0;
+        struct error why;
+
+        if (etcd && join_first_end(r->root, &why) < 0)
+                reset_warn(r, "failed to remove the temporary pod for etcd's first start: %s", why.message);
+        for (unsigned tenths = 0; tenths < PODS_TIMEOUT_S * 10; tenths++) {
+                port = busy_port(r, etcd && r->own_etcd);
+                pods = etcd ? reset_count_pods(KUBELET_PODS, true) : 0;
+                if (pods && root_has(r->root, KUBE_ETCD_MANIFEST)) /* an external etcd keeps running */
+                        pods--;
+                if (!runs || (!port && !pods))
+                        break;
+                if (tenths % 100 == 0)
+                        printf("[reset] waiting for the static pods to stop (%s %u; %u s of %d s)\n",
+                               port ? "port" : "pods left:", port ? port : pods, tenths / 10, PODS_TIMEOUT_S);
+                fflush(stdout);
+                wait_pause(100);
+        }
+        if (etcd)
+                warn_leftovers(r, port);
+}
+
+int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = b ? agent_off(r, b, e) : 0;
+
+        if (k < 0 || r->keep_kubernetes || (k = reset_manifests(r, false, e)) < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, false);
+        return 0;
+}
+
+int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        int k = 0;
+
+        if (r->keep_kubernetes || (k = reset_manifests(r, true, e)) < 0 || !b)
+                return k;
+        reset_wait_for_pods(r, b, true);
+        if (root_has(r->root, KUBE_ETCD_MANIFEST))
+                reset_warn(r, "the external etcd in " KUBE_ETCD_MANIFEST
+                              " needs the kubelet, which is now stopped. Set up a kubelet for it before you "
+                              "reboot");
+        return units_off(r, b, false, e);
+}

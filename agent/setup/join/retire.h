@@ -1,0 +1,14 @@
+/* The shutdown of a master that was removed from the cluster, run by triarch-retire.service (see
+ * agent/state/members/retired.h). It moves the control plane's manifests to KUBE_RETIRED_DIR, stops the
+ * kubelet and the containers, and then notifies the cluster. It leaves data and keys untouched. With --root,
+ * no service or container is stopped. */
+#ifndef AGENT_JOIN_RETIRE_H
+#define AGENT_JOIN_RETIRE_H
+
+#include "agent/state/members/reconcile.h"
+
+/* Runs the shutdown. It is idempotent, and must be repeated after a failure. Fails on a machine that is
+ * not marked as retired. */
+int retire_run(struct reconcile *x, struct error *e);
+
+#endif

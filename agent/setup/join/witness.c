@@ -1,0 +1,40 @@
+/* The checks for joining as a witness. A witness uses a master's token, bundle and steps. Its
+ * configuration has `witness: true`, which makes each phase skip what a witness does not need. */
+#include "agent/setup/join/run.h"
+#include <errno.h>
+
+/* Returns 1 if the journal is a witness's, else 0. A negative value means that the journal is unreadable,
+ * which a later step reports. */
+static int was_witness(const struct join *j) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(freep) char *text = NULL;
+        struct error unused;
+        size_t size;
+        int r;
+
+        if ((r = join_file_get(j->root, JOIN_CONFIG, &text, &size, &unused)) < 0 ||
+            (r = config_parse(text, size, JOIN_CONFIG, NULL, &c, &unused)) < 0)
+                return r;
+        return c->witness;
+}
+
+int join_witness_same(const struct join *j, struct error *e) {
+        int was = *j->state.cluster_id ? was_witness(j) : -ENOENT;
+
+        if (was < 0 || was == j->flags.witness || (was && !j->host))
+                return 0;
+        return error_set(
+                e, EXIT_INPUT,
+                "this machine %s the cluster as a %s. %s --witness, or run `triarch reset` to start over",
+                j->state.finished ? "has joined" : "is already joining",
+                was ? "witness, not as a master" : "master, not as a witness", was ? "Add" : "Omit");
+}
+
+int join_witness_useful(const struct config *c, struct error *e) {
+        if (!c->witness || !c->etcd_external.endpoints.n || config_by_majority(c))
+                return 0;
+        return error_set(
+                e, EXIT_INPUT,
+                "--witness: this cluster does not need a witness, because its etcd is external and its VIP "
+                "is not elected by majority. Join as a master or a worker, with a new token");
+}

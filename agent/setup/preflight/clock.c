@@ -1,0 +1,57 @@
+/* The preflight check TimeSync. */
+#include "agent/base/clients/chrony.h"
+#include "agent/base/common/wait.h"
+#include "agent/machine/host/parts.h"
+#include "agent/setup/preflight/checks.h"
+
+/* With iburst, a new chronyd selects a server after three samples, which are two seconds apart. It then steps
+ * the clock, or slews an offset of up to one second away within twelve seconds. */
+enum { SETTLE_S = 30, POLL_MS = 250, QUERY_MS = 1000 };
+
+static void read_clock(const struct config *c, struct clock_state *ret) {
+        clock_read(c->health.clock.port, QUERY_MS, c->time_max_offset_s, ret);
+}
+
+static void wait_until_settled(const struct config *c, struct clock_state *s) {
+        struct waiting w = wait_begin(SETTLE_S * UINT64_C(1000000), POLL_MS);
+        bool settling = clock_is_settling(NULL, s), announced = false;
+
+        while (settling && wait_more(&w)) {
+                struct clock_state before = *s;
+
+                read_clock(c, s);
+                settling = clock_is_settling(&before, s);
+                if (settling && !announced)
+                        fprintf(stderr, "[preflight] waiting up to %d s for chrony to synchronize\n",
+                                SETTLE_S);
+                announced = true;
+        }
+}
+
+void preflight_time(struct preflight *p, const struct preflight_check *c) {
+        const struct config *config = p->ctx->config;
+        struct clock_state s;
+        struct timespec now;
+        char both[160];
+
+        read_clock(config, &s);
+        /* The phase host will configure chrony's servers and wait for synchronization. */
+        if (!clock_is_wrong(&s) && config->time_servers.n > 0 && host_will_do(p->ctx, "time"))
+                return;
+        if (!phase_ignored(config, c->name))
+                wait_until_settled(config, &s);
+        if (s.verdict == CLOCK_GOOD)
+                return;
+        clock_gettime(CLOCK_REALTIME, &now);
+        clock_both_times(&s, now, both, sizeof both);
+        if (clock_is_wrong(&s))
+                preflight_add(p, c->level, c->name,
+                              "the clock is wrong (%s): %s. If the time source is right, set the clock with "
+                              "`chronyc makestep`",
+                              s.reason, both);
+        else
+                preflight_add(p, c->level, c->name, "cannot verify the clock (%s). %s", s.reason,
+                              s.from_chronyd ? "Check `chronyc sources`, or name a reachable NTP server in "
+                                               "timeSync.servers"
+                                             : "Install and start chrony");
+}

@@ -1,0 +1,55 @@
+/* The preflight check for hostPath volumes that the kubelet would fail to create. */
+#include "agent/base/common/read_only.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/values.h"
+
+static const char *text_of(const struct ynode *map, const char *key) {
+        const struct ynode *n = ynode_get(map, key);
+
+        return n && n->value ? n->value : "";
+}
+
+static void check_volume(struct preflight *p, const struct preflight_check *c, const char *pod,
+                         const struct ynode *volume) {
+        const struct ynode *host = ynode_get(volume, "hostPath");
+        const char *path = text_of(host, "path"), *root = p->ctx->root;
+
+        if (!strstr(text_of(host, "type"), "OrCreate") || root_has(root, path) ||
+            !path_is_read_only(root, path))
+                return;
+        preflight_add(p, c->level, c->name,
+                      "%s would not start: the kubelet cannot create %s on a read-only file system. %s", pod,
+                      path,
+                      strcmp(text_of(volume, "name"), "flexvolume-dir") != 0
+                              ? "Use a writable path for this volume"
+                              : "Set flex-volume-plugin-dir in controllerManager.extraArgs to a writable "
+                                "directory, such as /var/lib/kubelet/volumeplugins");
+}
+
+static void check_pod(struct preflight *p, const struct preflight_check *c, const struct phase_values *v,
+                      const char *name) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        const struct ynode *volumes;
+        struct error unused; /* the phase that writes the manifest reports it */
+        size_t size;
+
+        if (!phase_wanted(v, name) || phase_render(v, name, &text, &size, &unused) < 0 ||
+            static_pod_parse(text, size, name, &pod, &unused) < 0)
+                return;
+        volumes = ynode_get(ynode_get(pod.docs.items[0], "spec"), "volumes");
+        for (size_t i = 0; volumes && i < volumes->n; i++)
+                check_volume(p, c, name, volumes->items[i]);
+}
+
+void preflight_host_paths(struct preflight *p, const struct preflight_check *c) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        struct error unused;
+        const char *name;
+
+        if (p->ctx->worker || phase_values_new(p->ctx, &v, &unused) < 0)
+                return;
+        for (size_t i = 0; (name = tmpl_pod(i)); i++)
+                check_pod(p, c, v, name);
+}

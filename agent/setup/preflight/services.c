@@ -1,0 +1,170 @@
+/* The checks that the machine's own kubelet and containerd can be started. */
+#include "agent/base/common/program.h"
+#include "agent/machine/bundle/installed.h"
+#include "agent/machine/host/software.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/setup/preflight/checks.h"
+#include "templates/removed.h"
+
+#define PACKAGED_KUBELET "/usr/bin/kubelet" /* as in templates/kubelet-dropin.conf */
+
+enum { VERSION_TIMEOUT_MS = 20000 };
+
+static void check_unit_file(struct preflight *p, enum preflight_level level, const char *name,
+                            const struct software_service *s) {
+        if (s->masked)
+                preflight_add(p, level, name,
+                              "%s is masked, so the service cannot start. Run `systemctl unmask %s`",
+                              s->unit_file, basename(s->unit_file));
+        else if (s->broken)
+                preflight_add(p, level, name, "%s is a broken link. Remove it", s->unit_file);
+}
+
+/* `provided` is the path that the phase install is about to write, or "". */
+static void check_exec_start(struct preflight *p, enum preflight_level level, const char *name,
+                             const struct software_service *s, const char *provided) {
+        const char *defect = *s->program && strcmp(s->program, provided) != 0
+                                     ? software_defect(p->ctx->root, s->program)
+                                     : NULL;
+
+        if (defect)
+                preflight_add(p, level, name,
+                              "%s starts %s, which %s. Correct ExecStart, or remove the file if an earlier "
+                              "installation left it",
+                              s->program_file, s->program, defect);
+}
+
+static void check_kubelet_location(struct preflight *p, enum preflight_level level, const char *name,
+                                   const struct software_service *s) {
+        const char *root = p->ctx->root, *defect = software_defect(root, PACKAGED_KUBELET);
+        char path[PATH_MAX], first[PATH_MAX], packaged[PATH_MAX];
+        bool found = software_find(root, "kubelet", path);
+
+        if (defect && (found || !software_defect(root, s->program)))
+                preflight_add(p, level, name,
+                              "the kubelet is at %s, but kubelet.service will start " PACKAGED_KUBELET
+                              ", which %s. Run `ln -sf %s " PACKAGED_KUBELET "`",
+                              found ? path : s->program, defect, found ? path : s->program);
+        else if (defect && (*s->unit_file || root_has_entry(root, PACKAGED_KUBELET)))
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              PACKAGED_KUBELET " %s. Install the kubelet, or use a bundle", defect);
+        else if (found && root_resolve(root, path, first) == 0 &&
+                 root_resolve(root, PACKAGED_KUBELET, packaged) == 0 && strcmp(first, packaged) != 0)
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "kubelet.service will start " PACKAGED_KUBELET
+                              ", but version checks find %s first. Remove the kubelet that you do not use",
+                              path);
+        if (found && *root && !*s->unit_file) /* on a running machine, preflight_kubelet() asks systemd */
+                preflight_add(
+                        p, PREFLIGHT_WARNING, name,
+                        "%s has no kubelet.service. Install the unit, or remove the program and use a bundle",
+                        path);
+}
+
+/* triarch's drop-ins replace the ExecStart= of the unit and of the drop-ins that sort before them. */
+void preflight_kubelet_service(struct preflight *p, const struct preflight_check *c) {
+        enum preflight_level level = preflight_level_if(p, preflight_will_run(p, "kubelet-start"));
+        bool gets = p->ctx->gets & PHASE_GETS_KUBELET;
+        struct software_service s;
+
+        software_service_load(p->ctx->root, UNIT_KUBELET, &s);
+        check_unit_file(p, level, c->name, &s);
+        if (!strcmp(s.program_file, s.unit_file) ||
+            strcmp(basename(s.program_file), gets ? "10-triarch-bundle.conf" : "10-kubeadm.conf") <= 0) {
+                if (!gets)
+                        check_kubelet_location(p, level, c->name, &s);
+                return;
+        }
+        check_exec_start(p, level, c->name, &s, gets ? INSTALLED_BIN_DIR "/kubelet" : "");
+        if (!root_grep(p->ctx->root, s.program_file, "KUBELET_KUBECONFIG_ARGS|/etc/kubernetes/kubelet.conf"))
+                preflight_add(p, PREFLIGHT_WARNING, c->name,
+                              "%s replaces the kubelet's command line, so the kubelet may not connect to "
+                              "this cluster. Remove the file if an earlier installation left it",
+                              s.program_file);
+}
+
+static void check_flags(struct preflight *p, const struct preflight_check *c, const char *file) {
+        CLEANUP(freep) char *text = root_read(p->ctx->root, file);
+        char flag[64], why[512];
+        unsigned number = 1;
+
+        for (char *rest = text, *line; (line = strsep(&rest, "\n")); number++) {
+                line[strcspn(line, "#")] = '\0';
+                for (const char *s = line; (s = strstr(s, "--")); s += 2)
+                        if (sscanf(s, "--%63[a-z0-9-]", flag) == 1 &&
+                            tmpl_removed_arg("kubelet", p->ctx->config->kubernetes_version, flag, "", why,
+                                             sizeof why))
+                                preflight_add(p, c->level, c->name, "%s:%u: %s", file, number, why);
+        }
+}
+
+void preflight_kubelet_flags(struct preflight *p, const struct preflight_check *c) {
+        CLEANUP(globfree) glob_t g = { 0 };
+
+        root_glob(p->ctx->root,
+                  "/etc/{default/kubelet,sysconfig/kubelet,systemd/system/kubelet.service.d/*.conf}", &g);
+        for (size_t i = 0; i < g.gl_pathc; i++)
+                check_flags(p, c, g.gl_pathv[i]);
+}
+
+/* Finds a wrong architecture, a missing library and a containerd without CRI v1. A tree's programs may be
+ * unable to run on this machine. */
+static void check_runs(struct preflight *p, const char *name, const char *path) {
+        char real[PATH_MAX], output[256] = "";
+        const char *const argv[] = { real, "--version", NULL };
+        unsigned minor;
+        int r;
+
+        if (root_path(real, p->ctx->root, path) < 0)
+                return;
+        r = program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output);
+        if ((r < 0 || !*output) && !*p->ctx->root)
+                preflight_add(
+                        p, PREFLIGHT_WARNING, name,
+                        "`%s --version` failed: %s. Reinstall the program, or remove it and use a bundle",
+                        path, r < 0 ? strerror(-r) : "no output");
+        else if (sscanf(output, "containerd %*s%*[ v]1.%4u", &minor) == 1 && minor < 6)
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "%s has version 1.%u, but the kubelet needs 1.6 or later. Upgrade the program, "
+                              "or remove it and use a bundle",
+                              path, minor);
+}
+
+static void check_own_containerd(struct preflight *p, const char *name, const char *path,
+                                 const struct software_service *s) {
+        char shim[PATH_MAX], target[PATH_MAX];
+
+        check_runs(p, name, path);
+        if (!*s->unit_file)
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "%s has no " RUNTIME_UNIT
+                              ". Install the unit, or remove the program and use a bundle",
+                              path);
+        if (software_find(p->ctx->root, "containerd-shim-runc-v2", shim) ||
+            root_resolve(p->ctx->root, path, target) < 0 || root_path(shim, target, "-shim-runc-v2") < 0 ||
+            !software_defect(p->ctx->root, shim))
+                return;
+        preflight_add(p, PREFLIGHT_WARNING, name,
+                      "%s cannot start containers without containerd-shim-runc-v2. Reinstall containerd, or "
+                      "remove it and use a bundle",
+                      path);
+}
+
+void preflight_containerd_service(struct preflight *p, const struct preflight_check *c) {
+        const struct phase_ctx *ctx = p->ctx;
+        enum preflight_level level =
+                preflight_level_if(p, preflight_will_run(p, "runtime") && !phase_ignored(ctx->config, "CRI"));
+        bool gets = ctx->gets & PHASE_GETS_RUNTIME;
+        struct software_service s;
+        char path[PATH_MAX];
+
+        if (!runtime_is_containerd(ctx->config))
+                return;
+        software_service_load(ctx->root, RUNTIME_UNIT, &s);
+        check_unit_file(p, level, c->name, &s);
+        check_exec_start(p, level, c->name, &s, gets ? INSTALLED_BIN_DIR "/containerd" : "");
+        if (!gets && software_find(ctx->root, "containerd", path))
+                check_own_containerd(p, c->name, path, &s);
+        if (!*ctx->root && software_find("", "runc", path))
+                check_runs(p, c->name, path);
+}

@@ -1,0 +1,203 @@
+#include "agent/state/keys/ring.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+
+enum { HEX = 2 * RING_KEY_SIZE, BASE64 = 4 * ((RING_KEY_SIZE + 2) / 3), FILE_MAX = 4096 };
+
+void ring_done(struct ring *r) {
+        while (r->n_signers > 0)
+                pki_authority_done(&r->signers[--r->n_signers]);
+        secret_wipe(r, sizeof *r);
+}
+
+static const struct ring_key *find(const struct ring *r, struct key_id id) {
+        for (size_t i = 0; i < r->n; i++)
+                if (key_id_same(r->v[i].id, id))
+                        return &r->v[i];
+        return NULL;
+}
+
+/* An ID that is derived from its key reveals a damaged or substituted key before an API server uses it. */
+static bool derive_id(struct ring_key *key) {
+        uint8_t hash[EVP_MAX_MD_SIZE];
+
+        if (EVP_Digest(key->secret, sizeof key->secret, hash, NULL, EVP_sha256(), NULL) != 1)
+                return false;
+        key->id.v[0] = 'k';
+        hex_encode(hash, KEY_ID_BYTES, key->id.v + 1);
+        return true;
+}
+
+static bool add(struct ring *r, const struct ring_key *key) {
+        if (!find(r, key->id) && r->n < ARRAY_SIZE(r->v))
+                r->v[r->n++] = *key;
+        return find(r, key->id) != NULL;
+}
+
+int ring_generate(struct ring *r, struct key_id *ret, struct error *e) {
+        struct ring_key key = { 0 };
+        bool made = RAND_priv_bytes(key.secret, sizeof key.secret) == 1 && derive_id(&key) && add(r, &key);
+
+        *ret = key.id;
+        secret_wipe(&key, sizeof key);
+        return made ? 0 : error_set(e, EXIT_FAILED, "failed to generate an encryption key");
+}
+
+/* `id` is NULL if any key is welcome. */
+static bool add_hex(struct ring *r, const struct key_id *id, const char *text) {
+        struct ring_key key = { 0 };
+        char hex[HEX + 1];
+        bool added;
+
+        if (!text || strnlen(text, HEX) != HEX || text[HEX + strspn(text + HEX, " \r\n")])
+                return false;
+        snprintf(hex, sizeof hex, "%.*s", HEX, text);
+        added = hex_decode(hex, key.secret, sizeof key.secret) == 0 && derive_id(&key) &&
+                (!id || key_id_same(*id, key.id)) && add(r, &key);
+        secret_wipe(hex, sizeof hex);
+        secret_wipe(&key, sizeof key);
+        return added;
+}
+
+bool ring_add_text(struct ring *r, struct key_id id, const char *text) {
+        return add_hex(r, &id, text);
+}
+
+const struct key_id *ring_missing(const struct ring *r, const struct key_state *s) {
+        for (size_t i = 0; i < s->n; i++)
+                if (!key_id_is_identity(s->v[i]) && !find(r, s->v[i]))
+                        return &s->v[i];
+        return NULL;
+}
+
+/* secretbox is used because aesgcm needs a new key every 200,000 writes, and aescbc is not authenticated. The
+ * first key of the first provider encrypts new writes. */
+char *ring_render(const struct ring *r, const struct key_state *s) {
+        static const char identity[] = "  - identity: {}\n";
+        const bool plain = key_id_is_identity(s->v[0]);
+        char *text = ring_missing(r, s) ? NULL : malloc(FILE_MAX), *end;
+
+        if (!text)
+                return NULL;
+        end = stpcpy(text, "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"
+                           "resources:\n- resources: [secrets]\n  providers:\n");
+        end = stpcpy(end, plain ? identity : "");
+        end = stpcpy(end, key_state_is_off(s) ? "" : "  - secretbox:\n      keys:\n");
+        for (size_t i = 0; i < s->n; i++) {
+                const struct ring_key *key = find(r, s->v[i]);
+
+                if (!key)
+                        continue;
+                end = stpcpy(stpcpy(stpcpy(end, "      - name: "), key->id.v), "\n        secret: \"");
+                EVP_EncodeBlock((uint8_t *)end, key->secret, sizeof key->secret);
+                end = stpcpy(end + BASE64, "\"\n");
+        }
+        (void)stpcpy(end, !plain && key_state_accepts(s, KEY_STATE_OFF.v[0]) ? identity : "");
+        return text;
+}
+
+json_t *ring_to_json(const struct ring *r) {
+        CLEANUP(jread_decref) json_t *list = json_array();
+        char hex[HEX + 1];
+        int failed = 0;
+
+        for (size_t i = 0; i < r->n; i++) {
+                hex_encode(r->v[i].secret, RING_KEY_SIZE, hex);
+                failed |= json_array_append_new(list, json_string(hex));
+        }
+        secret_wipe(hex, sizeof hex);
+        if (failed)
+                return NULL;
+        return r->n_signers ? json_pack("{s:O, s:o}", "encryption", list, "signers", ring_signers_to_json(r))
+                            : json_pack("{s:O}", "encryption", list);
+}
+
+int ring_from_json(const json_t *o, struct ring *ret) {
+        const json_t *list = json_object_get(o, "encryption");
+
+        if (!json_is_array(list))
+                return -EBADMSG;
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (!add_hex(ret, NULL, json_string_value(json_array_get(list, i))))
+                        return -EBADMSG;
+        return ring_signers_from_json(json_object_get(o, "signers"), ret);
+}
+
+/* ---- files ---- */
+
+bool ring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]) {
+        return snprintf(out, PATH_MAX, "%s/" KEY_RING_DIR "/encryption-%s.key", cert_dir, id.v) < PATH_MAX;
+}
+
+/* Returns NULL if the file cannot be read. */
+static char *read_text(const char *root, const char *path) {
+        char real[PATH_MAX], *text;
+        size_t size;
+
+        return root_path(real, root, path) == 0 && file_read(real, FILE_MAX, &text, &size) == 0 ? text : NULL;
+}
+
+void ring_load(const char *root, const char *cert_dir, const struct key_state *s, struct ring *ret) {
+        for (size_t i = 0; i < s->n; i++) {
+                CLEANUP(secret_freep) char *text = NULL;
+                char path[PATH_MAX];
+
+                if (!key_id_is_identity(s->v[i]) && ring_key_path(cert_dir, s->v[i], path))
+                        text = read_text(root, path);
+                (void)ring_add_text(ret, s->v[i], text);
+        }
+}
+
+/* Returns 1 if the file was written, or 0 if it already had this text. */
+static int put(const char *root, const char *cert_dir, const char *path, const char *text, struct error *e) {
+        CLEANUP(secret_freep) char *old = read_text(root, path);
+        char real[PATH_MAX];
+        int r;
+
+        if (old && strlen(old) == strlen(text) && CRYPTO_memcmp(old, text, strlen(text)) == 0)
+                return 0;
+        if ((r = root_path_below(real, root, cert_dir, KEY_RING_DIR)) < 0 ||
+            (r = file_mkdir_p(real, 0700)) < 0 || (r = root_path(real, root, path)) < 0 ||
+            (r = file_write(real, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+                return error_errno(e, r, path, "failed to write");
+        return 1;
+}
+
+int ring_store(const char *root, const char *cert_dir, const struct ring *r, struct error *e) {
+        char path[PATH_MAX], text[HEX + 2] = "";
+        int k = 0;
+
+        for (size_t i = 0; i < r->n && k >= 0; i++) {
+                hex_encode(r->v[i].secret, RING_KEY_SIZE, text);
+                text[HEX] = '\n';
+                k = ring_key_path(cert_dir, r->v[i].id, path)
+                            ? put(root, cert_dir, path, text, e)
+                            : error_errno(e, -ENAMETOOLONG, cert_dir, "failed to write a key");
+        }
+        secret_wipe(text, sizeof text);
+        return k < 0 ? k : ring_store_signers(root, cert_dir, r, e);
+}
+
+int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e) {
+        CLEANUP(ring_done) struct ring ring = { 0 };
+        CLEANUP(secret_freep) char *text = NULL;
+        const struct key_id *missing;
+        char path[PATH_MAX];
+
+        if (key_state_is_off(s))
+                return 0;
+        ring_load(root, cert_dir, s, &ring);
+        if ((missing = ring_missing(&ring, s))) {
+                (void)ring_key_path(cert_dir, *missing, path);
+                return error_file(e, -ENOKEY, path,
+                                  "the encryption key is missing or damaged. Copy the file from another "
+                                  "master or from a snapshot");
+        }
+        if (!key_state_path(s, cert_dir, path))
+                return error_errno(e, -ENAMETOOLONG, cert_dir,
+                                   "failed to write the encryption configuration");
+        return (text = ring_render(&ring, s)) ? put(root, cert_dir, path, text, e) : error_memory(e);
+}

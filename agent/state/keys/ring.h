@@ -1,0 +1,76 @@
+/* The key ring: the keys that encrypt Secrets, and the CAs and service account keys of rotations, in the
+ * directory KEY_RING_DIR of the certificates directory.
+ *
+ *      encryption-ID.key         one key of 32 bytes, in hex. Its ID is a hash of the key
+ *      encryption-ID-ID.yaml     the EncryptionConfiguration of one state, derived from the keys
+ *      signer-ID.*               see pki/authority.h
+ *
+ * Files are only added, so a power loss leaves every earlier state usable, and a backup of any age can be
+ * restored. Only `triarch reset` removes them (agent/setup/join/reset_files.c). Between masters, keys travel
+ * as
+ *
+ *      {"encryption": [HEX, ...], "signers": [{"public": PEM, "key": PEM, "cross": PEM}, ...]} */
+#ifndef AGENT_KEYS_RING_H
+#define AGENT_KEYS_RING_H
+
+#include "agent/base/common/jread.h"
+#include "agent/base/config/key_state.h"
+#include "agent/base/config/rotation_state.h"
+#include "pki/authority.h"
+
+enum { RING_KEY_SIZE = 32 };
+
+struct ring { /* some keys in memory; zeros are the empty ring */
+        struct ring_key {
+                struct key_id id;
+                uint8_t secret[RING_KEY_SIZE];
+        } v[KEY_STATE_MAX];
+        size_t n;
+        struct pki_authority signers[2 * PKI_KINDS]; /* owned */
+        size_t n_signers;
+};
+void ring_done(struct ring *r); /* wipes the keys */
+
+/* Adds a random key to `r`, which must have room. */
+int ring_generate(struct ring *r, struct key_id *ret, struct error *e);
+/* Adds the key in the text of a key file, which may be NULL. Returns false if it is not the key `id`. */
+bool ring_add_text(struct ring *r, struct key_id id, const char *text);
+/* Returns a key that the state needs and `r` lacks, or NULL. Borrowed from `s`. */
+const struct key_id *ring_missing(const struct ring *r, const struct key_state *s);
+/* Returns the EncryptionConfiguration, or NULL if a key is missing or memory runs out. Release it with
+ * secret_free(). */
+char *ring_render(const struct ring *r, const struct key_state *s);
+
+/* Convert to and from JSON. Parsing adds to *ret, and returns 0 or -EBADMSG. */
+json_t *ring_to_json(const struct ring *r);
+int ring_from_json(const json_t *o, struct ring *ret);
+
+/* Formats the path of a key file, without the root. Returns false if it is too long. */
+bool ring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]);
+/* Adds those keys of the state that this machine has to *ret. A damaged file counts as missing. */
+void ring_load(const char *root, const char *cert_dir, const struct key_state *s, struct ring *ret);
+/* Writes the keys that this machine lacks. */
+int ring_store(const char *root, const char *cert_dir, const struct ring *r, struct error *e);
+/* Derives the EncryptionConfiguration of a state from the stored keys. Returns 1 if the file was written, 0
+ * if it exists or encryption is off, and -ENOKEY if a key is missing. */
+int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e);
+
+/* ---- signers (ring_signers.c). A ring needs both signers of each record in `to` that differs from the
+ * record in `from`, or of every record if `from` is NULL ---- */
+
+/* Returns the signer with this ID, or NULL. Borrowed. */
+const struct pki_authority *ring_signer(const struct ring *r, struct pki_id id);
+/* Moves a signer into the ring, unless the ring has it. Returns false if there is no room. */
+bool ring_take_signer(struct ring *r, struct pki_authority *a);
+/* Adds the needed signers that this machine has to *ret. */
+void ring_load_signers(const char *root, const char *cert_dir, const struct rotations *from,
+                       const struct rotations *to, struct ring *ret);
+/* Returns a needed signer that `r` lacks, or NULL. Borrowed from `to`. */
+const struct pki_id *ring_missing_signer(const struct ring *r, const struct rotations *from,
+                                         const struct rotations *to);
+/* The parts of ring_to_json(), ring_from_json() and ring_store() that deal with signers. */
+json_t *ring_signers_to_json(const struct ring *r);
+int ring_signers_from_json(const json_t *list, struct ring *ret);
+int ring_store_signers(const char *root, const char *cert_dir, const struct ring *r, struct error *e);
+
+#endif

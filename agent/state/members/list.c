@@ -1,0 +1,165 @@
+#include "agent/state/members/list.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include <errno.h>
+
+static int id_from_hex(const char *text, uint64_t *ret) {
+        uint8_t b[8];
+
+        if (hex_decode(text, b, sizeof b) < 0)
+                return -EBADMSG;
+        *ret = 0;
+        for (size_t i = 0; i < sizeof b; i++)
+                *ret = *ret << 8 | b[i];
+        return 0;
+}
+
+static int member_from_json(const json_t *o, struct vrrp_list_member *m, const char **ret_bad) {
+        char address[INET6_ADDRSTRLEN];
+        uint8_t id[8];
+        const struct jread_field fields[] = {
+                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
+                { .name = "address", .type = JREAD_STRING, .target = address, .size = sizeof address },
+                { .name = "witness", .type = JREAD_BOOL, .target = &m->witness },
+                { 0 },
+        };
+
+        int r = jread_object(o, fields, ret_bad);
+
+        if (r < 0)
+                return r;
+        *ret_bad = "address";
+        if (vrrp_ip_parse(address, &m->address) < 0)
+                return -EBADMSG;
+        m->id = 0;
+        for (size_t i = 0; i < sizeof id; i++)
+                m->id = m->id << 8 | id[i];
+        return 0;
+}
+
+/* Size of `why`, a message that names the invalid field. */
+enum { WHY_SIZE = 128 };
+static int read_list(const json_t *o, struct vrrp_list *ret, char why[WHY_SIZE]) {
+        struct vrrp_list list = { 0 };
+        json_t *members = NULL;
+        int64_t gen;
+        const struct jread_field fields[] = {
+                { .name = "gen", .type = JREAD_INT, .target = &gen, .min = 1, .max = INT64_MAX },
+                { .name = "members", .type = JREAD_ARRAY, .target = &members, .size = VRRP_LIST_MEMBERS },
+                { 0 },
+        };
+        const char *bad;
+        int r = jread_object(o, fields, &bad);
+
+        if (r < 0) {
+                snprintf(why, WHY_SIZE,
+                         r == -EPROTO ? "\"%s\" was written by a newer version of triarch"
+                                      : "field \"%.60s\" is missing or invalid",
+                         bad);
+                return r;
+        }
+        list.gen = (uint64_t)gen;
+        for (; list.n < json_array_size(members); list.n++)
+                if ((r = member_from_json(json_array_get(members, list.n), &list.v[list.n], &bad)) < 0) {
+                        snprintf(why, WHY_SIZE, "members[%zu]: field \"%.60s\" is missing or invalid", list.n,
+                                 bad);
+                        return r;
+                }
+        if (vrrp_list_check(&list) < 0) {
+                snprintf(why, WHY_SIZE, "the list is empty or contains a duplicate ID or address");
+                return -EBADMSG;
+        }
+        *ret = list;
+        return 0;
+}
+
+int members_from_json(const json_t *o, struct vrrp_list *ret) {
+        char unused[WHY_SIZE];
+
+        return read_list(o, ret, unused);
+}
+
+json_t *members_to_json(const struct vrrp_list *list) {
+        json_t *members = json_array();
+
+        for (size_t i = 0; i < list->n; i++) {
+                const struct vrrp_list_member *m = &list->v[i];
+                char id[17];
+
+                snprintf(id, sizeof id, "%016llx", (unsigned long long)m->id);
+                if (json_array_append_new(members, json_pack("{s:s, s:s, s:s, s:b}", "id", id, "name",
+                                                             m->name, "address", vrrp_ip_text(&m->address).v,
+                                                             "witness", m->witness)) < 0) {
+                        json_decref(members);
+                        return NULL;
+                }
+        }
+        return json_pack("{s:I, s:o}", "gen", (json_int_t)list->gen, "members", members);
+}
+
+/* Accepts any spelling, because the operator may have typed the word or edited the list manually. */
+bool members_is(const struct vrrp_list_member *m, const char *word) {
+        struct vrrp_ip address;
+
+        return !strncasecmp(m->name, word, sizeof m->name - 1) ||
+               (vrrp_ip_parse(word, &address) == 0 && vrrp_ip_equal(&m->address, &address));
+}
+
+int members_parse(const char *text, size_t size, const char *path, struct vrrp_list *ret, struct error *e) {
+        json_error_t where;
+        CLEANUP(jread_decref) json_t *o = json_loadb(text, size, JSON_REJECT_DUPLICATES, &where);
+        char why[WHY_SIZE];
+        int r;
+
+        if (!o) {
+                error_at(e, path, (unsigned)where.line, (unsigned)where.column, "invalid JSON: %s",
+                         where.text);
+                return -EBADMSG;
+        }
+        if ((r = read_list(o, ret, why)) == 0)
+                return 0;
+        return error_file(e, r, path, "invalid member list: %s", why);
+}
+
+int members_load(const char *path, struct vrrp_list *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
+
+        if (r == -ENOENT)
+                return r;
+        if (r < 0)
+                return error_errno(e, r, path, "failed to read the member list");
+        return members_parse(text, size, path, ret, e);
+}
+
+int members_store(const char *path, const struct vrrp_list *list, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = members_to_json(list);
+        CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
+        int r = -ENOMEM;
+
+        if (text)
+                r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        return r < 0 ? error_errno(e, r, path, "failed to write the member list") : 0;
+}
+
+int members_id_load(const char *path, uint64_t *ret) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
+
+        if (r < 0)
+                return r;
+        text[strcspn(text, "\n")] = '\0';
+        return id_from_hex(text, ret);
+}
+
+int members_id_store(const char *path, uint64_t id, struct error *e) {
+        char text[18];
+        int r;
+
+        snprintf(text, sizeof text, "%016llx\n", (unsigned long long)id);
+        r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        return r < 0 ? error_errno(e, r, path, "failed to write the member ID") : 0;
+}

@@ -1,0 +1,162 @@
+/* Detection that the cluster continues without this machine. The only valid evidence is an entry that an
+ * operator's command created, read from an etcd with quorum. A member list without this machine is not
+ * enough: joins and resets also produce such lists, and anyone with the VIP key can forge one. */
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/state/members/gone.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/masters.h"
+#include "agent/state/members/reconcile_priv.h"
+#include "agent/state/members/retired.h"
+#include <errno.h>
+
+enum { OTHER_TIMEOUT_MS = 1500 }; /* how long a powered-off master delays this one */
+
+/* The state on this machine's disk. Missing values are zero. */
+struct known {
+        struct vrrp_list list;
+        uint64_t id;
+};
+
+static void load_known(const struct reconcile *x, struct known *ret) {
+        char path[PATH_MAX];
+        struct error unused;
+
+        *ret = (struct known){ 0 };
+        if (root_path(path, x->root, TRIARCH_MEMBERS_FILE) == 0)
+                (void)members_load(path, &ret->list, &unused);
+        if (root_path(path, x->root, TRIARCH_MASTER_ID) == 0 && members_id_load(path, &ret->id) < 0 &&
+            root_path(path, x->root, TRIARCH_MEMBER_ID) == 0)
+                (void)members_id_load(path, &ret->id);
+}
+
+static int retire(const struct reconcile *x, const struct etcd_client *by, const char *reason,
+                  struct error *e) {
+        struct retired note = { 0 };
+        int r;
+
+        snprintf(note.reason, sizeof note.reason, "%s", reason);
+        snprintf(note.told_by, sizeof note.told_by, "%s", by->endpoint);
+        return (r = retired_store(x->root, &note, e)) < 0 ? r : retired_refuse(x->root, e);
+}
+
+int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        char key[64];
+        int r;
+
+        snprintf(key, sizeof key, GONE_REMOVED_PREFIX "%016llx", (unsigned long long)id);
+        return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
+}
+
+/* Retires this machine if a recovery has removed it. A new machine at a lost machine's address has no
+ * list, or a list from after the recovery. */
+static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                      struct error *e) {
+        struct gone g;
+        int r = gone_read(client, &g, NULL, e);
+
+        if (r < 0 || k->list.gen == 0 || k->list.gen >= g.since ||
+            gone_find(&g, vrrp_ip_text(&x->self).v) < 0)
+                return r;
+        return retire(x, client, "the cluster was recovered without it", e);
+}
+
+/* Retires this machine if the operator has removed it. It keeps running while it is still a member,
+ * because the quorum may depend on it. */
+static int check_removed(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                         struct error *e) {
+        struct etcd_members members;
+        int r = k->id ? reconcile_marked(client, k->id, e) : 0;
+
+        if (r <= 0 || (r = masters_list(x->config, client, &members, e)) < 0)
+                return r;
+        for (size_t i = 0; i < members.n; i++)
+                if (members.v[i].id == k->id)
+                        return 0;
+        return retire(x, client, "it was removed from the masters", e);
+}
+
+static int check(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                 struct error *e) {
+        int r = check_lost(x, client, k, e);
+
+        return r < 0 ? r : check_removed(x, client, k, e);
+}
+
+/* Adds the lost machines to those that are asked, but only if the agent's list is newer than the one on
+ * disk. The agent may then have received it from a lost machine that was recovered later than this one.
+ * Otherwise the lost machines are usually powered off and not worth waiting for. */
+static void add_lost(const struct reconcile *x, struct vrrp_list *asked) {
+        struct error unused;
+        struct gone g;
+        uint64_t gen;
+
+        if (gone_load(x->root, &g, &unused) < 0 || g.n == 0 || reconcile_agent_gen(x, 0, &gen, &unused) < 0 ||
+            gen <= asked->gen)
+                return;
+        for (size_t i = 0; i < g.n && asked->n < ARRAY_SIZE(asked->v); i++)
+                asked->v[asked->n++] = g.v[i].member;
+}
+
+int reconcile_ask_others(struct reconcile *x, struct error *e) {
+        char url[CONFIG_HOST_PORT_SIZE + 8] = "", host[CONFIG_HOST_PORT_SIZE];
+        struct etcd_client other = etcd_client_with(&x->files, url, OTHER_TIMEOUT_MS);
+        int r = retired_refuse(x->root, e);
+        bool silent = false;
+        struct known k;
+
+        if (r < 0 || x->config->etcd_external.endpoints.n)
+                return r;
+        other.kept = x->client.kept;
+        load_known(x, &k);
+        add_lost(x, &k.list);
+        for (size_t i = 0; i < k.list.n; i++) {
+                if (vrrp_ip_equal(&k.list.v[i].address, &x->self))
+                        continue;
+                snprintf(url, sizeof url, "https://%s",
+                         config_host_port(vrrp_ip_text(&k.list.v[i].address).v, PORT_ETCD_CLIENTS, host));
+                r = check(x, &other, &k, e);
+                if (r == -EOWNERDEAD || (r < 0 && !strcmp(e->file, TRIARCH_RETIRED_FILE)))
+                        return r;
+                silent |= r < 0;
+        }
+        return silent;
+}
+
+/* Stores the master's ID on disk, because a removed member can no longer get it from its own etcd. */
+static int note_id(const struct reconcile *x, const struct etcd_member *own, const struct known *k,
+                   struct error *e) {
+        char path[PATH_MAX];
+
+        if (!own || own->id == k->id || root_path(path, x->root, TRIARCH_MASTER_ID) < 0)
+                return 0;
+        return members_id_store(path, own->id, e);
+}
+
+/* A machine whose own list has only itself was set up by init. */
+static int enlist(struct reconcile *x, const struct known *k, struct error *e) {
+        bool first = k->list.n == 1 && vrrp_ip_equal(&k->list.v[0].address, &x->self);
+
+        return first ? masters_enlist_first(x->root, x->config, &x->client, e)
+                     : masters_enlist(x->config, &x->client, e);
+}
+
+int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e) {
+        struct known k;
+        int r;
+
+        if ((r = retired_refuse(x->root, e)) < 0 || (r = reconcile_masters(x, ret, e)) < 0)
+                return r;
+        load_known(x, &k);
+        /* The order matters: the mark is written before the entry is removed. A missing entry without a
+         * mark means that etcd has lost its latest changes. */
+        if (!vip_record_voter(ret, &x->self) &&
+            ((r = check(x, &x->client, &k, e)) < 0 || (r = enlist(x, &k, e)) < 0 ||
+             (r = reconcile_masters(x, ret, e)) < 0))
+                return r;
+        masters_note_owner(&x->client);
+        return note_id(x, vip_record_voter(ret, &x->self), &k, e);
+}

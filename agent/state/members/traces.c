@@ -1,0 +1,68 @@
+#include "agent/state/members/traces.h"
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_tenant.h"
+#include "agent/base/common/jread.h"
+#include <errno.h>
+
+enum { NAME_SIZE = 254 };
+
+static int discard(struct kube *k, const struct kube_ref *ref, struct error *e) {
+        int r = kube_delete_now(k, ref, e);
+
+        return r == -ENOENT ? 0 : r;
+}
+
+static int remove_mirrors(struct kube *k, const char *node, struct error *e) {
+        static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager",
+                                            "kube-scheduler" };
+        char name[NAME_SIZE];
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(pods) && r == 0; i++)
+                if (snprintf(name, sizeof name, "%s-%s", pods[i], node) < NAME_SIZE)
+                        r = discard(k, &(struct kube_ref){ "v1", "Pod", "kube-system", name }, e);
+        return r;
+}
+
+static bool is_pending_of(const json_t *request, const char *node) {
+        static const char prefix[] = "system:node:";
+        const char *user = json_text(json_object_get(request, "spec"), "username");
+
+        return !strncmp(user, prefix, strlen(prefix)) && !strcmp(user + strlen(prefix), node) &&
+               json_array_size(json_object_get(json_object_get(request, "status"), "conditions")) == 0;
+}
+
+static int remove_requests(struct kube *k, const char *node, struct error *e) {
+        struct kube_ref ref = { .api_version = "certificates.k8s.io/v1",
+                                .kind = "CertificateSigningRequest" };
+        CLEANUP(jread_decref) json_t *all = NULL;
+        int r = kube_list(k, &ref, &all, e);
+
+        for (size_t i = 0; i < json_array_size(all) && r == 0; i++) {
+                const json_t *one = json_array_get(all, i);
+
+                ref.name = kube_string(one, "metadata", "name", NULL);
+                if (is_pending_of(one, node))
+                        r = discard(k, &ref, e);
+        }
+        return r;
+}
+
+int traces_remove_node(struct kube *k, const char *name, struct error *e) {
+        const struct kube_ref node = { "v1", "Node", NULL, name };
+        const struct kube_ref lease = { "coordination.k8s.io/v1", "Lease", "kube-node-lease", name };
+        int r;
+
+        if ((r = discard(k, &node, e)) < 0 || (r = discard(k, &lease, e)) < 0 ||
+            (r = remove_mirrors(k, name, e)) < 0)
+                return r;
+        return remove_requests(k, name, e);
+}
+
+int traces_remove_endpoint(const struct config *c, const struct etcd_client *client, const char *address,
+                           struct error *e) {
+        char prefix[256], key[PATH_MAX];
+
+        snprintf(key, sizeof key, "%smasterleases/%s", etcd_objects_prefix(c, prefix), address);
+        return etcd_delete(client, key, e);
+}

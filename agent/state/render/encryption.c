@@ -1,0 +1,74 @@
+#include "agent/state/render/encryption.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/state/render/values.h"
+#include "pki/kubelet.h"
+
+bool encryption_of_pod(const struct static_pod *api, struct key_state *ret) {
+        const char *path = static_pod_flag(api, KEY_FLAG);
+
+        *ret = KEY_STATE_OFF;
+        return !path || !*path || key_state_from_path(path, ret);
+}
+
+bool encryption_running(const char *root, const struct config *c, struct key_state *ret) {
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        struct error unused;
+
+        if (static_pod_load(root, "kube-apiserver", &api, &unused) == 0)
+                return encryption_of_pod(&api, ret);
+        *ret = key_state_of(c);
+        return true;
+}
+
+/* Returns true if an earlier run has decided the state. It writes the manifest before the configuration. A
+ * master that has run keeps its state even without the manifest, because the others would lack a new key. */
+static bool find_decided(const char *root, struct key_state *ret) {
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        CLEANUP(config_freep) struct config *stored = NULL;
+        char path[PATH_MAX];
+        struct error unused;
+
+        if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
+            config_load(path, NULL, &stored, &unused) == 0) {
+                *ret = key_state_of(stored);
+                if (!key_state_is_off(ret) || root_has(root, PKI_KUBELET_CURRENT))
+                        return true;
+        }
+        if (static_pod_load(root, "kube-apiserver", &api, &unused) < 0)
+                return false;
+        (void)encryption_of_pod(&api, ret);
+        return true;
+}
+
+/* Renders the manifest, because a patch may add the flag too. Errors are left to phase_validate(). */
+static bool has_own_flag(const char *root, const struct config *c) {
+        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        CLEANUP(freep) char *text = NULL;
+        struct key_state unused_state;
+        struct error unused;
+        size_t size;
+
+        return phase_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, &unused) == 0 &&
+               phase_render(v, "kube-apiserver", &text, &size, &unused) == 0 &&
+               static_pod_parse(text, size, "", &api, &unused) == 0 &&
+               !encryption_of_pod(&api, &unused_state);
+}
+
+int encryption_at_init(const char *root, struct config *c, bool wanted, struct ring *ret, struct error *e) {
+        CLEANUP(ring_done) struct ring stored = { 0 };
+        struct key_state s = key_state_of(c);
+        int r;
+
+        if (find_decided(root, &s))
+                return key_state_put(&s, c) < 0 ? error_memory(e) : 0;
+        ring_load(root, c->cert_dir, &s, &stored);
+        if (key_state_is_off(&s) ? !wanted || has_own_flag(root, c) : !ring_missing(&stored, &s))
+                return 0;
+        /* Keys that this machine lacks are those of another cluster, whose configuration was copied. */
+        s = KEY_STATE_OFF;
+        if ((r = ring_generate(ret, &s.v[0], e)) < 0)
+                return r;
+        return key_state_put(&s, c) < 0 ? error_memory(e) : 0;
+}

@@ -1,0 +1,20 @@
+/* The encryption of Secrets as this machine's files show it, and its state in a new cluster. To enable it on
+ * a running cluster, set `encrypts` in struct desired (agent/lifecycle/rollout/desired.h). Writes nothing. */
+#ifndef AGENT_RENDER_ENCRYPTION_H
+#define AGENT_RENDER_ENCRYPTION_H
+
+#include "agent/state/keys/ring.h"
+#include "agent/state/render/static_pod.h"
+
+/* Reads the state from an API server's manifest. Returns false if the manifest names an operator's own
+ * encryption configuration; *ret is then KEY_STATE_OFF. */
+bool encryption_of_pod(const struct static_pod *api, struct key_state *ret);
+/* Does the same for this machine. A machine without that manifest has the state of its configuration. */
+bool encryption_running(const char *root, const struct config *c, struct key_state *ret);
+
+/* Sets the state in the configuration of `init`. A machine that is already initialized keeps its state. A new
+ * cluster is encrypted from its first write if `wanted` is set or `c` names keys, unless the operator gives
+ * --encryption-provider-config. The new key is then in *ret, for `ring` in struct phase_ctx. */
+int encryption_at_init(const char *root, struct config *c, bool wanted, struct ring *ret, struct error *e);
+
+#endif

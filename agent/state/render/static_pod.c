@@ -1,0 +1,135 @@
+#include "agent/state/render/static_pod.h"
+#include "agent/base/common/decimal.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/state/render/hidden_manifest.h"
+#include <errno.h>
+
+static const struct ynode *first(const struct ynode *n) {
+        return n && n->kind == YNODE_LIST && n->n ? n->items[0] : NULL;
+}
+
+static const char *text_of(const struct ynode *n) {
+        return n && n->kind == YNODE_SCALAR ? n->value : NULL;
+}
+
+/* Returns the container's command. The list is empty if a patch leaves the command to the image. */
+static const struct ynode *command_of(const struct static_pod *p) {
+        static const struct ynode none = { .kind = YNODE_LIST };
+        const struct ynode *n = ynode_get(p->container, "command");
+
+        return n && n->kind == YNODE_LIST ? n : &none;
+}
+
+int static_pod_parse(const char *text, size_t size, const char *file, struct static_pod *ret,
+                     struct error *e) {
+        const struct ynode *command;
+        int r;
+
+        *ret = (struct static_pod){ 0 };
+        if ((r = ydocs_parse(text, size, file, &ret->docs, e)) < 0)
+                return r;
+        ret->container =
+                first(ynode_get(ynode_get(ret->docs.n ? ret->docs.items[0] : NULL, "spec"), "containers"));
+        command = ynode_get(ret->container, "command");
+        if (ret->container && ret->container->kind == YNODE_MAP && (!command || command->kind == YNODE_LIST))
+                return 0;
+        static_pod_done(ret);
+        return error_at(e, file, 0, 0,
+                        "not a valid static pod manifest: expected a container whose command is a list");
+}
+
+int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        char file[PATH_MAX], path[PATH_MAX];
+        size_t size;
+        int r;
+
+        *ret = (struct static_pod){ 0 };
+        if (!hidden_manifest_find(root, name, file))
+                snprintf(file, sizeof file, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if ((r = root_path(path, root, file)) == 0)
+                r = file_read(path, YAML_MAX_SIZE, &text, &size);
+        if (r == -ENOENT)
+                return r;
+        if (r < 0)
+                return error_at(e, file, 0, 0, "failed to read: %s", strerror(-r)), r;
+        return static_pod_parse(text, size, file, ret, e);
+}
+
+void static_pod_done(struct static_pod *p) {
+        ydocs_done(&p->docs);
+        *p = (struct static_pod){ 0 };
+}
+
+const char *static_pod_flag(const struct static_pod *p, const char *flag) {
+        const struct ynode *command = command_of(p);
+        size_t n = strlen(flag);
+
+        for (size_t i = command->n; i-- > 0;) {
+                const char *word = text_of(command->items[i]);
+
+                if (word && !strncmp(word, "--", 2) && !strncmp(word + 2, flag, n) && word[2 + n] == '=')
+                        return word + 2 + n + 1;
+        }
+        return NULL;
+}
+
+const char *static_pod_nth(const struct static_pod *p, size_t i, char name[64]) {
+        const struct ynode *command = command_of(p);
+        const char *word = i < command->n ? text_of(command->items[i]) : NULL;
+        const char *equals = word ? strchr(word, '=') : NULL;
+
+        *name = '\0';
+        if (i >= command->n)
+                return NULL;
+        if (!word || strncmp(word, "--", 2) != 0 || !equals)
+                return word ? word : "";
+        snprintf(name, 64, "%.*s", (int)(equals - word - 2), word + 2);
+        return equals + 1;
+}
+
+/* Resolves a named port to the container's port number. */
+static const char *port_text(const struct static_pod *p, const char *port) {
+        const struct ynode *ports = ynode_get(p->container, "ports");
+
+        for (size_t i = 0; ports && ports->kind == YNODE_LIST && i < ports->n; i++) {
+                const char *name = text_of(ynode_get(ports->items[i], "name"));
+
+                if (name && !strcmp(name, port))
+                        return text_of(ynode_get(ports->items[i], "containerPort"));
+        }
+        return port;
+}
+
+unsigned static_pod_probe_port(const struct static_pod *p) {
+        const char *port =
+                text_of(ynode_get(ynode_get(ynode_get(p->container, "livenessProbe"), "httpGet"), "port"));
+        uint64_t number;
+
+        return port && (port = port_text(p, port)) && decimal_parse(port, 1, UINT16_MAX, &number)
+                       ? (unsigned)number
+                       : 0;
+}
+
+const char *static_pod_liveness(const struct static_pod *p) {
+        return text_of(ynode_get(ynode_get(ynode_get(p->container, "livenessProbe"), "httpGet"), "path"));
+}
+
+int static_pod_image_split(const char *image, struct static_pod_image *ret) {
+        const char *name = strrchr(image, '/'), *tag = name ? name + strcspn(name, ":@") : "";
+        int n, m;
+
+        if (*tag != ':')
+                return -EINVAL;
+        n = snprintf(ret->repository, sizeof ret->repository, "%.*s", (int)(name - image), image);
+        m = snprintf(ret->tag, sizeof ret->tag, "%.*s", (int)strcspn(tag + 1, "@"), tag + 1);
+        return n >= (int)sizeof ret->repository || m <= 0 || m >= (int)sizeof ret->tag ? -EINVAL : 0;
+}
+
+int static_pod_image(const struct static_pod *p, struct static_pod_image *ret) {
+        const char *image = text_of(ynode_get(p->container, "image"));
+
+        return image ? static_pod_image_split(image, ret) : -EINVAL;
+}

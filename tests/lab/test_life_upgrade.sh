@@ -1,6 +1,6 @@
 #!/bin/bash
 # One command upgrades three masters and two workers by one minor version from a bundle, while clients in a pod keep working. In a
-# full run the cluster is the one that test_upgrade.sh has left: the first release created it. host3 and host5 have a kubelet that
+# full run the cluster is the one that test_upgrade.sh has left: the oldest release created it. host3 and host5 have a kubelet that
 # triarch installed and replaces; the other nodes wait for their package.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"

@@ -90,7 +90,7 @@ cluster_of() { # SNAPSHOT
 part_released() {
         local released kubelet_minor=$kube_old_minor
 
-        released=$("$lab_dir/released") || exit $?
+        released=$("$lab_dir/released" oldest) || exit $?
         machines_fresh host1 "$worker"
         install_triarch host1 "$released" dpkg -i
         run host1 init "${init_options[@]}" --kubernetes-version "$(kube_version_of "$kube_old_minor")"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Three masters of the last release get this version's package, one after the other: the address has one owner all the time and
+# Three masters of the oldest release get this version's package, one after the other: the address has one owner all the time and
 # is never away for longer than a planned move takes, masters of both versions tell one another their health, and what the
 # release has stored is read.
 source "$(dirname "$0")/changes.sh"
@@ -23,13 +23,13 @@ keys_sealed() {
         etcd host1 get --print-value-only /triarch/vip/keys | grep -q '"sealed"'
 }
 
-released=$("$lab_dir/released") || exit $?
+released=$("$lab_dir/released" oldest) || exit $?
 machines_fresh
 for name in "${machines[@]}"; do
         install_triarch "$name" "$released" dpkg -i
 done
 timed on host1 triarch init "${init_options[@]}"
-[ "$status" = 0 ] || { cat "$log"; die "init of the last release ended with $status"; }
+[ "$status" = 0 ] || { cat "$log"; die "init of the oldest release ended with $status"; }
 cluster_join host2
 cluster_join host3
 cluster_settle

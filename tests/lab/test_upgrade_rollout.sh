@@ -18,7 +18,7 @@ upgrade() { # MASTER
         mapfile -t old_masters < <(printf '%s\n' "${old_masters[@]}" | grep -vx "$1" || true)
 }
 
-released=$(TEST_BASE=7024430 "$lab_dir/released") || exit $?
+released=$("$lab_dir/released" latest) || exit $?
 machines_fresh
 for name in "${machines[@]}"; do
         install_triarch "$name" "$released" dpkg -i

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The rotation of all CAs and of the service account key on a master that the first release has created, with a worker that
+# The rotation of all CAs and of the service account key on a master that the oldest release has created, with a worker that
 # syncs: the stages, joins between them, what blocks finish, undo, --same-key and snapshots. tests/lab/test_life_rotate.sh has
 # the rollouts.
 # Runs only with TEST_LONG=1.
@@ -10,7 +10,7 @@ here=$(dirname "$0")
 . "$here/alone.sh"
 needs python3 curl containerd openssl
 programs=$("$here/../lab/programs" 1.33) || exit 1
-released=$("$here/../lab/released") || exit 1
+released=$("$here/../lab/released" oldest) || exit 1
 alone "$@"
 # shellcheck source=tests/net/rotation.sh
 . "$here/rotation.sh"

@@ -9,7 +9,7 @@ here=$(dirname "$0")
 . "$here/alone.sh"
 needs python3 curl containerd
 programs=$("$here/../lab/programs" 1.33) || exit 1
-[ -z "${TEST_LONG:-}" ] || released=$("$here/../lab/released") || exit 1
+[ -z "${TEST_LONG:-}" ] || released=$("$here/../lab/released" oldest) || exit 1
 alone "$@"
 # shellcheck source=tests/net/secrets.sh
 . "$here/secrets.sh"

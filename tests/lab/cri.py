@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 """The containers of the pod runner (podrunner.py) as a container runtime tells them, for standin-cri: each pod's unit is one.
 
 usage: cri.py METHOD    with the request's message on standard input; the answer's is printed

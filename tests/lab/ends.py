@@ -6,8 +6,8 @@ usage: ends.py ROOT
 import base64
 import os
 import ssl
-import subprocess
 import sys
+import tempfile
 
 import yaml
 
@@ -20,8 +20,10 @@ KUBELET = "var/lib/kubelet/pki"
 
 
 def end_of(pem):
-    out = subprocess.run(["openssl", "x509", "-noout", "-enddate"], input=pem, capture_output=True, check=True).stdout
-    return int(ssl.cert_time_to_seconds(out.decode().strip().removeprefix("notAfter=")))
+    with tempfile.NamedTemporaryFile() as file:  # a test polls this, and starting openssl takes 50 ms
+        file.write(pem)
+        file.flush()
+        return int(ssl.cert_time_to_seconds(ssl._ssl._test_decode_cert(file.name)["notAfter"]))
 
 
 def read(path):

@@ -41,6 +41,7 @@ from podrunner_node import Node  # noqa: E402
 LAB_BIN = "/usr/lib/triarch-lab/bin"  # wrappers, with which tests inject faults
 ENDED = "/run/triarch-lab/ended"  # for cri.py: of each pod when the container began that has ended last
 RUNTIME = "/run/containerd/containerd.sock"
+FRUGAL = {"GOMAXPROCS": "1", "GOGC": "300"}  # see node/frugal.conf
 SCAN_S = 0.2
 BACKOFF_S = (1, 2, 4, 8, 10)
 STEADY_S = 30  # a process that lived this long starts the back-off anew
@@ -131,7 +132,7 @@ class Container:
             self.prepare(volume)
             line += ["--ro-bind" if mount.get("readOnly") else "--bind", volume["path"], mount["mountPath"]]
         line += ["--clearenv", "--setenv", "PATH", f"{LAB_BIN}:{versions.programs(self.tag)}:/usr/sbin:/usr/bin", "--setenv", "LAB_IMAGE_TAG", self.tag]
-        for name, value in self.environment.items():
+        for name, value in (FRUGAL | self.environment).items():
             line += ["--setenv", name, value]
         return line + ["--chdir", "/", "--"] + self.command
 

@@ -82,7 +82,7 @@ for i in 1 2 3; do
 done
 wait_until 60 holder_is host1 || fail "keepalived: the address is at \"$(vip_holders)\""
 capture_start
-probe_start
+probe_start 20
 sleep 2
 
 # ---- what is refused ----

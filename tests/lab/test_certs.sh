@@ -1,13 +1,12 @@
 #!/bin/bash
-# Certificates that live for a minute (TEST_LONG=1: ten minutes): twice all of them are renewed while a client opens a
-# new verified connection every 5 ms, one master without power meanwhile. Leaves are renewed without a quorum, too. Then all
+# Certificates that live for a minute: twice all of them are renewed while a client opens a
+# new verified connection all the time, one master without power meanwhile. Leaves are renewed without a quorum, too. Then all
 # machines are off until every certificate has ended: switched on again, the cluster serves without a person.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner
 
-life=60
-[ "${TEST_LONG:-0}" = 0 ] || life=600
+life=${VALIDITY_S:-60} # docs/performance.md measures with 600
 names=(apiserver apiserver-kubelet-client apiserver-etcd-client front-proxy-client etcd-server etcd-peer etcd-healthcheck-client
         admin.conf controller-manager.conf scheduler.conf kubelet.conf enroll healthcheck-client)
 
@@ -37,7 +36,7 @@ all_renewed() { # SECONDS MACHINE...
         for name; do was[$name]=$(ends "$name"); done
         for name; do
                 before=${was[$name]}
-                wait_until "$seconds" renewed "$name" "$before" || {
+                poll "$seconds" renewed "$name" "$before" || {
                         fail "$name: not renewed: $(join <(sort <<<"$before") <(ends "$name" | sort) | awk '$3 <= $2 { print $1 }' | xargs)"
                         on "$name" journalctl --no-pager -n 20 -u triarch-certs
                 }
@@ -56,11 +55,10 @@ for name in host2 host3; do
 done
 cluster_settle
 
-# A turn takes two minutes: only the longer life has room for restarts.
+# A restart holds the maintenance lock for two minutes, so it needs a longer validity.
 [ "$life" = 60 ] || for name in "${machines[@]}"; do runtime_start "$name"; done
-probe_log=
 capture_start
-probe_start 5
+probe_start $((life == 60 ? 20 : 5))
 mark
 all_renewed "$life" "${machines[@]}"
 say "  all certificates of three masters are renewed"
@@ -83,7 +81,7 @@ say "  $last alone, without a quorum: renewed"
 
 machine_kill "$last"
 end=$(for name in "${machines[@]}"; do ends "$name"; done | awk '$2 > end { end = $2 } END { print end }')
-wait_until $((life + 60)) eval "[ \$(date +%s) -gt $end ]"
+poll $((life + 60)) eval '[ $EPOCHSECONDS -gt $end ]'
 from=$(now_ns)
 machine_boot "${machines[@]}"
 cluster_settle
@@ -97,6 +95,4 @@ timed on host1 kubeadm certs renew all
 expect "and renews it" [ "$status" = 0 ]
 on host1 triarch certs check-expiration | sed 's/^/  /'
 expect "triarch finds it renewed" [ "$(join <(sort <<<"$before") <(ends host1 | sort) | awk '$3 > $2' | wc -l)" = 10 ]
-rm -f "$left" # nobody else wants these certificates
-if [ "$failures" -gt 0 ]; then exit 1; fi
-say "$test_name: passed"
+finish

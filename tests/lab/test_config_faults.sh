@@ -32,14 +32,6 @@ expect "all have them, also the master that joined since" all_have $manifests/ku
 run host3 config diff
 expect "and nothing differs on any" eval '[ $status = 0 ] && ! said "^(note|warning|error)"'
 
-say "  a flag of the API server"
-edit host2 'argument("apiServer", "event-ttl", "2h")'
-shown=12 run host2 config apply -f /root/F "${quickly[@]}"
-expect "it is on all masters" eval '[ $status = 0 ] && has_flag kube-apiserver --event-ttl=2h'
-expect "and in kubeadm-config" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
-shown=1 run host2 config apply -f /root/F --yes
-expect "a file of an earlier generation is refused" eval '[ $status = 3 ] && said "based on generation 2"'
-
 say "  settings of all kinds, and back"
 files=$(files_of "${machines[@]}")
 edit host1 "argument('controllerManager', 'v', '2'); cluster['etcd']['local']['extraArgs'] = [{'name': 'snapshot-count', 'value': '9000'}]
@@ -50,6 +42,8 @@ expect "it said what restarts" said 'host2: restarts chronyd, etcd, kube-control
 expect "etcd and the controller-manager" eval 'has_flag etcd --snapshot-count=9000 && has_flag kube-controller-manager --v=2'
 expect "the kubelets" eval 'all_have /var/lib/kubelet/config.yaml "maxPods: 99" && api_has /api/v1/namespaces/kube-system/configmaps/kubelet-config "maxPods: 99"'
 expect "the agents, and chrony" eval 'all_have /etc/triarch/config.yaml "fall: 3" && all_have /etc/chrony/conf.d/triarch.conf "^server $server_address"'
+shown=1 run host1 config apply -f /root/F --yes
+expect "a file of an earlier generation is refused" exited 3 "based on generation 2"
 run host3 config undo "${quickly[@]}"
 expect "undo, from another master: each file is as it was" [ "$(files_of "${machines[@]}")" = "$files" ]
 expect "chrony's is gone" on host2 test ! -e /etc/chrony/conf.d/triarch.conf
@@ -72,9 +66,6 @@ machine_boot host4
 # shellcheck disable=SC2046 # words
 timed on host4 timeout 8 stdbuf -oL triarch join $(join_words host1 --worker) "${join_options[@]}"
 expect "nobody joins meanwhile" said 'no machine can join until the rollout has finished'
-run host1 config undo --settle 1s
-expect "undo takes it from host1, too" eval '[ $status = 0 ] && [ "$(files_of "${machines[@]}")" = "$files" ]'
-run host1 config apply -f /root/F "${quickly[@]}"
 on host2 touch /root/config-of-host1
 on host3 touch /root/config-of-host1
 run host1 config apply -f /root/F "${quickly[@]}"

@@ -5,8 +5,8 @@ lab_enter "$@"
 use_podrunner
 
 vip=$vip6 loopback='[::1]'
-init_options=(--vip "$vip6/$prefix6" --apiserver-advertise-address "${machine_address6[host1]}"
-        --pod-network-cidr fd01::/48 --service-cidr fd02::/112 --ignore-preflight-errors CRI)
+init_options+=(--vip "$vip6/$prefix6" --apiserver-advertise-address "${machine_address6[host1]}"
+        --pod-network-cidr fd01::/48 --service-cidr fd02::/112)
 
 moved() {
         one_holder && ! holder_is "$active"
@@ -31,7 +31,7 @@ on host1 systemctl start triarch-certs
 expect "renewal may ask the machine's own ports" grep -F "${machine_address6[host1]}/128" <(on host1 systemctl show -p IPAddressAllow triarch-certs)
 
 capture_start
-probe_start
+probe_start 50
 sleep 1
 active=$(vip_holders)
 mark

@@ -62,6 +62,6 @@ on host2 mount -o remount,size=1g /var/lib/etcd
 killed_at noted:etcd-promote host2
 expect "with room on its disk, the removed one gets its vote" test "$(voters)" = "host1 host2"
 undo host2
-
-masters=
+machine_wipe host2
+machine_boot host2
 finish

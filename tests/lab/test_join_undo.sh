@@ -51,5 +51,5 @@ done
 ends 0 'is now a master' host2 triarch join
 cluster_settle 120 host1 host2
 say "  ok: killed within each write of the journal, and switched off as a learner and as a voter: voters $(voters)"
-masters=
+masters="host1 host2"
 finish

@@ -91,11 +91,11 @@ api PATCH $default/pods/web/status '{"status": {"phase": "Running", "conditions"
 api POST $budgets '{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web-budget"},
         "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "web"}}}}' >/dev/null
 capture_start
-probe_start 20
+probe_start 50
 mark
 timed on host1 triarch upgrade apply $next "${quickly[@]}" --hold --no-wait
 expect "the point is said before it begins, and the worker's command" said 'is upgraded to 3.6, on host3. That is the point of no return' "w1 \($old\): kubectl drain w1"
-expect "a budget is waited for, by name" wait_until 300 declared 'c["master"] == "host1" and "cannot evict pod default/web" in c["why"] and "web-budget" in c["why"]'
+expect "a budget is waited for, by name" poll 300 declared 'c["master"] == "host1" and "cannot evict pod default/web" in c["why"] and "web-budget" in c["why"]'
 expect "all members have the bridge by then" eval 'all_run etcd 3.5.32-0 && [[ $(etcd_cluster) == 3.5.* ]]'
 expect "host1 is cordoned, and has its API server still" eval 'cordoned host1 && all_run kube-apiserver $old'
 expect "there is a snapshot" on host1 sh -c 'triarch snapshot check /var/lib/triarch/snapshots/*.zst'
@@ -124,7 +124,7 @@ machine_kill host2
 machine_boot host2
 runtimes_start host2
 kill_at_each_step host2 >>"$lab_out/$test_name.killed.host2" 2>&1 &
-asked=host1 wait_until 600 declared 'c["passed"]' || fail "the last member does not begin"
+asked=host1 poll 600 declared 'c["passed"]' || fail "the last member does not begin"
 mark
 run host1 upgrade undo
 expect "past that point there is no undo" eval '[ $status = 1 ] && said "etcd cannot be downgraded"'

@@ -39,12 +39,12 @@ say "  the last member with etcd 3.4 is removed"
 run host1 upgrade apply $next --yes --settle 5s --no-wait
 wait_until 120 in_step host1 etcd proving || fail "host1 does not get the bridge"
 on host2 sh -c 'cp /etc/triarch/config.yaml /root/ && echo "# by hand" >>/etc/triarch/config.yaml' # so it stops after its etcd
-wait_until 180 declared 'c["master"] == "host2" and "changed externally" in c["why"]' || fail "host2 does not get the bridge"
+poll 180 declared 'c["master"] == "host2" and "changed externally" in c["why"]' || fail "host2 does not get the bridge"
 expect "there is a way back so far" declared 'not c["passed"]'
 machine_kill host3
 wait_until 60 on host1 triarch master remove host3 --dry-run || fail "host3 cannot be removed"
 run host1 master remove host3
-expect "that is the point of no return" wait_until 60 declared 'c["passed"]'
+expect "that is the point of no return" poll 60 declared 'c["passed"]'
 on host2 cp /root/config.yaml /etc/triarch/
 run host1 upgrade undo
 expect "undo leaves both with the bridge" [ "$status $(image host1 etcd) $(image host2 etcd) $(image host1 kube-apiserver)" = "0 3.5.32-0 3.5.32-0 $old" ]

@@ -10,7 +10,7 @@ coredns=/api/v1/namespaces/kube-system/configmaps/coredns
 
 first_master() { # OPTION...
         package host1 $old
-        timed on host1 triarch init --kubernetes-version $old --vip "$vip/$prefix" "$@"
+        timed on host1 triarch init --kubernetes-version $old "${init_options[@]}" "$@"
         [ "$status" = 0 ] || { cat "$log"; die "init ended with $status"; }
         runtimes_start host1
 }
@@ -33,7 +33,7 @@ all_have() { # VERSION MACHINE...
 
 say "  a master alone"
 machines_fresh
-first_master --ignore-preflight-errors CRI
+first_master
 api PATCH $coredns '{"data": {"Corefile": ".:53 {\n    forward . 192.0.2.53\n}\n"}}' >/dev/null
 wait_until 60 api GET /api/v1/namespaces/default/serviceaccounts/default
 api POST /api/v1/namespaces/default/pods '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"},
@@ -47,12 +47,12 @@ expect "cgroup v1 stands against it" eval '[ $status = 2 ] && said "error: host1
 timed on host1 triarch upgrade plan $next
 expect "an own Corefile is told, and that the API will be away" said 'warning: .*Corefile was customized' 'warning: .*API'
 goes host1 upgrade apply $next --no-wait
-expect "a pod that nothing makes again is waited for" wait_until 120 declared '"default/bare" in c["why"]'
+expect "a pod that nothing makes again is waited for" poll 120 declared '"default/bare" in c["why"]'
 goes host1 upgrade apply $next --disable-eviction
 expect "with --disable-eviction it goes" eval '[ $status = 0 ] && ! api GET /api/v1/namespaces/default/pods/bare 2>/dev/null && all_have $next host1'
 expect "the Corefile stays" api_has $coredns 192.0.2.53
 run host1 upgrade undo "${quickly[@]}" --no-wait
-wait_until 60 declared '"waiting for kubelet package" in c["why"]' || fail "the undo does not ask for the old package"
+poll 60 declared '"waiting for kubelet package" in c["why"]' || fail "the undo does not ask for the old package"
 goes host1 upgrade apply $next
 expect "the newer version calls an undo off" eval '[ $status = 0 ] && said "^rolled back: " && all_have $next host1 &&
         api_has /apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy kube-proxy:$next'

@@ -109,7 +109,7 @@ expect "kube-proxy restarts" grep -q triarch.dev/recovered \
         <<<"$(on host3 /usr/lib/triarch-lab/api.py GET /apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy)"
 
 capture_start
-probe_start
+probe_start 50
 mark
 machine_boot host1 host2
 expect "host1 retires" wait_until 120 retired host1

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Each of three masters is destroyed and replaced, the first one first, while a client uses the address. Then a living one is.
-# With TEST_LONG=1 two living ones are removed, and the last is replaced.
+# Two of three masters are destroyed and replaced while a client uses the VIP. Then two running masters are removed, and the
+# last one is replaced. test_life_replace.sh replaces a running master of three.
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner
@@ -57,8 +57,6 @@ destroy() { # MACHINE: while it has the address
         wait_until 60 write_gap || fail "the other two do not go on"
         measure
         say "  $1 destroyed: longest gap $gap_ms ms, of writes $(write_gap) ms"
-        # etcd's leader blocks once on its full socket to a dead member, and a removal waits for that. No person is so fast.
-        [ "${TEST_LONG:-0}" != 1 ] || sleep 60
 }
 
 offer() { # WORD...: sets words, through the address
@@ -86,7 +84,7 @@ replaces() { # NEW OLD MASTER...
 
 cluster_ensure
 capture_start
-probe_start 20
+probe_start 50
 nsenter --net=/run/netns/client -- python3 -B "$lab_dir/writer.py" "$lab_state/host1/root/etc/kubernetes/admin.conf" >"$lab_state/writes" &
 trap "kill $!; watch_end" EXIT
 cluster_ca=$lab_state/ca.crt at=host2 machines+=(host4) workers=()
@@ -111,7 +109,7 @@ timed on host2 triarch master list
 sed 's/^/    /' "$log"
 expect "the list counts the quorum" grep -q '2 of 3 up, 2 needed' "$log"
 refused "a second master" 'would lose quorum.*host1 is down' host2 master remove host3
-offer host1
+offer "${machine_address[host1]}"
 refused "the old name" 'old-machine-destroyed' host4 join "${words[@]}" --node-name host1
 refused "a machine that is unfit" 'ERROR CRI' host4 join "${words[@]:0:5}"
 replaces host4 host1 host2 host3 host4
@@ -138,34 +136,20 @@ expect "the replacement has the turn" grep -q 'host2.*remove' "$log"
 replaces host2 host2 host2 host3 host4
 expect "the old machine's request is deleted" absent "$requests/host2"
 
-# ---- the third ----
-destroy host3
-another host1
-offer "${machine_address[host3]}"
-replaces host1 host3 host1 host2 host4
-
-# ---- a living one, which has the address ----
-another host3
-wait_until 60 give_address host4 || fail "the address does not come to host4"
-offer host4
-replaces host3 host4 host1 host2 host3
-expect "the new one was added first" grep -q 'Quorum now: 4 of 4' "$log"
-expect "host4 retires" wait_until 120 retired host4
-
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        for name in host1 host2; do
-                wait_until 60 give_address $name || fail "the address does not come to $name"
-                mark
-                timed on host3 triarch master remove $name
-                [ "$status" = 0 ] || fail "$(cat "$log")"
-                expect "$name retires" wait_until 120 retired $name
-                measure
-                say "  $name removed alive in $seconds s: longest gap $gap_ms ms, of writes $(write_gap) ms"
-        done
-        on host1 triarch reset --force >/dev/null
-        offer host3
-        replaces host1 host3 host1
-        masters=
-fi
-machine_wipe host4
+# ---- running masters that hold the VIP ----
+for name in host4 host2; do
+        wait_until 60 give_address $name || fail "the VIP does not move to $name"
+        mark
+        timed on host3 triarch master remove $name
+        [ "$status" = 0 ] || fail "$(cat "$log")"
+        expect "$name shuts itself down" wait_until 120 retired $name
+        measure
+        say "  $name removed in $seconds s: longest gap $gap_ms ms, of writes $(write_gap) ms"
+done
+on host1 triarch reset --force >/dev/null
+at=host3
+offer host3
+replaces host1 host3 host1
+expect "the new master was added first" grep -q 'Quorum now: 2 of 2' "$log"
+masters=
 finish

@@ -21,7 +21,7 @@ succeeds() { # MACHINE WORD...
 machines_fresh host1 host2 host3 host4
 external_etcd
 join_options=(--ignore-preflight-errors CRI,ExternalEtcdVersion)
-succeeds host1 triarch init --config /root/cluster.yaml --vip "$vip/$prefix" "${join_options[@]}"
+succeeds host1 triarch init --config /root/cluster.yaml "${init_options[@]}" "${join_options[@]}"
 cluster_join host2
 cluster_join host3
 expect "three masters" wait_until 60 masters_are host1 host2 host3

@@ -18,16 +18,16 @@ server=$(container "$owner" kube-apiserver)
 on "$owner" sh -c "echo $server >/etc/triarch-lab/old"
 on "$other" touch /etc/kubernetes/scheduler.conf
 capture_start
-probe_start
+probe_start 20
 sleep 1 # the control's second
 mark
 on "$owner" systemctl start triarch-upkeep
-wait_until 120 restarted "$owner" kube-apiserver "$server" || fail "the API server of $owner is not restarted"
+poll 120 restarted "$owner" kube-apiserver "$server" || fail "the API server of $owner is not restarted"
 on "$other" systemctl start triarch-upkeep
 wait_until 60 livez "${machine_address[$owner]}" || fail "the API server of $owner does not come back"
 expect "meanwhile $other waits" [ "$(container "$other" kube-scheduler)" = "$scheduler" ]
 upkeep_show
-wait_until 400 restarted "$other" kube-scheduler "$scheduler" || fail "the scheduler of $other is not restarted"
+poll 400 restarted "$other" kube-scheduler "$scheduler" || fail "the scheduler of $other is not restarted"
 expect "the turn was free before" told "any(d['change'].startswith('kube-apiserver') and d['outcome'] == 'well' for d in $owner['done'])"
 measure
 upkeep_show

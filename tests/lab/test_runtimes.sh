@@ -1,6 +1,6 @@
 #!/bin/bash
 # init and join on machines with the containerds of three Debians (12, 13 and the next), each configured as it comes, by a guide,
-# or by a GPU's toolkit. Then files that the operator puts there between two runs. test_adopt follows on the same machines.
+# or by a GPU's toolkit. Then files that the operator puts there between two runs.
 source "$(dirname "$0")/cluster.sh"
 lab_inside || for suite in trixie forky; do # out here, where the mirror is
         "$lab_dir/../containerd" $suite >/dev/null
@@ -10,7 +10,7 @@ use_podrunner
 
 config=/etc/containerd/config.toml
 options=(--ignore-preflight-errors ImagePull)
-init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 "${options[@]}")
+init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --skip-phases wait-addons "${options[@]}")
 join_options=("${options[@]}")
 
 install_containerd() { # MACHINE [SUITE]
@@ -56,8 +56,8 @@ as_wanted host1 1.6
 expect "host1: also for the GPU's runtime" goes_by host1 "runtime nvidia"
 as_wanted host2 1.7
 as_wanted host3 2
-masters="host1 host2 host3"
-cluster_settle 120 $masters
+masters=${machines[*]}
+cluster_settle 120
 
 say "another file between two runs, with which containerd runs, but not once it is changed"
 phase=(triarch init phase runtime --config /etc/triarch/config.yaml)

@@ -94,17 +94,17 @@ masters=
 member=$(container host2 etcd)
 
 expect "13 MiB are written" fill 1 136
-expect "status warns before etcd is full" wait_until 60 says host3 '^warning .*close to the quota.*quota-backend-bytes'
+expect "status warns before etcd is full" poll 60 says host3 '^warning .*close to the quota.*quota-backend-bytes'
 for name in "${machines[@]}"; do
-        expect "host3 shows the size of $name" wait_until 60 says host3 "$name .* in use, [89].% of the 16.0 MiB quota"
+        expect "host3 shows the size of $name" poll 60 says host3 "$name .* in use, [89].% of the 16.0 MiB quota"
 done
 expect "the metrics have the quota" [ "$(metric host2 triarch_etcd_quota_bytes)" = $quota ]
 show host3
 
 etcd host1 put /before 1 >/dev/null
 expect "etcd is filled until NOSPACE" fill_up
-expect "live data fills it, and host1 says what to do" wait_until 180 says host1 '^alarm .*live data.*quota-backend-bytes'
-expect "host3 points to host1" wait_until 60 told '"host1 is next to free space" in s["etcdFull"]["why"]'
+expect "live data fills it, and host1 says what to do" poll 180 says host1 '^alarm .*live data.*quota-backend-bytes'
+expect "host3 points to host1" poll 60 told '"host1 is next to free space" in s["etcdFull"]["why"]'
 expect "the alarm stays" alarm NOSPACE
 expect "only host1 has tried, once" [ "$(defragmented)" = "host1( host1)" ]
 expect "and not as the leader" eval 'leads host2 || leads host3'
@@ -113,12 +113,12 @@ show host1
 
 began=$SECONDS
 etcd host1 del --prefix /fill/ >/dev/null
-expect "keys are deleted, and it heals by itself" wait_until 240 healed
+expect "keys are deleted, and it heals by itself" poll 240 healed
 say "  after $((SECONDS - began)) s: $(defragmented)"
 expect "never two members at once" one_at_a_time
 expect "other keys are there" [ "$(etcd host2 get --print-value-only /before)" = 1 ]
 for name in "${machines[@]}"; do
-        expect "$name is small" wait_until 60 is_small "$name"
+        expect "$name is small" poll 60 is_small "$name"
         expect "and its upkeep is over" wait_until 60 has_ended "$name" triarch-upkeep
         on "$name" journalctl -q -u triarch-upkeep -t triarch | sed 's/^/    /'
 done
@@ -139,7 +139,7 @@ etcd host1 compact --physical "$(etcd host1 get /kept -w fields | awk '/"Revisio
 expect "a file of free pages is told apart" wait_until 90 eval 'etcd host1 put /kept 1 && says host2 "^warning .*upkeep defragment"'
 on host2 rm /var/lib/triarch/upkeep/defragment.json # as if a day had passed
 on host2 systemctl start triarch-upkeep
-expect "host2 is defragmented by itself" wait_until 90 is_small host2
+expect "host2 is defragmented by itself" poll 90 is_small host2
 expect "in its turn" told 's["turn"]["node"] == "host2" and s["turn"]["step"] == "defragment"'
 expect "on standby" says_verbose host2 '^vip .*, in standby'
 
@@ -150,29 +150,29 @@ expect "and is refused on a full disk" grep 'Free some space.*has 1 MiB free' "$
 expect "which changes nothing" eval '[ $status = 1 ] && ! is_small host1 && told "not s[\"turn\"] or s[\"turn\"][\"node\"] != \"host1\""'
 timed on host1 timeout 400 triarch upkeep defragment
 sed 's/^/    /' "$log"
-expect "with room on the disk it is done" eval '[ $status = 0 ] && wait_until 60 is_small host1'
+expect "with room on the disk it is done" eval '[ $status = 0 ] && poll 60 is_small host1'
 expect "never two members at once" one_at_a_time
 
 machine_kill host3
 wait_until 60 etcd host1 put /kept 1
 expect "etcd fills up in the turn of host1, and host3 is dead" fill_up
 etcd host1 del --prefix /fill/ >/dev/null
-expect "it waits, and says what to do" wait_until 120 says host1 '^alarm .*host3 is not responding.*--force'
+expect "it waits, and says what to do" poll 120 says host1 '^alarm .*host3 is not responding.*--force'
 for name in host1 host2; do
         on "$name" timeout 240 triarch upkeep defragment --force 2>&1 | sed 's/^/    /' || fail "--force on $name"
 done
-expect "so it heals" wait_until 30 healed
+expect "so it heals" poll 30 healed
 
 machine_boot host3
 expect "host3 comes back, and takes writes" wait_until 240 eval 'etcd host3 put /kept 1 && healed'
 expect "live data fills etcd again" wait_until 400 eval 'fill 200 600; says host1 "^alarm .*live data"'
 for name in "${machines[@]}"; do
         on "$name" sed -i "s/=$quota/=$((2 * quota))/" /etc/kubernetes/manifests/etcd.yaml
-        expect "$name gets a higher quota" wait_until 120 says_verbose "$name" "$name .* of the 32.0 MiB quota"
+        expect "$name gets a higher quota" poll 120 says_verbose "$name" "$name .* of the 32.0 MiB quota"
 done
-expect "which ends the alarm" wait_until 120 healed
+expect "which ends the alarm" poll 120 healed
 
 printf '{"action": "ACTIVATE", "memberID": "7", "alarm": "%s"}\n' CORRUPT NOSPACE | post maintenance/alarm
-expect "beside CORRUPT it does nothing, and says so" wait_until 120 says host2 '^alarm .*also has a CORRUPT alarm'
+expect "beside CORRUPT it does nothing, and says so" poll 120 says host2 '^alarm .*also has a CORRUPT alarm'
 expect "both alarms stay" eval 'alarm CORRUPT && alarm NOSPACE'
 finish

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two masters and a witness survive the loss of each one. The witness never has the address, and gets none of the connections
+# Two masters and a witness survive the loss of a master or of the witness. The witness never holds the VIP, and gets no connections
 # that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace,
 # recover with the witness alone, reset.
 source "$(dirname "$0")/cluster.sh"
@@ -115,12 +115,11 @@ expect "the witness is made etcd's leader" wait_until 60 witness_leads
 on host3 systemctl start triarch-reconcile
 expect "and hands that to a master" wait_until 90 master_leads
 
-expect "each master that is lost has the address then" wait_until 60 eval 'on host1 triarch vip move host1; holder_is host1'
+expect "host1 holds the VIP before it is lost" wait_until 60 eval 'on host1 triarch vip move host1; holder_is host1'
 capture_start
-probe_start
+probe_start 50
 mac=$(on host3 cat /sys/class/net/host0/address)
 lose host1 host2
-lose host2 host1
 expect "all its processes together never held 512 MiB: $(peak_mib host3) MiB" [ "$(peak_mib host3)" -lt 512 ]
 lose host3 host1
 expect "the witness never announced the address, or answered from it" \

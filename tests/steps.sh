@@ -22,7 +22,7 @@ fetch_programs() {
 # --- unit
 
 # shellcheck disable=SC2034
-slow_units='init_faults|config_fields|pki_rerun|pki_renew_killed|pki_rotation_killed|recover_faults' # --quick leaves them out
+slow_units='init_faults|config_fields|pki_rerun|pki_renew_killed|pki_rotation_killed|recover_faults' # not in --quick and unit/fast
 
 # Runs CTest, and gives each of its tests a result and a log.
 units() { # PRESET [CTEST-OPTION...]
@@ -42,9 +42,9 @@ units() { # PRESET [CTEST-OPTION...]
 	done < <(sed -nE 's/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: (test_)?([^ ]+) [ .*]*(.*[^0-9])([0-9]+)\.[0-9]+ sec$/\2 \4 \3/p' "$log")
 	report_driver $status $((SECONDS - begin)) "unit-$1" unit
 }
-step_unit() {
-	units asan
-	units release
+step_unit() { # [CTEST-OPTION...]
+	units asan "$@"
+	units release "$@"
 }
 
 # --- sim
@@ -106,9 +106,9 @@ fuzz() { # NAME
 	[ $status = 0 ] # libFuzzer exits with 77 after a finding, which would count as skipped
 }
 fuzz_one() { one "fuzz/$1" fuzz "$1"; }
-step_fuzz() {
-	local names
-	mapfile -t names < <(basename -s .c -a tests/fuzz/fuzz_*.c)
+step_fuzz() { # [NAME...]
+	local names=("$@")
+	[ $# -gt 0 ] || mapfile -t names < <(basename -s .c -a tests/fuzz/fuzz_*.c)
 	each "$jobs" fuzz_one "${names[@]#fuzz_}"
 }
 
@@ -128,10 +128,13 @@ step_tools() {
 	each 1 tools_one "${names[@]}"
 }
 
+suites=(bullseye trixie sid arm64)
+
+# The unit tests run without their long cases, which are too slow under qemu.
 suite_one() { # a Debian release, or arm64
-	if [ "$1" = arm64 ]; then one suites/arm64 tests/package/emulate arm64; else one "suites/$1" tests/package/suite "$1"; fi
+	if [ "$1" = arm64 ]; then one suites/arm64 env -u TEST_LONG tests/package/emulate arm64; else one "suites/$1" tests/package/suite "$1"; fi
 }
-step_suites() { each 1 suite_one bullseye trixie sid arm64; }
+step_suites() { each 1 suite_one "${suites[@]}"; }
 
 # --- net
 
@@ -190,18 +193,38 @@ step_lab() { # [ARGUMENT...]
 
 # --- bench
 
-bench_all() {
-	local program
-	for program in build/release/tests/bench_* tests/bench/bench_*.sh; do
-		[ ! -x "$program" ] || "$program" || return 1
+# Each row of the failover table is a benchmark of its own, because the whole table does not fit into a shard.
+bench_names() {
+	basename -a tests/bench/bench_* | sed 's/^bench_//; s/\..*//'
+	tests/bench/failover --list | sed 's/^/failover-/; s/ .*//' || return
+	printf '%s\n' bootstrap bare outage rollout rotation
+}
+
+bench_one() { # NAME[-ARGUMENT]
+	local name argument program
+	IFS=- read -r name argument <<<"$1"
+	for program in "tests/bench/$name" "tests/bench/bench_$name.sh" "build/release/tests/bench_$name"; do
+		[ ! -f "$program" ] || break
 	done
+	one "bench/$1" "$program" ${argument:+"$argument"}
 }
 step_bench() {
-	one bench bench_all
-	one failover tests/bench/failover
-	one bootstrap tests/bench/bootstrap
-	one bare tests/bench/bare
-	one outage tests/bench/outage
-	one rollout tests/bench/rollout
-	one rotation tests/bench/rotation
+	local names
+	mapfile -t names < <(bench_names)
+	each 1 bench_one "${names[@]}"
+}
+
+# --- all steps
+
+# Prints every test of --long as STEP/NAME. Steps that need the same builds are neighbors.
+long_tests() {
+	local step
+	printf 'style/%s\n' "${style_checks[@]}"
+	basename -s .c -a tests/fuzz/fuzz_*.c | sed 's|^fuzz_|fuzz/|'
+	tr '|' '\n' <<<"fast|$slow_units" | sed 's|^|unit/|'
+	printf 'sim/%s\n' "${simulations[@]}" "${mutants[@]}"
+	for step in package tools net; do names_in $step | sed "s|^|$step/|"; done
+	tests/lab/run --list | sed 's|^|lab/|' || return
+	bench_names | sed 's|^|bench/|' || return
+	printf 'suites/%s\n' "${suites[@]}"
 }

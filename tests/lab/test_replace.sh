@@ -57,6 +57,8 @@ destroy() { # MACHINE: while it has the address
         wait_until 60 write_gap || fail "the other two do not go on"
         measure
         say "  $1 destroyed: longest gap $gap_ms ms, of writes $(write_gap) ms"
+        # etcd's leader blocks once on its full socket to a dead member, and a removal waits for that. Measurements should exclude it.
+        sleep "${REPLACE_AFTER_S:-0}"
 }
 
 offer() { # WORD...: sets words, through the address
@@ -84,7 +86,7 @@ replaces() { # NEW OLD MASTER...
 
 cluster_ensure
 capture_start
-probe_start 50
+probe_start 20
 nsenter --net=/run/netns/client -- python3 -B "$lab_dir/writer.py" "$lab_state/host1/root/etc/kubernetes/admin.conf" >"$lab_state/writes" &
 trap "kill $!; watch_end" EXIT
 cluster_ca=$lab_state/ca.crt at=host2 machines+=(host4) workers=()

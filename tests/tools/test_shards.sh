@@ -1,0 +1,66 @@
+#!/bin/bash
+# The shards of tests/run --long: the rules of the split, and that the workflow's shards run every test exactly once.
+# shellcheck source=tests/package/lib.sh
+source "$(dirname "$0")/../package/lib.sh"
+cd "$top"
+
+# ---- the split ----
+
+cat >"$dir/durations" <<'END'
+setup/*    0
+build/*    300
+lab/*      ~600  # a comment
+lab/c      600 follows
+lab/huge   2401
+unit/a     1800
+END
+shard() { # K/N NAME...
+	tests/shards "$dir/durations" "$1" <<<"${*:2}" 2>"$dir/error" | xargs
+}
+refused() { # PATTERN K/N NAME...
+	local status=0
+	shard "${@:2}" || status=$?
+	holds "\"$2\" is refused: $(<"$dir/error")" grep -q "^3 .*$1" <<<"$status $(<"$dir/error")"
+}
+
+is "45 minutes fit" "lab/a lab/b lab/c lab/d" "$(shard 1/1 lab/{a,b,c,d})"
+is "shards are balanced" "lab/d lab/e" "$(shard 2/2 lab/{a,b,d,e})"
+is "a test stays with its predecessor" "lab/b lab/c" "$(shard 2/3 lab/{a,b,c,d})"
+is "no shard is empty" lab/e "$(shard 3/3 lab/{a,b,d,e})"
+refused 'at least 2' 1/1 unit/a lab/a # only because of the two builds
+refused 'at most 1' 1/2 lab/{b,c}
+refused 'no shard can run lab/huge' 1/2 lab/{a,huge}
+refused 'no duration for net/a' 1/1 net/a
+for bad in 0/1 2/1 1/0 1 '' a/b -1/1 1/1/1; do
+	refused 'not a valid shard' "$bad" lab/a
+done
+
+# ---- the workflow ----
+
+# shellcheck disable=SC2016 # an expression of the workflow
+holds "the workflow takes N from its matrix" grep -qF -- '--long --shard ${{ matrix.shard }}/${{ strategy.job-total }}' .github/workflows/tests.yaml
+read -ra matrix < <(python3 -c 'import sys, yaml; print(*yaml.safe_load(sys.stdin)["jobs"]["long"]["strategy"]["matrix"]["shard"])' \
+	<.github/workflows/tests.yaml)
+tests/run --long --list >"$dir/all"
+for number in "${matrix[@]}"; do
+	tests/shards tests/durations "$number/${#matrix[@]}" <"$dir/all" | tee "$dir/last"
+done >"$dir/shards"
+is "its shards together are the whole list" "$(<"$dir/all")" "$(<"$dir/shards")"
+is "no test is in two shards" "" "$(sort "$dir/shards" | uniq -d)"
+is "tests/run lists the same shard" "$(<"$dir/last")" "$(tests/run --long --shard "$number/$number" --list)"
+is "and refuses too few" 3 "$(tests/run --long --shard 1/1 --list || echo $?)"
+
+# ---- the test files ----
+
+files() {
+	find tests -name 'test_*.sh' -not -path 'tests/unit/*' -o -name 'fuzz_*.c' -o -name 'bench_*'
+	find tests/bench -maxdepth 1 -type f -not -name '*.*'
+	find tests/sim -name '*_sim.c' -o -name '*_mutants.c'
+}
+is "every test file is in a shard" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz|bench)_#/#; s/(_sim)?\.(c|sh)$//' |
+	grep -vxFf <(cut -d- -f1 "$dir/shards"))"
+holds "so are the unit tests that are not listed by name" grep -qx unit/fast "$dir/shards"
+is "and those that are exist" unit/fast "$(grep ^unit/ "$dir/shards" |
+	grep -vxFf <(find tests/unit -name 'test_*.c' | sed -E 's|.*/test_(.*)\.c|unit/\1|'))"
+is "the table has no deleted test" "" "$(grep -Eo '^[^#* ]+ ' tests/durations | tr -d ' ' | grep -Ev '^(setup|build)/' | grep -vxFf "$dir/all")"
+exit "$failed"

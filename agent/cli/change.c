@@ -3,9 +3,9 @@
 #include "agent/base/common/duration.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/change_preview.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
-#include "agent/cli/upkeep_common.h"
 #include "agent/cli/workers_follow.h"
 #include "agent/lifecycle/rollout/survey.h"
 #include "agent/state/generation/files.h"
@@ -15,7 +15,7 @@
 #define SETTLE_MAX_US UINT64_C(600000000) /* well below the 15-minute limit of lock rule 3 */
 
 int change_open(struct session *s, struct error *e) {
-        int r = upkeep_config(&s->own, e);
+        int r = maintenance_config(&s->own, e);
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         return r < 0 ? r : session_open(s, e);

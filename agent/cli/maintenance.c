@@ -1,10 +1,10 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/cli/command.h"
+#include "agent/cli/maintenance_common.h"
+#include "agent/cli/maintenance_status.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
-#include "agent/cli/upkeep_common.h"
-#include "agent/cli/upkeep_status.h"
 #include "agent/lifecycle/maintenance/command.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/loop.h"
@@ -91,7 +91,7 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
         struct runner r = { .lock = -1, .begin = begin_work, .report = show_progress, .userdata = &work };
         CLEANUP(jread_decref) json_t *steps = NULL;
         struct error later;
-        int k = upkeep_config(&config, e);
+        int k = maintenance_config(&config, e);
 
         if (k < 0)
                 return k;
@@ -102,7 +102,7 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
         name_change(c, r.request.change);
         /* Standard output belongs to the operator's command. */
         work.reporter = (struct reporter){ .out = m->json && !c->argv ? stdout : stderr, .json = m->json };
-        if ((k = upkeep_runner(&r, e)) < 0)
+        if ((k = maintenance_runner(&r, e)) < 0)
                 return k;
         steps = request_step_list(config->node_name, m->drain);
         reporter_steps(&work.reporter, steps, "your own work and waits for other masters");
@@ -160,7 +160,7 @@ static int end_own(const struct config *config, struct error *e) {
 
 static int end(const struct maintenance *m, struct error *e) {
         CLEANUP(config_freep) struct config *config = NULL;
-        int r = upkeep_config(&config, e);
+        int r = maintenance_config(&config, e);
 
         if (r < 0)
                 return r;
@@ -170,9 +170,9 @@ static int end(const struct maintenance *m, struct error *e) {
 
 static int status(const struct maintenance *m, struct error *e) {
         CLEANUP(config_freep) struct config *config = NULL;
-        int r = upkeep_config(&config, e);
+        int r = maintenance_config(&config, e);
 
-        return r < 0 ? r : upkeep_status_print(config, m->json, m->watch, e);
+        return r < 0 ? r : maintenance_status_print(config, m->json, m->watch, e);
 }
 
 static const struct verb {

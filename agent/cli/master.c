@@ -2,11 +2,11 @@
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/cli/master_list.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/token.h"
-#include "agent/cli/upkeep_common.h"
 #include "agent/lifecycle/remove/target.h"
 #include "agent/setup/enroll/token_command.h"
 #include "agent/state/members/retired.h"
@@ -161,7 +161,7 @@ static int run(struct master *m, struct error *e) {
                 return r;
         if (access(TRIARCH_CONFIG_FILE, F_OK) < 0 && errno == ENOENT)
                 return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
-        if ((r = upkeep_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
+        if ((r = maintenance_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
                 return r;
         if ((r = removal_probe(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,

@@ -5,12 +5,12 @@
 #include "agent/base/common/paths.h"
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/cli/node_approve.h"
 #include "agent/cli/node_list.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/tree.h"
-#include "agent/cli/upkeep_common.h"
 #include "agent/cli/workers_follow.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/rollout/workers_run.h"
@@ -49,7 +49,7 @@ static int remove_worker(const struct input *in, struct error *e) {
                 return error_set(e, EXIT_INPUT,
                                  "--timeout: invalid duration \"%s\": expected a value such as 10m",
                                  in->timeout);
-        if ((r = upkeep_config(&own, e)) < 0 || (r = node_remove(own, &q, e)) < 0)
+        if ((r = maintenance_config(&own, e)) < 0 || (r = node_remove(own, &q, e)) < 0)
                 return r;
         clean_line(stdout,
                    "%s was removed. Run `triarch reset` on it, or its kubelet registers it again when it "
@@ -80,7 +80,7 @@ static int approve(const struct input *in, struct error *e) {
 
 static int coordinate(const struct input *in, struct error *e) {
         CLEANUP(session_done) struct session s = { 0 };
-        int r = upkeep_config(&s.own, e);
+        int r = maintenance_config(&s.own, e);
 
         (void)in;
         return r < 0 ? r : workers_run(&s, e);

@@ -1,7 +1,7 @@
 #include "agent/cli/node_approve.h"
 #include "agent/base/common/clean.h"
 #include "agent/cli/change.h"
-#include "agent/cli/upkeep_common.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/lifecycle/rollout/rendered.h"
 #include "agent/setup/approver/claims.h"
 
@@ -44,7 +44,7 @@ int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct 
 
         if (all && n_names > 0)
                 return error_set(e, EXIT_INPUT, "node approve takes either node names or --all");
-        if ((r = upkeep_config(&c, e)) < 0 || (r = rendered_kube(c, &k, e)) < 0 ||
+        if ((r = maintenance_config(&c, e)) < 0 || (r = rendered_kube(c, &k, e)) < 0 ||
             (r = node_claims_load(k, c, names, n_names, &claims, e)) < 0)
                 return r;
         if (claims.n == 0) {

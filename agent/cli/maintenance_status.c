@@ -1,12 +1,12 @@
-#include "agent/cli/upkeep_status.h"
+#include "agent/cli/maintenance_status.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/cli/change_follow.h"
+#include "agent/cli/maintenance_watch.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_space.h"
-#include "agent/cli/upkeep_watch.h"
 #include "agent/lifecycle/certs/peer_status.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/node_state.h"
@@ -115,7 +115,7 @@ static int masters_json(const struct config *c, const struct etcd_client *client
         return r;
 }
 
-int upkeep_status_json(const struct config *c, json_t **ret, struct error *e) {
+int maintenance_status_json(const struct config *c, json_t **ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value paused = { 0 };
         CLEANUP(jread_decref) json_t *masters = json_array();
         struct lock_record record;
@@ -225,7 +225,7 @@ static void print_master(FILE *f, const json_t *m) {
                            renewed, renewed == 1 ? "" : "s");
 }
 
-void upkeep_status_text(FILE *f, const json_t *status) {
+void maintenance_status_text(FILE *f, const json_t *status) {
         const json_t *lock = json_object_get(status, "turn"),
                      *rollout = json_object_get(status, "configuration"), *o;
         size_t i;
@@ -254,17 +254,17 @@ void upkeep_status_text(FILE *f, const json_t *status) {
         }
 }
 
-int upkeep_status_print(const struct config *c, bool json, bool watch, struct error *e) {
+int maintenance_status_print(const struct config *c, bool json, bool watch, struct error *e) {
         json_t *o = NULL;
         int r;
 
         if (watch)
-                return upkeep_status_watch(json, e);
-        if ((r = upkeep_status_json(c, &o, e)) < 0)
+                return maintenance_status_watch(json, e);
+        if ((r = maintenance_status_json(c, &o, e)) < 0)
                 return r;
         if (json)
                 return print_json(o, e);
-        upkeep_status_text(stdout, o);
+        maintenance_status_text(stdout, o);
         json_decref(o);
         return 0;
 }

@@ -1,7 +1,7 @@
 /* The `triarch upkeep status` command: the maintenance state that the masters publish in etcd, as JSON and
  * as text. */
-#ifndef AGENT_CLI_UPKEEP_STATUS_H
-#define AGENT_CLI_UPKEEP_STATUS_H
+#ifndef AGENT_CLI_MAINTENANCE_STATUS_H
+#define AGENT_CLI_MAINTENANCE_STATUS_H
 
 #include "agent/base/config/settings.h"
 #include <jansson.h>
@@ -16,10 +16,10 @@
  *      "etcdFull": {"why"} or null}
  *
  * Times are in RFC 3339 format. Values that were not measured are null. */
-int upkeep_status_json(const struct config *c, json_t **ret, struct error *e);
+int maintenance_status_json(const struct config *c, json_t **ret, struct error *e);
 /* Queries the status and prints it to standard output. */
-int upkeep_status_print(const struct config *c, bool json, bool watch, struct error *e);
+int maintenance_status_print(const struct config *c, bool json, bool watch, struct error *e);
 /* Prints the status as text. Uses only `status`. */
-void upkeep_status_text(FILE *f, const json_t *status);
+void maintenance_status_text(FILE *f, const json_t *status);
 
 #endif

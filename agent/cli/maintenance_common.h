@@ -1,13 +1,13 @@
 /* Helpers shared by `triarch maintenance` and `triarch upkeep`. */
-#ifndef AGENT_CLI_UPKEEP_COMMON_H
-#define AGENT_CLI_UPKEEP_COMMON_H
+#ifndef AGENT_CLI_MAINTENANCE_COMMON_H
+#define AGENT_CLI_MAINTENANCE_COMMON_H
 
 #include "agent/lifecycle/maintenance/runner.h"
 
 /* Loads this master's configuration. Requires root. Returns -ENOENT if the machine does not run
  * Kubernetes. */
-int upkeep_config(struct config **ret, struct error *e);
+int maintenance_config(struct config **ret, struct error *e);
 /* Calls runner_init() and attaches the step callbacks for rollouts. */
-int upkeep_runner(struct runner *r, struct error *e);
+int maintenance_runner(struct runner *r, struct error *e);
 
 #endif

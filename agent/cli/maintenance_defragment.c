@@ -1,6 +1,6 @@
-#include "agent/cli/upkeep_defragment.h"
+#include "agent/cli/maintenance_defragment.h"
 #include "agent/base/common/clean.h"
-#include "agent/cli/upkeep_common.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/loop.h"
@@ -42,7 +42,7 @@ static int check_done(struct runner *r, const struct lock_action *a, enum lock_r
         return 1;
 }
 
-int upkeep_defragment(const struct config *c, bool force, struct error *e) {
+int maintenance_defragment(const struct config *c, bool force, struct error *e) {
         bool was_full = false;
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c, .userdata = &was_full };
         struct error later;
@@ -55,7 +55,7 @@ int upkeep_defragment(const struct config *c, bool force, struct error *e) {
         r.request = defrag_step(time(NULL));
         r.request.by_command = r.request.again = true;
         r.force = force;
-        if ((k = upkeep_runner(&r, e)) < 0 || (k = request_follow(&r, check_done, e)) < 0)
+        if ((k = maintenance_runner(&r, e)) < 0 || (k = request_follow(&r, check_done, e)) < 0)
                 return k;
         if (!was_full)
                 puts("the next master can start after this one has been healthy for two minutes");

@@ -1,8 +1,8 @@
 #include "agent/cli/command.h"
+#include "agent/cli/maintenance_common.h"
+#include "agent/cli/maintenance_defragment.h"
+#include "agent/cli/maintenance_status.h"
 #include "agent/cli/parse.h"
-#include "agent/cli/upkeep_common.h"
-#include "agent/cli/upkeep_defragment.h"
-#include "agent/cli/upkeep_status.h"
 #include "agent/failover/dns/service.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/loop.h"
@@ -13,7 +13,7 @@
 
 static int run(const struct config *c, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c };
-        int k = upkeep_runner(&r, e);
+        int k = maintenance_runner(&r, e);
 
         return k < 0 ? k : service_follow(&r, e);
 }
@@ -49,7 +49,7 @@ static int dispatch(const struct common *common, bool force, bool watch, struct 
         if (r == 0 && watch && !status)
                 return error_set(e, EXIT_INPUT, "upkeep: only status accepts --watch");
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "defragment"))
-                return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_defragment(c, force, e);
+                return (r = maintenance_config(&c, e)) < 0 ? r : maintenance_defragment(c, force, e);
         if (r == 0 && force)
                 return error_set(e, EXIT_INPUT, "upkeep: only defragment accepts --force");
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "watch"))
@@ -59,10 +59,12 @@ static int dispatch(const struct common *common, bool force, bool watch, struct 
         if (r == 0 && common->n_args == 1 && !strcmp(common->args[0], "approver"))
                 return approver_run(e);
         if (r == 0 && status)
-                return (r = upkeep_config(&c, e)) < 0 ? r : upkeep_status_print(c, common->json, watch, e);
+                return (r = maintenance_config(&c, e)) < 0
+                               ? r
+                               : maintenance_status_print(c, common->json, watch, e);
         for (size_t i = 0; i < ARRAY_SIZE(verbs) && r == 0; i++)
                 if (common->n_args == 1 && !strcmp(common->args[0], verbs[i].name)) {
-                        r = upkeep_config(&c, e);
+                        r = maintenance_config(&c, e);
                         if (r == -ENOENT && verbs[i].run == run) /* the unit is installed on every machine */
                                 return 0;
                         return r < 0 ? r : verbs[i].run(c, e);

@@ -1,10 +1,10 @@
-#include "agent/cli/upkeep_common.h"
+#include "agent/cli/maintenance_common.h"
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/rollout/step.h"
 #include "agent/lifecycle/rollout/steps.h"
 #include <errno.h>
 
-int upkeep_config(struct config **ret, struct error *e) {
+int maintenance_config(struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         int r;
 
@@ -21,7 +21,7 @@ int upkeep_config(struct config **ret, struct error *e) {
         return 0;
 }
 
-int upkeep_runner(struct runner *r, struct error *e) {
+int maintenance_runner(struct runner *r, struct error *e) {
         int k = runner_init(r, e);
 
         r->rollout_steps = rollout_steps;

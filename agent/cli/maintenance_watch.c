@@ -1,4 +1,4 @@
-#include "agent/cli/upkeep_watch.h"
+#include "agent/cli/maintenance_watch.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 
@@ -29,7 +29,7 @@ static int report_holder(struct session *s, struct reporter *r, struct error *e)
         return *record.node != '\0';
 }
 
-int upkeep_status_watch(bool json, struct error *e) {
+int maintenance_status_watch(bool json, struct error *e) {
         CLEANUP(session_done) struct session s = { 0 };
         struct reporter r = { .out = stdout, .json = json };
         int k = change_open(&s, e);

@@ -1,11 +1,11 @@
 /* The `triarch upkeep defragment` command. */
-#ifndef AGENT_CLI_UPKEEP_DEFRAGMENT_H
-#define AGENT_CLI_UPKEEP_DEFRAGMENT_H
+#ifndef AGENT_CLI_MAINTENANCE_DEFRAGMENT_H
+#define AGENT_CLI_MAINTENANCE_DEFRAGMENT_H
 
 #include "agent/base/config/settings.h"
 
 /* Defragments the local etcd member under the maintenance lock. With `force`, if etcd is full, it does not
  * wait for members that are down. */
-int upkeep_defragment(const struct config *c, bool force, struct error *e);
+int maintenance_defragment(const struct config *c, bool force, struct error *e);
 
 #endif

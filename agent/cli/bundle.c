@@ -3,6 +3,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/table.h"
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/create.h"
 #include "agent/machine/bundle/digests.h"
@@ -44,16 +45,18 @@ static int create(struct input *in, const char *file, struct error *e) {
 }
 
 static void print_contents(const char *file, const struct bundle *b) {
-        char size[24], name[2 * BUNDLE_NAME];
+        struct table t = { .columns = 3 };
+        char size[24];
 
         clean_line(stdout, "%s is intact: Kubernetes %s for linux/%s, %s", file, b->version, b->arch,
                    images_size(bundle_size(b), size));
-        printf("ID: %s\n\n%-36s %10s  %s\n", b->id, "FILE", "SIZE", "DIGEST");
+        printf("ID: %s\n\n", b->id);
+        TABLE_CELLS(&t, "FILE", "SIZE", "DIGEST");
         for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++) {
-                snprintf(name, sizeof name, "%.*s/%.*s", BUNDLE_NAME - 1, f->component, BUNDLE_NAME - 1,
-                         f->name);
-                printf("%-36s %10s  %s\n", name, images_size(f->size, size), f->digest);
+                table_cell(&t, "%s/%s", f->component, f->name);
+                TABLE_CELLS(&t, images_size(f->size, size), f->digest);
         }
+        table_flush(&t, stdout);
         puts("\nIMAGE");
         for (size_t i = 0; i < json_array_size(b->images); i++)
                 puts(json_string_value(json_array_get(b->images, i)));

@@ -1,6 +1,7 @@
 #include "agent/cli/expiration.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/macros.h"
+#include "agent/cli/table.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,29 +29,7 @@ static bool is_served(const struct expiration *x) {
 
 /* ---- text ---- */
 
-enum { COLUMNS = 6, CELL = 128, COLUMN_MIN = 10, BETWEEN = 3 };
-
-struct table {
-        size_t columns, lines;
-        char (*cells)[COLUMNS][CELL];
-};
-
-/* Aligns the table as Go's tabwriter does: the last column is not padded. */
-static void print_table(FILE *f, const struct table *t) {
-        int widths[COLUMNS] = { 0 };
-
-        for (size_t c = 0; c + 1 < t->columns; c++) {
-                widths[c] = COLUMN_MIN;
-                for (size_t i = 0; i < t->lines; i++)
-                        if ((int)strlen(t->cells[i][c]) + BETWEEN > widths[c])
-                                widths[c] = (int)strlen(t->cells[i][c]) + BETWEEN;
-        }
-        for (size_t i = 0; i < t->lines; i++) {
-                for (size_t c = 0; c < t->columns; c++)
-                        fprintf(f, "%-*s", widths[c], t->cells[i][c]);
-                fputc('\n', f);
-        }
-}
+enum { COLUMNS = 6, CELL = 128 };
 
 static void date_text(time_t t, char out[CELL]) {
         struct tm tm;
@@ -141,21 +120,20 @@ static void print_some(FILE *f, const struct expiration *v, size_t n, bool autho
                   "SERVED" },
                 { "CERTIFICATE AUTHORITY", "EXPIRES", "RESIDUAL TIME", "EXTERNALLY MANAGED", "", "" },
         };
-        struct table t = { .columns = authorities  ? 4
-                                      : with_ports ? 6
-                                                   : 5,
-                           .lines = 1,
-                           .cells = calloc(n + 1, sizeof *t.cells) };
+        struct table t = { .columns = authorities ? 4 : 5U + with_ports, .kubeadm = true };
 
-        if (!t.cells)
-                return;
         for (size_t c = 0; c < t.columns; c++)
-                snprintf(t.cells[0][c], CELL, "%s", heads[authorities][c]);
-        for (size_t i = 0; i < n; i++)
-                if (!v[i].leaf.signer == authorities)
-                        fill_line(&v[i], now, t.cells[t.lines++]);
-        print_table(f, &t);
-        free(t.cells);
+                TABLE_CELLS(&t, heads[authorities][c]);
+        for (size_t i = 0; i < n; i++) {
+                char cells[COLUMNS][CELL] = { 0 };
+
+                if (!v[i].leaf.signer != authorities)
+                        continue;
+                fill_line(&v[i], now, cells);
+                for (size_t c = 0; c < t.columns; c++)
+                        TABLE_CELLS(&t, cells[c]);
+        }
+        table_flush(&t, f);
 }
 
 void expiration_text(FILE *f, const struct expiration *v, size_t n, bool with_ports, time_t now) {

@@ -1,7 +1,7 @@
 #include "agent/cli/master_list.h"
 #include "agent/base/common/clean.h"
+#include "agent/cli/table.h"
 #include <inttypes.h>
-#include <sys/param.h>
 
 static const char *role_word(const struct roster_master *m) {
         return m->who.witness ? "witness" : "master";
@@ -25,23 +25,17 @@ static const char *etcd_cell(const struct roster *r, const struct roster_master 
 
 static void print_table(const struct roster *r) {
         const struct roster_master *m;
-        int name = 4, address = 7;
+        struct table t = { .columns = 7 };
 
+        TABLE_CELLS(&t, "NAME", "NODE IP", "ROLE", "ETCD", "API", "VIP", "ID");
         for (m = r->v; m < r->v + r->n; m++) {
-                name = MAX(name, (int)strlen(m->who.name));
-                address = MAX(address, (int)strlen(m->who.address));
+                const char *api = m->serves ? "ready" : "down", *vip = m->unheard ? "unreachable" : "";
+
+                TABLE_CELLS(&t, m->who.name, m->who.address, role_word(m), etcd_cell(r, m),
+                            m->who.witness ? "" : api, m->owner ? "owner" : vip);
+                table_cell(&t, "%" PRIx64, m->who.id);
         }
-        printf("%-*s  %-*s  ROLE     ETCD       API    VIP          ID\n", name, "NAME", address, "NODE IP");
-        for (m = r->v; m < r->v + r->n; m++)
-                clean_line(stdout, "%-*s  %-*s  %-7s  %-9s  %-5s  %-11s  %" PRIx64, name, m->who.name,
-                           address, m->who.address, role_word(m), etcd_cell(r, m),
-                           m->who.witness ? "-"
-                           : m->serves    ? "ready"
-                                          : "down",
-                           m->owner     ? "owner"
-                           : m->unheard ? "unreachable"
-                                        : "-",
-                           m->who.id);
+        table_flush(&t, stdout);
         putchar('\n');
         for (m = r->v; m < r->v + r->n; m++)
                 if (*m->why)

@@ -1,28 +1,23 @@
 #include "agent/cli/node_approve.h"
-#include "agent/base/common/clean.h"
 #include "agent/cli/change.h"
 #include "agent/cli/maintenance_common.h"
+#include "agent/cli/table.h"
 #include "agent/lifecycle/rollout/rendered.h"
 #include "agent/setup/approver/claims.h"
 
-static int wider(int width, const char *text) {
-        return (int)strlen(text) > width ? (int)strlen(text) : width;
-}
-
 static void print_claims(const struct node_claims *claims) {
-        int node = wider(0, "NODE"), address = wider(0, "ADDRESS");
+        struct table t = { .columns = 3 };
 
-        for (size_t i = 0; i < claims->n; i++) {
-                node = wider(node, claims->v[i].node);
-                address = wider(address, claims->v[i].address);
-        }
-        printf("%-*s  %-*s  STATE\n", node, "NODE", address, "ADDRESS");
-        for (const struct node_claim *c = claims->v; c < claims->v + claims->n; c++)
-                clean_line(stdout, "%-*s  %-*s  %s%s", node, c->node, address, c->address,
+        TABLE_CELLS(&t, "NODE", "ADDRESS", "STATE");
+        for (const struct node_claim *c = claims->v; c < claims->v + claims->n; c++) {
+                TABLE_CELLS(&t, c->node, c->address);
+                table_cell(&t, "%s%s",
                            *c->refusal ? "refused: the address "
                            : *c->rival ? "not approved; also reported by "
                                        : "not approved",
                            *c->refusal ? c->refusal : c->rival);
+        }
+        table_flush(&t, stdout);
 }
 
 /* Only the operator can tell which of two nodes has an address. */

@@ -1,52 +1,25 @@
 #include "agent/cli/node_list.h"
 #include "agent/base/common/clean.h"
+#include "agent/cli/table.h"
 #include "agent/machine/host/identity.h"
-#include <sys/param.h>
-
-enum { COLUMNS = 7 };
-
-struct line {
-        const char *cells[COLUMNS];
-        char release[48], generation[24];
-};
-
-static void line_of(const struct node_list *l, const struct node_view *n, struct line *ret) {
-        const struct node_row row = node_row_of(l, n);
-        const char *status = n->ready ? (n->cordoned ? "Ready,cordoned" : "Ready")
-                                      : (n->cordoned ? "NotReady,cordoned" : "NotReady");
-
-        *ret = (struct line){ .cells = { n->name, row.role, status, n->kubelet, ret->release, ret->generation,
-                                         row.state } };
-        /* A build's version ends with "+DATE.TIME.COMMIT", of which the date is enough here. */
-        snprintf(ret->release, sizeof ret->release, "%.*s",
-                 (int)(strchrnul(strchrnul(row.release, '+'), '.') - row.release), row.release);
-        if (row.generation)
-                snprintf(ret->generation, sizeof ret->generation, "%lld", (long long)row.generation);
-}
-
-static void print_line(const struct line *line, const int widths[COLUMNS], FILE *f) {
-        for (size_t c = 0; c + 1 < COLUMNS; c++)
-                fprintf(f, "%-*s  ", widths[c], *line->cells[c] ? line->cells[c] : "-");
-        fprintf(f, "%s\n", line->cells[COLUMNS - 1]);
-}
 
 static void print_table(const struct node_list *l, FILE *f) {
-        static const struct line head = { .cells = { "NAME", "ROLE", "STATUS", "KUBELET", "TRIARCH",
-                                                     "GENERATION", "STATE" } };
-        int widths[COLUMNS] = { 0 };
-        struct line line = head;
+        struct table t = { .columns = 7 };
 
-        for (size_t i = 0; i <= l->nodes.n; i++) {
-                if (i > 0)
-                        line_of(l, &l->nodes.v[i - 1], &line);
-                for (size_t c = 0; c < COLUMNS; c++)
-                        widths[c] = MAX(widths[c], (int)strlen(line.cells[c]));
+        TABLE_CELLS(&t, "NAME", "ROLE", "STATUS", "KUBELET", "TRIARCH", "GENERATION", "STATE");
+        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+                const struct node_row row = node_row_of(l, n);
+
+                TABLE_CELLS(&t, n->name, row.role);
+                table_cell(&t, "%s%s", n->ready ? "Ready" : "NotReady", n->cordoned ? ",cordoned" : "");
+                TABLE_CELLS(&t, n->kubelet);
+                /* A build's version ends with "+DATE.TIME.COMMIT", of which the date is enough here. */
+                table_cell(&t, "%.*s", (int)(strchrnul(strchrnul(row.release, '+'), '.') - row.release),
+                           row.release);
+                table_cell(&t, "%.0lld", (long long)row.generation); /* empty for 0 */
+                TABLE_CELLS(&t, row.state);
         }
-        print_line(&head, widths, f);
-        for (size_t i = 0; i < l->nodes.n; i++) {
-                line_of(l, &l->nodes.v[i], &line);
-                print_line(&line, widths, f);
-        }
+        table_flush(&t, f);
 }
 
 void node_list_warn_clones(const struct node_views *nodes, FILE *f) {

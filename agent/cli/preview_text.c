@@ -3,8 +3,8 @@
 #include "agent/base/common/step_progress.h"
 #include "agent/cli/change_preview.h"
 #include "agent/cli/preview_diff.h"
+#include "agent/cli/table.h"
 
-enum { COLUMNS = 5, CELL = 64, ROWS = 32 };
 enum { NAMED = 50, NAMED_BRIEFLY = 5 }; /* workers; `-o json` has all */
 
 static bool is_kind(const json_t *preview, enum declared_kind kind) {
@@ -204,19 +204,6 @@ static void print_change(const json_t *preview, FILE *f) {
 
 /* ---- the table of versions ---- */
 
-struct table {
-        char cells[ROWS][COLUMNS][CELL];
-        size_t n;
-};
-
-static void add_row(struct table *t, const char *const cells[COLUMNS]) {
-        if (t->n == ROWS)
-                return;
-        for (size_t c = 0; c < COLUMNS; c++)
-                snprintf(t->cells[t->n][c], CELL, "%s", *cells[c] ? cells[c] : "-");
-        t->n++;
-}
-
 /* Adds one row for each kubelet version, because a cluster may have thousands of workers. */
 static void add_workers(struct table *t, const json_t *workers) {
         CLEANUP(jread_decref) json_t *by_version = json_object();
@@ -230,48 +217,31 @@ static void add_workers(struct table *t, const json_t *workers) {
                 json_array_append(json_object_get(by_version, json_text(w, "kubelet")), w);
         }
         json_object_foreach(by_version, version, same) {
-                char name[CELL];
-
                 if (json_array_size(same) == 1)
-                        snprintf(name, sizeof name, "%.50s (worker)",
-                                 json_text(json_array_get(same, 0), "name"));
+                        table_cell(t, "%s (worker)", json_text(json_array_get(same, 0), "name"));
                 else
-                        snprintf(name, sizeof name, "%zu workers", json_array_size(same));
-                add_row(t, (const char *const[]){ name, "", "", version, "" });
+                        table_cell(t, "%zu workers", json_array_size(same));
+                TABLE_CELLS(t, "", "", version, "-");
         }
-}
-
-static void print_table(const struct table *t, FILE *f) {
-        int w[COLUMNS] = { 0 };
-
-        for (size_t r = 0; r < t->n; r++)
-                for (size_t c = 0; c < COLUMNS; c++)
-                        if ((int)strlen(t->cells[r][c]) > w[c])
-                                w[c] = (int)strlen(t->cells[r][c]);
-        for (size_t r = 0; r < t->n; r++)
-                clean_line(f, "%-*s  %-*s  %-*s  %-*s  %s", w[0], t->cells[r][0], w[1], t->cells[r][1], w[2],
-                           t->cells[r][2], w[3], t->cells[r][3], t->cells[r][4]);
 }
 
 static void print_versions(const json_t *preview, FILE *f) {
         const json_t *goal = goal_of(preview), *master;
         const char *version = json_text(goal, "kubernetesVersion");
-        struct table t = { 0 };
+        struct table t = { .columns = 5 };
         size_t i;
 
-        add_row(&t, (const char *const[]){ "NODE", "API SERVER", "ETCD", "KUBELET", "RUNTIME" });
+        TABLE_CELLS(&t, "NODE", "API SERVER", "ETCD", "KUBELET", "RUNTIME");
         json_array_foreach(json_object_get(preview, "masters"), i, master) {
                 const json_t *runs = json_object_get(master, "runs");
 
-                add_row(&t, (const char *const[]){ json_text(master, "node"), json_text(runs, "apiServer"),
-                                                   json_text(runs, "etcd"), json_text(runs, "kubelet"),
-                                                   json_text(runs, "runtime") });
+                TABLE_CELLS(&t, json_text(master, "node"), json_text(runs, "apiServer"),
+                            json_text(runs, "etcd"), json_text(runs, "kubelet"), json_text(runs, "runtime"));
         }
         if (goal)
-                add_row(&t, (const char *const[]){ "masters afterwards", version, json_text(goal, "etcd"),
-                                                   version, "" });
+                TABLE_CELLS(&t, "masters afterwards", version, json_text(goal, "etcd"), version, "-");
         add_workers(&t, json_object_get(preview, "workers"));
-        print_table(&t, f);
+        table_flush(&t, f);
 }
 
 /* ---- an upgrade ---- */

@@ -3,6 +3,7 @@
 #include "agent/base/common/time_text.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/table.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/rollout/rotation_route.h"
 #include "agent/lifecycle/rollout/status.h"
@@ -160,19 +161,23 @@ static json_t *report_to_json(const struct report *r) {
 
 static void print_table(const struct report *r) {
         char text[TIME_TEXT_SIZE];
+        struct table t = { .columns = 5 };
 
-        printf("%-16s %-9s %-17s %-17s %s\n", "KEY", "STAGE", "ISSUES", "ALSO ACCEPTED", "EXPIRES");
+        TABLE_CELLS(&t, "KEY", "STAGE", "ISSUES", "ALSO ACCEPTED", "EXPIRES");
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 const struct pki_view v = rotation_view(&r->now.v[k]);
                 const struct row *x = &r->rows[k];
                 const char *other = also_accepted(&v, x);
 
-                if (*x->issuer.v)
-                        printf("%-16s %-9s %-17s %-17s %.10s%s\n", pki_kind_word(k),
-                               rotation_stage_word(r->now.v[k].stage), x->issuer.v, other ? other : "-",
-                               x->ends ? time_text((struct timespec){ .tv_sec = x->ends }, text) : "-",
-                               x->external ? " (external)" : "");
+                if (!*x->issuer.v)
+                        continue;
+                TABLE_CELLS(&t, pki_kind_word(k), rotation_stage_word(r->now.v[k].stage), x->issuer.v,
+                            other ? other : "");
+                table_cell(&t, "%.10s%s",
+                           x->ends ? time_text((struct timespec){ .tv_sec = x->ends }, text) : "-",
+                           x->external ? " (external)" : "");
         }
+        table_flush(&t, stdout);
 }
 
 static const char *closing_note(const struct report *r) {

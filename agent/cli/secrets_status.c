@@ -1,7 +1,7 @@
 #include "agent/cli/secrets_status.h"
-#include "agent/base/common/clean.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/table.h"
 #include "agent/lifecycle/rollout/encryption.h"
 #include "agent/lifecycle/rollout/encryption_purge.h"
 #include "agent/state/generation/keys.h"
@@ -95,21 +95,29 @@ static void print_advice(const struct session *s, const struct report *r) {
 }
 
 static void print_text(const struct session *s, const struct report *r) {
+        struct table counts = { .columns = 3 }, secrets = { .columns = 2 };
         const json_t *secret;
         size_t i;
 
         printf("Encryption of Secrets: %s\n", r->state);
         print_advice(s, r);
-        printf("\n%-24s %-9s %s\n", "PROVIDER", "ROLE", "SECRETS");
-        for (const struct census_row *x = r->census.v; x < r->census.v + r->census.n; x++)
-                printf("%-24s %-9s %" PRIu64 "\n",
-                       strcmp(x->provider, KEY_IDENTITY) ? x->provider : KEY_IDENTITY " (plain text)",
-                       census_role_word(x->role), x->secrets);
-        if (r->secrets)
-                printf("\n%-24s %s\n", "PROVIDER", "SECRET");
-        json_array_foreach(r->secrets, i, secret) {
-                clean_line(stdout, "%-24s %s", json_text(secret, "provider"), json_text(secret, "secret"));
+        putchar('\n');
+        TABLE_CELLS(&counts, "PROVIDER", "ROLE", "SECRETS");
+        for (const struct census_row *x = r->census.v; x < r->census.v + r->census.n; x++) {
+                TABLE_CELLS(&counts,
+                            strcmp(x->provider, KEY_IDENTITY) ? x->provider : KEY_IDENTITY " (plain text)",
+                            census_role_word(x->role));
+                table_cell(&counts, "%" PRIu64, x->secrets);
         }
+        table_flush(&counts, stdout);
+        if (!r->secrets)
+                return;
+        putchar('\n');
+        TABLE_CELLS(&secrets, "PROVIDER", "SECRET");
+        json_array_foreach(r->secrets, i, secret) {
+                TABLE_CELLS(&secrets, json_text(secret, "provider"), json_text(secret, "secret"));
+        }
+        table_flush(&secrets, stdout);
 }
 
 int secrets_status(const struct session *s, bool json, bool each, struct error *e) {

@@ -6,8 +6,8 @@
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_voters.h"
+#include "agent/cli/table.h"
 #include "agent/state/members/vip_record.h"
-#include <sys/param.h>
 
 static bool is(const json_t *o, const char *key) {
         return json_is_true(json_object_get(o, key));
@@ -230,11 +230,7 @@ void status_masters_read(const json_t *report, bool external_etcd, struct status
 
 /* ---- the table ---- */
 
-enum { NAME, ADDRESS, HEALTH, VIP, ETCD, NOTES, COLUMNS, CELL_SIZE = 1200 };
-
-struct row {
-        char cell[COLUMNS][CELL_SIZE];
-};
+enum { CELL_SIZE = 1200 };
 
 static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
         size_t used = strlen(cell);
@@ -243,50 +239,31 @@ static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
                 snprintf(cell + used, CELL_SIZE - used, "%s%s", used ? separator : "", text);
 }
 
-static void fill_row(const struct status_cluster *c, const struct status_master *m, const json_t *report,
-                     struct row *ret) {
+static void add_row(const struct status_cluster *c, const struct status_master *m, const json_t *report,
+                    struct table *t) {
         static const char *const roles[] = { "unknown", "", "learner", "voter", "leader" };
         const json_t *vip;
+        const char *etcd = c->external_etcd ? "external" : roles[m->etcd];
+        char vips[CELL_SIZE] = "", notes[CELL_SIZE] = "";
 
-        *ret = (struct row){ 0 };
-        add(ret->cell[NAME], "", m->name);
-        add(ret->cell[ADDRESS], "", m->address);
-        add(ret->cell[HEALTH], "", status_health_name(m->health));
         for (size_t i = 0; (vip = group_at(report, i)); i++)
                 if (m->self ? has(vip, "state", "active")
                             : matches(m, json_text(vip, "ownerName"), json_text(vip, "owner")))
-                        add(ret->cell[VIP], ",", json_text(vip, "address"));
-        add(ret->cell[ETCD], "", !c->kubernetes ? "" : c->external_etcd ? "external" : roles[m->etcd]);
-        add(ret->cell[NOTES], ", ", m->self ? "this node" : "");
-        add(ret->cell[NOTES], ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
-        add(ret->cell[NOTES], ", ", m->maintenance ? "in maintenance" : "");
-        add(ret->cell[NOTES], ", ", m->etcd_down ? "etcd does not respond" : "");
-        add(ret->cell[NOTES], ", ", m->reason);
-}
-
-static void print_row(FILE *f, const struct row *row, const int width[COLUMNS]) {
-        int last = *row->cell[NOTES] ? NOTES : ETCD;
-
-        for (int i = 0; i < last; i++)
-                fprintf(f, "%-*s  ", width[i], *row->cell[i] ? row->cell[i] : "-");
-        fprintf(f, "%s\n", *row->cell[last] ? row->cell[last] : "-");
+                        add(vips, ",", json_text(vip, "address"));
+        add(notes, ", ", m->self ? "this node" : "");
+        add(notes, ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
+        add(notes, ", ", m->maintenance ? "in maintenance" : "");
+        add(notes, ", ", m->etcd_down ? "etcd does not respond" : "");
+        add(notes, ", ", m->reason);
+        TABLE_CELLS(t, m->name, m->address, status_health_name(m->health), vips, c->kubernetes ? etcd : "",
+                    notes);
 }
 
 void status_masters_text(FILE *f, const struct status_cluster *c, const json_t *report) {
-        static const struct row header = { { "NAME", "NODE IP", "HEALTH", "VIP", "ETCD", "NOTES" } };
-        int width[COLUMNS];
-        struct row row;
+        struct table t = { .columns = 6 };
 
-        for (int i = 0; i < COLUMNS; i++)
-                width[i] = (int)strlen(header.cell[i]);
-        for (size_t k = 0; k < c->n; k++) {
-                fill_row(c, &c->masters[k], report, &row);
-                for (int i = 0; i < COLUMNS; i++)
-                        width[i] = MAX(width[i], (int)strlen(row.cell[i]));
-        }
-        print_row(f, &header, width);
-        for (size_t k = 0; k < c->n; k++) {
-                fill_row(c, &c->masters[k], report, &row);
-                print_row(f, &row, width);
-        }
+        TABLE_CELLS(&t, "NAME", "NODE IP", "HEALTH", "VIP", "ETCD", "NOTES");
+        for (size_t i = 0; i < c->n; i++)
+                add_row(c, &c->masters[i], report, &t);
+        table_flush(&t, f);
 }

@@ -1,59 +1,38 @@
 #include "agent/cli/status_services.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/cli/table.h"
 
-enum { ADDRESS, SERVICE, POLICY, OWNER, COLUMNS };
-
-static const char *const keys[COLUMNS] = { "address", "service", "policy", "owner" };
-static const char *const titles[COLUMNS] = { "ADDRESS", "SERVICE", "POLICY", "OWNER" };
-
-static const char *cell(const json_t *services, const json_t *address, size_t column) {
-        const char *text = json_text(address, keys[column]);
-
-        if (*text)
-                return text;
-        return column == SERVICE && !json_is_true(json_object_get(services, "servicesKnown")) ? "unknown"
-                                                                                              : "-";
-}
-
-static void print_shared(FILE *f, const json_t *address, const char *indent, int width) {
+static void add_address(struct table *t, const json_t *a, bool services_known) {
+        bool own = !strcmp(json_text(a, "reason"), "degraded") && !strcmp(json_text(a, "class"), "degraded");
+        const char *service = json_text(a, "service");
         const json_t *name;
         size_t i;
 
-        json_array_foreach(json_object_get(address, "sharedWith"), i, name) {
-                if (json_is_string(name))
-                        clean_line(f, "%s%*s  shared with %s", indent, width, "", json_string_value(name));
+        TABLE_CELLS(t, json_text(a, "address"), *service || services_known ? service : "unknown",
+                    json_text(a, "policy"), json_text(a, "owner"));
+        table_cell(t, "%s%s%s", json_text(a, "message"), own ? "; " : "",
+                   own ? json_text(a, "classReason") : "");
+        json_array_foreach(json_object_get(a, "sharedWith"), i, name) {
+                if (!json_is_string(name))
+                        continue;
+                TABLE_CELLS(t, " ", " ", " ", " ");
+                table_cell(t, "shared with %s", json_string_value(name));
         }
 }
 
 static void print_rows(FILE *f, const json_t *services, const char *indent, bool all) {
-        const json_t *addresses = json_object_get(services, "addresses"), *a;
-        int w[COLUMNS];
+        struct table t = { .columns = 5, .indent = (int)strlen(indent) };
+        const json_t *a;
         size_t i;
 
-        for (size_t c = 0; c < COLUMNS; c++) {
-                w[c] = (int)strlen(titles[c]);
-                json_array_foreach(addresses, i, a) {
-                        int n = (int)strlen(cell(services, a, c));
-
-                        w[c] = n > w[c] ? n : w[c];
-                }
-        }
         if (!*indent)
-                fprintf(f, "%-*s  %-*s  %-*s  %-*s  REASON\n", w[ADDRESS], titles[ADDRESS], w[SERVICE],
-                        titles[SERVICE], w[POLICY], titles[POLICY], w[OWNER], titles[OWNER]);
-        json_array_foreach(addresses, i, a) {
-                bool own = !strcmp(json_text(a, "reason"), "degraded") &&
-                           !strcmp(json_text(a, "class"), "degraded");
-
+                TABLE_CELLS(&t, "ADDRESS", "SERVICE", "POLICY", "OWNER", "REASON");
+        json_array_foreach(json_object_get(services, "addresses"), i, a) {
                 if (all || *json_text(a, "service"))
-                        clean_line(f, "%s%-*s  %-*s  %-*s  %-*s  %s%s%s", indent, w[ADDRESS],
-                                   cell(services, a, ADDRESS), w[SERVICE], cell(services, a, SERVICE),
-                                   w[POLICY], cell(services, a, POLICY), w[OWNER], cell(services, a, OWNER),
-                                   json_text(a, "message"), own ? "; " : "",
-                                   own ? json_text(a, "classReason") : "");
-                print_shared(f, a, indent, w[ADDRESS]);
+                        add_address(&t, a, json_is_true(json_object_get(services, "servicesKnown")));
         }
+        table_flush(&t, f);
 }
 
 static void print_problems(FILE *f, const json_t *services, const char *indent) {

@@ -3,6 +3,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/cli/snapshot_text.h"
+#include "agent/cli/table.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
 
@@ -49,17 +50,16 @@ static uint64_t bytes(const json_t *o, const char *key) {
         return (uint64_t)json_integer_value(json_object_get(o, key));
 }
 
-static void print_member(FILE *f, const json_t *m) {
+static void add_row(struct table *t, const json_t *m) {
         uint64_t size = bytes(m, "sizeBytes"), quota = bytes(m, "quotaBytes");
-        char one[SNAPSHOT_TEXT], other[SNAPSHOT_TEXT];
+        char one[SNAPSHOT_TEXT], other[SNAPSHOT_TEXT], share[SNAPSHOT_TEXT + 32] = "no";
 
-        fprintf(f, "  %-10s %s, %s in use, ", json_text(m, "name"), snapshot_size_text(size, one),
-                snapshot_size_text(bytes(m, "inUseBytes"), other));
         if (quota)
-                fprintf(f, "%u%% of the %s quota\n", (unsigned)(size * 100 / quota),
-                        snapshot_size_text(quota, one));
-        else
-                fputs("no quota\n", f);
+                snprintf(share, sizeof share, "%u%% of the %s", (unsigned)(size * 100 / quota),
+                         snapshot_size_text(quota, one));
+        TABLE_CELLS(t, json_text(m, "name"));
+        table_cell(t, "%s, %s in use, %s quota", snapshot_size_text(size, one),
+                   snapshot_size_text(bytes(m, "inUseBytes"), other), share);
 }
 
 bool status_space_is_low(const json_t *report) {
@@ -69,6 +69,7 @@ bool status_space_is_low(const json_t *report) {
 }
 
 void status_space_text(FILE *f, const json_t *report, bool always) {
+        struct table t = { .columns = 2, .indent = 2 };
         const json_t *list = json_object_get(report, "etcdSpace"),
                      *full = json_object_get(report, "etcdFull");
 
@@ -77,7 +78,8 @@ void status_space_text(FILE *f, const json_t *report, bool always) {
         if (json_array_size(list))
                 fputs("space    used by the etcd database\n", f);
         for (size_t i = 0; i < json_array_size(list); i++)
-                print_member(f, json_array_get(list, i));
+                add_row(&t, json_array_get(list, i));
+        table_flush(&t, f);
         if (json_is_object(full))
                 clean_line(f, "alarm    NOSPACE, etcd rejects writes: %s",
                            *json_text(full, "why") ? json_text(full, "why")

@@ -11,6 +11,7 @@
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_vip.h"
 #include "agent/cli/status_voters.h"
+#include "agent/cli/table.h"
 #include <string.h>
 
 static json_t *clean_string(const char *s) {
@@ -53,24 +54,24 @@ void status_text_vip(FILE *f, const json_t *report) {
 
 /* Prints the checks of this node: all of them, or only those that fail. */
 static void print_checks(FILE *f, const json_t *report, bool all) {
-        bool heading = !all;
+        struct table t = { .columns = 3, .indent = 2 };
         const json_t *c;
         size_t i;
 
         if (all)
                 fprintf(f, "health   %s: %s\n", json_text(report, "class"), json_text(report, "reason"));
         json_array_foreach(json_object_get(report, "checks"), i, c) {
+                const char *now = json_text(c, "lastDetail");
+
                 if (!all && !strcmp(json_text(c, "class"), "healthy"))
                         continue;
-                if (heading)
-                        fputs("checks   failing on this node\n", f);
-                heading = false;
-                fprintf(f, "  %-10s %-8s  %s", json_text(c, "name"), json_text(c, "class"),
-                        json_text(c, "reason"));
-                if (*json_text(c, "lastDetail"))
-                        fprintf(f, " (now: %s)", json_text(c, "lastDetail"));
-                fputc('\n', f);
+                TABLE_CELLS(&t, json_text(c, "name"), json_text(c, "class"));
+                table_cell(&t, "%s%s%s%s", json_text(c, "reason"), *now ? " (now: " : "", now,
+                           *now ? ")" : "");
         }
+        if (!all && t.n > 0)
+                fputs("checks   failing on this node\n", f);
+        table_flush(&t, f);
 }
 
 static void print_clock(FILE *f, const json_t *clock) {
@@ -87,6 +88,7 @@ static const char *leader_text(const json_t *etcd) {
 }
 
 static void print_etcd(FILE *f, const json_t *etcd, const json_t *members) {
+        struct table t = { .columns = 3, .indent = 2 };
         const json_t *m;
         size_t i;
 
@@ -97,9 +99,10 @@ static void print_etcd(FILE *f, const json_t *etcd, const json_t *members) {
                         : json_is_false(json_object_get(etcd, "isLeader")) ? "a follower"
                                                                            : "unknown");
         json_array_foreach(json_object_get(members, "members"), i, m)
-                fprintf(f, "  %-10s %-8s  %s\n", json_text(m, "name"),
-                        json_is_true(json_object_get(m, "started")) ? json_text(m, "role") : "starting",
-                        json_text(m, "peerURL"));
+                TABLE_CELLS(&t, json_text(m, "name"),
+                            json_is_true(json_object_get(m, "started")) ? json_text(m, "role") : "starting",
+                            json_text(m, "peerURL"));
+        table_flush(&t, f);
 }
 
 static void print_balance(FILE *f, const json_t *o, bool verbose) {

@@ -1,6 +1,7 @@
 #include "agent/cli/status_vip.h"
 #include "agent/base/common/jread.h"
 #include "agent/cli/status_voters.h"
+#include "agent/cli/table.h"
 #include <string.h>
 
 static json_int_t number(const json_t *o, const char *key) {
@@ -94,6 +95,7 @@ static void print_router(FILE *f, const json_t *vip, size_t reachable) {
 }
 
 static void print_peers(FILE *f, const json_t *peers) {
+        struct table t = { .columns = 5, .indent = 2 };
         const json_t *p;
         size_t i;
 
@@ -103,10 +105,12 @@ static void print_peers(FILE *f, const json_t *peers) {
         json_array_foreach(peers, i, p) {
                 char age[32];
 
-                fprintf(f, "  %-10s %-15s priority %3lld  %-8s  %s ago\n", json_text(p, "name"),
-                        json_text(p, "address"), (long long)number(p, "priority"), json_text(p, "class"),
-                        span(number(p, "ageMs"), age));
+                TABLE_CELLS(&t, json_text(p, "name"), json_text(p, "address"));
+                table_cell(&t, "priority %3lld", (long long)number(p, "priority"));
+                TABLE_CELLS(&t, json_text(p, "class"));
+                table_cell(&t, "%s ago", span(number(p, "ageMs"), age));
         }
+        table_flush(&t, f);
 }
 
 /* Describes the last contact with a member: "this node", "20 ms ago" or "never seen". */
@@ -124,33 +128,33 @@ static const char *last_seen_text(const json_t *m, char out[48]) {
         return out;
 }
 
-static void print_member(FILE *f, const json_t *m) {
+static void add_member(struct table *t, const json_t *m) {
         const json_t *offset = json_object_get(m, "clockOffsetSeconds");
         const char *class = *json_text(m, "class") ? json_text(m, "class") : "unknown";
-        char last_seen[48];
+        const char *reason = strcmp(class, "healthy") != 0 ? json_text(m, "reason") : "";
+        char last_seen[48], clock[48] = "", key[32] = "", list[32] = "";
 
-        fprintf(f, "  %-10s %-15s %-7s priority %3lld  %-8s  %s", json_text(m, "name"),
-                json_text(m, "address"), json_text(m, "role"), (long long)number(m, "priority"), class,
-                last_seen_text(m, last_seen));
-        if (is(m, "standby"))
-                fputs(", in standby", f);
         if (json_is_real(offset))
-                fprintf(f, ", clock %+.3f s", json_real_value(offset));
+                snprintf(clock, sizeof clock, ", clock %+.3f s", json_real_value(offset));
         if (number(m, "keyID"))
-                fprintf(f, ", key %lld", (long long)number(m, "keyID"));
+                snprintf(key, sizeof key, ", key %lld", (long long)number(m, "keyID"));
         if (number(m, "generation"))
-                fprintf(f, ", list %lld", (long long)number(m, "generation"));
-        if (*json_text(m, "reason") && strcmp(class, "healthy") != 0)
-                fprintf(f, ": %s", json_text(m, "reason"));
-        fputc('\n', f);
+                snprintf(list, sizeof list, ", list %lld", (long long)number(m, "generation"));
+        TABLE_CELLS(t, json_text(m, "name"), json_text(m, "address"), json_text(m, "role"));
+        table_cell(t, "priority %3lld", (long long)number(m, "priority"));
+        TABLE_CELLS(t, class);
+        table_cell(t, "%s%s%s%s%s%s%s", last_seen_text(m, last_seen), is(m, "standby") ? ", in standby" : "",
+                   clock, key, list, *reason ? ": " : "", reason);
 }
 
 static void print_members(FILE *f, const json_t *members) {
+        struct table t = { .columns = 6, .indent = 2 };
         const json_t *m;
         size_t i;
 
         fputs("members\n", f);
-        json_array_foreach(members, i, m) print_member(f, m);
+        json_array_foreach(members, i, m) add_member(&t, m);
+        table_flush(&t, f);
 }
 
 /* The counters run since the agent started, and every join increases them for a moment. Older agents do not

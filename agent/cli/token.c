@@ -1,5 +1,4 @@
 #include "agent/cli/token.h"
-#include "agent/base/common/clean.h"
 #include "agent/base/common/decimal.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
@@ -9,6 +8,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/table.h"
 #include "agent/setup/enroll/token_command.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -133,13 +133,13 @@ static const char *expiry(const struct token *t, char out[TIME_TEXT_SIZE]) {
         return out;
 }
 
-static int print_one(void *userdata, const struct token *t) {
+static int add_row(void *table, const struct token *t) {
         char when[TIME_TEXT_SIZE];
 
-        (void)userdata;
-        clean_line(stdout, "%-8s %-7s %-22s %-5u %s%s%s%s%s%s", t->id, enroll_role_name(t->role),
-                   expiry(t, when), t->uses_left, *t->node ? t->node : "any", *t->address ? "=" : "",
-                   t->address, t->replaces.id ? ", replaces " : "", t->replaces.name,
+        TABLE_CELLS(table, t->id, enroll_role_name(t->role), expiry(t, when));
+        table_cell(table, "%u", t->uses_left);
+        table_cell(table, "%s%s%s%s%s%s", *t->node ? t->node : "any", *t->address ? "=" : "", t->address,
+                   t->replaces.id ? ", replaces " : "", t->replaces.name,
                    t->expires_s <= time(NULL) ? " (expired)" : "");
         return 0;
 }
@@ -162,8 +162,12 @@ static int list(const struct token_args *a, struct error *e) {
         int r;
 
         if (!a->common.json) {
-                printf("%-8s %-7s %-22s %-5s %s\n", "ID", "ROLE", "EXPIRES", "USES", "NODE");
-                return each(a, print_one, NULL, e);
+                struct table t = { .columns = 5 };
+
+                TABLE_CELLS(&t, "ID", "ROLE", "EXPIRES", "USES", "NODE");
+                r = each(a, add_row, &t, e);
+                table_flush(&t, stdout);
+                return r;
         }
         all = json_array();
         if ((r = each(a, collect_one, all, e)) == 0)

@@ -28,7 +28,7 @@ static void test_text(void **state) {
                 NODE,
                 "vip      10.0.0.9 on eth0, router 9: backup for 6.0 s, priority 115 of 230",
                 "owner    n1 (10.0.0.1)",
-                "  n1         10.0.0.1        priority 125  degraded  40 ms ago",
+                "  n1  10.0.0.1  priority 125  degraded  40 ms ago",
                 "  apiServer  healthy   answers 200",
                 CLOCK,
                 "etcd     has a leader; this member is a follower",
@@ -47,12 +47,12 @@ static void test_members_text(void **state) {
                 "owner    n2 (10.0.0.2)",
                 "lease    a majority is 2 of 3 members, list generation 5, 239 ms left",
                 "members",
-                "  n1         10.0.0.1        backup  priority 250  degraded  30 ms ago, in standby, clock "
+                "  n1  10.0.0.1  backup   priority 250  degraded  30 ms ago, in standby, clock "
                 "-0.250 s, key 2, "
                 "list 5: etcd: no leader",
                 "warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
                 "shrink it now, run `triarch upkeep defragment` on each master",
-                "  n3         10.0.0.3        witness priority   0  unknown   never seen",
+                "  n3  10.0.0.3  witness  priority   0  unknown   never seen",
                 "keys     /k: is gone (the previous keys remain in use)",
                 "refused  3 datagrams on eth0 that failed authentication: they are forged, or a member has "
                 "different "
@@ -164,7 +164,7 @@ static void test_problems_reach_the_summary(void **state) {
                 { "{'configuration': {'wanted': 2, 'stage': 'halted'}}", "a rollout is halted",
                   "config undo" },
                 { "{'checks': [{'name': 'etcd', 'class': 'degraded'}]}", "check is failing",
-                  "  etcd       degraded" },
+                  "  etcd  degraded" },
                 { "{'etcdMembers': {'error': 'timeout'}}", "cannot be listed", "list the members: timeout" },
                 { "{'etcdMembers': null}", "Run as root", "10.0.0.9  unknown" },
                 { "{'vip': {'address': '10.0.0.9', 'owner': ''}}", "is unavailable",

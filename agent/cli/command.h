@@ -16,7 +16,7 @@ int cmd_config(int argc, char **argv);
 int cmd_config_validate(const char *file, bool json);
 /* Runs `config migrate`. A NULL file means standard input or standard output. */
 int cmd_config_migrate(const char *old_file, const char *new_file);
-/* Returns true if cmd_config_change() handles the verb: show, diff, apply, undo or adopt. That function
+/* Returns true if cmd_config_change() handles the verb: show, diff, apply, undo or accept. That function
  * expects the verb in argv[0]. */
 bool config_change_has(const char *verb);
 int cmd_config_change(int argc, char **argv);
@@ -48,6 +48,7 @@ int cmd_report(int argc, char **argv);
 int cmd_adopt(int argc, char **argv);
 int cmd_drill(int argc, char **argv);
 int cmd_maintenance(int argc, char **argv);
-int cmd_upkeep(int argc, char **argv);
+int cmd_maintenance_units(int argc, char **argv);
+int cmd_rollout(int argc, char **argv);
 
 #endif

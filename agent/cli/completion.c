@@ -60,7 +60,7 @@ static void complete_option(const struct command *c, const char *current) {
 
 static void complete_subcommand(const struct command *parent, const char *current) {
         for (const struct command *c = parent; c; c = tree_next(c))
-                if (tree_is_child(parent, c))
+                if (tree_lists(parent, c))
                         offer(current, tree_name(c), c->summary);
 }
 

@@ -1,9 +1,10 @@
-/* `triarch config show | diff | apply | undo | adopt`. */
+/* `triarch config show | diff | apply | undo | accept`. */
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
+#include "agent/cli/tree.h"
 #include "agent/lifecycle/rollout/route.h"
 
 struct input {
@@ -119,13 +120,15 @@ static const struct verb {
         int (*run)(struct session *s, const struct input *in, struct error *e);
         bool changes, takes_file;
 } verbs[] = {
-        { "show", show, false, false }, { "diff", diff, false, true },   { "apply", apply, true, true },
-        { "undo", undo, true, false },  { "adopt", adopt, true, false },
+        { "show", show, false, false }, { "diff", diff, false, true },    { "apply", apply, true, true },
+        { "undo", undo, true, false },  { "accept", adopt, true, false },
 };
 
 static const struct verb *find(const char *name) {
-        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-                if (!strcmp(verbs[i].name, name))
+        const struct command *c = tree_child(tree_find("config"), name);
+
+        for (size_t i = 0; c && i < ARRAY_SIZE(verbs); i++)
+                if (!strcmp(verbs[i].name, tree_name(c)))
                         return &verbs[i];
         return NULL;
 }
@@ -172,7 +175,7 @@ int cmd_config_change(int argc, char **argv) {
         };
         int r;
 
-        snprintf(path, sizeof path, "config %s", argv[0]);
+        snprintf(path, sizeof path, "config %s", find(argv[0])->name);
         r = command_parse(argc, argv, path, table, &common, &e);
         if (r == 0)
                 r = run(find(argv[0]), &common, &in, &e);

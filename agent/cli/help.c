@@ -55,16 +55,16 @@ static void print_examples(FILE *f, const char *text) {
                 fprintf(f, "%s  %.*s\n", *line == '#' ? "\n" : "", (int)strcspn(line, "\n"), line);
 }
 
-static void print_subcommands(FILE *f, const struct command *parent, const char *title, bool internal) {
+static void print_subcommands(FILE *f, const struct command *parent) {
         int width = 0;
 
         for (const struct command *c = parent; c; c = tree_next(c))
-                if (tree_is_child(parent, c) && c->internal == internal && (int)strlen(tree_name(c)) > width)
+                if (tree_lists(parent, c) && (int)strlen(tree_name(c)) > width)
                         width = (int)strlen(tree_name(c));
         if (width)
-                fprintf(f, "\n%s:\n", title);
+                fputs("\nCommands:\n", f);
         for (const struct command *c = parent; c; c = tree_next(c))
-                if (tree_is_child(parent, c) && c->internal == internal)
+                if (tree_lists(parent, c))
                         print_row(f, width, tree_name(c), c->summary);
 }
 
@@ -124,8 +124,8 @@ static void print_overview(FILE *f) {
         for (const struct command_group *g = tree_groups; g->title; g++) {
                 fprintf(f, "\n%s:\n", g->title);
                 for (const struct command *c = g->commands; c->path; c++)
-                        if (tree_is_child(&tree_root, c))
-                                print_row(f, 11, c->path, c->summary);
+                        if (tree_lists(&tree_root, c))
+                                print_row(f, (int)strlen("secrets-encrypt"), c->path, c->summary);
         }
         fputs("\nRun `triarch help COMMAND` for a command's options and examples. See also triarch(8).\n", f);
 }
@@ -138,11 +138,11 @@ void help_print(FILE *f, const struct command *c) {
         print_description(f, c->description);
         fputs("Usage:\n", f);
         help_print_usage(f, "  ", c);
-        print_subcommands(f, c, "Commands", false);
-        print_subcommands(f, c, "Internal commands (run by systemd units)", true);
+        print_subcommands(f, c);
         if (c->args == ARGS_PHASE)
                 print_phases(f);
-        print_examples(f, c->examples);
+        if (c->examples)
+                print_examples(f, c->examples);
         if (c->usage)
                 print_options(f, c->options);
         else
@@ -155,6 +155,8 @@ int cmd_help(int argc, char **argv) {
         struct tree_position at = tree_walk(&tree_root, argv + 1, argc - 1);
         struct error e;
 
+        if (at.command->run == cmd_maintenance_units) /* the former name */
+                at = tree_walk(tree_find("maintenance"), argv + 2, argc - 2);
         help_print(stdout, at.command);
         if (!at.command->usage && at.first_arg) {
                 fflush(stdout);

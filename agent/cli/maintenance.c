@@ -2,7 +2,9 @@
 #include "agent/base/common/jread.h"
 #include "agent/cli/command.h"
 #include "agent/cli/maintenance_common.h"
+#include "agent/cli/maintenance_defragment.h"
 #include "agent/cli/maintenance_status.h"
+#include "agent/cli/maintenance_watch.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/lifecycle/maintenance/command.h"
@@ -13,8 +15,9 @@
 #include <errno.h>
 
 struct maintenance {
+        const struct config *config;
         const char *node;
-        bool again, json, drain, no_eviction, watch;
+        bool again, json, drain, no_eviction, watch, force;
         char **command; /* the arguments after "--", or NULL */
 };
 
@@ -85,16 +88,14 @@ static void name_change(const struct command *c, char out[LOCK_CHANGE]) {
 }
 
 static int begin(const struct maintenance *m, struct command *c, struct error *e) {
-        CLEANUP(config_freep) struct config *config = NULL;
+        const struct config *config = m->config;
         struct work work = { .vacate = { .drain = m->drain, .no_eviction = m->no_eviction }, .command = c };
         CLEANUP(runner_done)
         struct runner r = { .lock = -1, .begin = begin_work, .report = show_progress, .userdata = &work };
         CLEANUP(jread_decref) json_t *steps = NULL;
         struct error later;
-        int k = maintenance_config(&config, e);
+        int k;
 
-        if (k < 0)
-                return k;
         r.config = work.vacate.config = config;
         r.request = (struct lock_due){ .step = c->argv ? LOCK_STEP_COMMAND : LOCK_STEP_MAINTENANCE,
                                        .by_command = true,
@@ -120,14 +121,9 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
 
 static int run(const struct maintenance *m, struct error *e) {
         struct command c = { .argv = m->command };
-        int r;
+        int r = begin(m, &c, e);
 
-        if (!m->command || !*m->command)
-                return error_set(e, EXIT_INPUT,
-                                 "maintenance run: missing command. Specify the command after \"--\"");
-        if ((r = command_check(*m->command, e)) < 0 || (r = begin(m, &c, e)) < 0)
-                return r;
-        return command_wait(&c);
+        return r < 0 ? r : command_wait(&c);
 }
 
 static int begin_alone(const struct maintenance *m, struct error *e) {
@@ -158,60 +154,72 @@ static int end_own(const struct config *config, struct error *e) {
         return upkeep_start_service(e);
 }
 
-static int end(const struct maintenance *m, struct error *e) {
-        CLEANUP(config_freep) struct config *config = NULL;
-        int r = maintenance_config(&config, e);
+static int pause_all(const struct config *c, struct error *e) {
+        int r = upkeep_pause(c, e);
+
+        if (r == 0)
+                puts("automatic maintenance is paused on all masters. Run `triarch maintenance resume` to "
+                     "resume "
+                     "it");
+        return r;
+}
+
+static int resume(const struct config *c, struct error *e) {
+        int r = upkeep_resume(c, e);
 
         if (r < 0)
                 return r;
-        return m->node && strcmp(m->node, config->node_name) != 0 ? end_other(config, m->node, e)
-                                                                  : end_own(config, e);
+        puts("automatic maintenance is resumed");
+        return upkeep_start_service(e);
 }
 
-static int status(const struct maintenance *m, struct error *e) {
-        CLEANUP(config_freep) struct config *config = NULL;
-        int r = maintenance_config(&config, e);
+static int check_arguments(const char *verb, const struct maintenance *m, struct error *e) {
+        const char *program = m->command ? *m->command : NULL;
 
-        return r < 0 ? r : maintenance_status_print(config, m->json, m->watch, e);
-}
-
-static const struct verb {
-        const char *name;
-        int (*run)(const struct maintenance *m, struct error *e); /* exit status, or < 0 with *e */
-        bool node, begins, command, json;
-} verbs[] = {
-        { "run", run, false, true, true, true },
-        { "begin", begin_alone, false, true, false, true },
-        { "end", end, true, false, false, false },
-        { "status", status, false, false, false, true },
-};
-
-static int dispatch(const struct common *common, const struct maintenance *m, struct error *e) {
-        int r = opt_refuse(common, OPT_NO_ROOT, "maintenance", e);
-
-        if (r < 0)
-                return r;
         if (m->no_eviction && !m->drain)
                 return error_set(e, EXIT_INPUT, "maintenance: --disable-eviction needs --drain");
-        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-                if (common->n_args == 1 && !strcmp(common->args[0], verbs[i].name) &&
-                    (verbs[i].node || !m->node) && (verbs[i].begins || !(m->again || m->drain)) &&
-                    (verbs[i].command || !m->command) && (verbs[i].json || !m->json) &&
-                    (verbs[i].run == status || !m->watch))
-                        return verbs[i].run(m, e);
-        return error_set(e, EXIT_INPUT,
-                         "maintenance: expected `run -- COMMAND`, `begin`, `end` or `status`, each with its "
-                         "own options. Run `triarch maintenance --help` for details");
+        if (strcmp(verb, "run") != 0)
+                return program ? error_set(e, EXIT_INPUT, "maintenance %s takes no command", verb) : 0;
+        if (!program)
+                return error_set(e, EXIT_INPUT,
+                                 "maintenance run: missing command. Specify the command after \"--\"");
+        return command_check(program, e);
+}
+
+/* Returns the exit status, or a negative value with *e. */
+static int dispatch(const char *verb, const struct maintenance *m, struct error *e) {
+        const struct config *c = m->config;
+
+        if (!strcmp(verb, "run"))
+                return run(m, e);
+        if (!strcmp(verb, "begin"))
+                return begin_alone(m, e);
+        if (!strcmp(verb, "end"))
+                return m->node && strcmp(m->node, c->node_name) != 0 ? end_other(c, m->node, e)
+                                                                     : end_own(c, e);
+        if (!strcmp(verb, "pause"))
+                return pause_all(c, e);
+        if (!strcmp(verb, "resume"))
+                return resume(c, e);
+        if (!strcmp(verb, "defragment"))
+                return maintenance_defragment(c, m->force, e);
+        return m->watch ? maintenance_status_watch(m->json, e) : maintenance_status_print(c, m->json, e);
 }
 
 int cmd_maintenance(int argc, char **argv) {
+        CLEANUP(config_freep) struct config *config = NULL;
         struct maintenance m = { 0 };
         struct common common;
         struct error e = { .status = EXIT_FAILED };
         int own = argc, r;
         const struct binding table[] = {
-                { "again", &m.again }, { "drain", &m.drain }, { "disable-eviction", &m.no_eviction },
-                { "node", &m.node },   { "watch", &m.watch }, { 0 },
+                { "again", &m.again },
+                { "drain", &m.drain },
+                { "disable-eviction", &m.no_eviction },
+                { "node", &m.node },
+                { "watch", &m.watch },
+                { "force", &m.force },
+                { 0 },
         };
 
         for (int i = 1; i < argc && own == argc; i++) /* arguments after "--" belong to COMMAND */
@@ -219,10 +227,12 @@ int cmd_maintenance(int argc, char **argv) {
                         own = i;
         if (own < argc)
                 m.command = argv + own + 1;
-        r = command_parse(own, argv, "maintenance", table, &common, &e);
-        if (r)
+        r = command_parse_verb(own, argv, "maintenance", table, &common, &e);
+        if (r != 0 || (r = check_arguments(common.args[0], &m, &e)) < 0 ||
+            (r = maintenance_config(&config, &e)) < 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         m.json = common.json;
-        r = dispatch(&common, &m, &e);
+        m.config = config;
+        r = dispatch(common.args[0], &m, &e);
         return r < 0 ? error_print(&e) : r;
 }

@@ -1,4 +1,4 @@
-/* Helpers shared by `triarch maintenance` and `triarch upkeep`. */
+/* The setup for commands that run on a master. */
 #ifndef AGENT_CLI_MAINTENANCE_COMMON_H
 #define AGENT_CLI_MAINTENANCE_COMMON_H
 

@@ -4,7 +4,6 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/cli/change_follow.h"
-#include "agent/cli/maintenance_watch.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/status_space.h"
 #include "agent/lifecycle/certs/peer_status.h"
@@ -115,7 +114,7 @@ static int masters_json(const struct config *c, const struct etcd_client *client
         return r;
 }
 
-int maintenance_status_json(const struct config *c, json_t **ret, struct error *e) {
+static int status_json(const struct config *c, json_t **ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value paused = { 0 };
         CLEANUP(jread_decref) json_t *masters = json_array();
         struct lock_record record;
@@ -225,7 +224,7 @@ static void print_master(FILE *f, const json_t *m) {
                            renewed, renewed == 1 ? "" : "s");
 }
 
-void maintenance_status_text(FILE *f, const json_t *status) {
+static void print_text(FILE *f, const json_t *status) {
         const json_t *lock = json_object_get(status, "turn"),
                      *rollout = json_object_get(status, "configuration"), *o;
         size_t i;
@@ -254,17 +253,15 @@ void maintenance_status_text(FILE *f, const json_t *status) {
         }
 }
 
-int maintenance_status_print(const struct config *c, bool json, bool watch, struct error *e) {
+int maintenance_status_print(const struct config *c, bool json, struct error *e) {
         json_t *o = NULL;
         int r;
 
-        if (watch)
-                return maintenance_status_watch(json, e);
-        if ((r = maintenance_status_json(c, &o, e)) < 0)
+        if ((r = status_json(c, &o, e)) < 0)
                 return r;
         if (json)
                 return print_json(o, e);
-        maintenance_status_text(stdout, o);
+        print_text(stdout, o);
         json_decref(o);
         return 0;
 }

@@ -10,7 +10,6 @@
 #include "agent/cli/node_list.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
-#include "agent/cli/tree.h"
 #include "agent/cli/workers_follow.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/rollout/workers_run.h"
@@ -116,45 +115,30 @@ static const struct verb {
         const char *name;
         int (*run)(const struct input *in, struct error *e);
         const char *argument; /* NULL: none */
-        unsigned without;
         bool on_master;
 } verbs[] = {
-        { "list", list, NULL, OPT_NO_ROOT, true },
-        { "remove", remove_worker, "the name of one worker", OPT_NO_ROOT | OPT_NO_JSON, true },
-        { "rollout", rollout, NULL, OPT_NO_ROOT, true },
-        { "approve", approve, NULL, OPT_NO_ROOT | OPT_NO_JSON, true },
-        { "coordinate", coordinate, NULL, OPT_NO_ROOT | OPT_NO_JSON, true },
-        { "sync", run_sync, NULL, OPT_NO_JSON, false },
-        { "enable", enable, NULL, OPT_NO_ROOT | OPT_NO_JSON, false },
-        { "disable", disable, NULL, OPT_NO_ROOT | OPT_NO_JSON, false },
+        { "list", list, NULL, true },
+        { "remove", remove_worker, "the name of one worker", true },
+        { "rollout", rollout, NULL, true },
+        { "approve", approve, NULL, true },
+        { "coordinate", coordinate, NULL, true },
+        { "sync", run_sync, NULL, false },
+        { "enable", enable, NULL, false },
+        { "disable", disable, NULL, false },
 };
-
-/* The subcommands share their bindings, so the parser accepts each option for all of them. */
-static int refuse_other_options(const char *name, const struct binding *table, struct error *e) {
-        for (const struct binding *b = table; b->name; b++) {
-                bool flag = tree_option(tree_find("node"), b->name)->type == OPT_FLAG;
-
-                if (!tree_option(tree_find(name), b->name) &&
-                    (flag ? *(bool *)b->target : *(const char **)b->target != NULL))
-                        return error_set(e, EXIT_INPUT, "%s does not accept --%s", name, b->name);
-        }
-        return 0;
-}
 
 static int run(const struct input *in, const struct binding *table, struct error *e) {
         const struct common *c = &in->common;
         const struct verb *v = verbs;
-        char name[32];
         int r;
 
         while (v + 1 < verbs + ARRAY_SIZE(verbs) &&
                strcmp(v->name, c->args[0]) != 0) /* the parser has checked it */
                 v++;
-        snprintf(name, sizeof name, "node %s", v->name);
         if (v->run != approve && c->n_args != (v->argument ? 2 : 1))
-                return error_set(e, EXIT_INPUT, "%s expects %s", name,
+                return error_set(e, EXIT_INPUT, "node %s expects %s", v->name,
                                  v->argument ? v->argument : "no arguments");
-        if ((r = opt_refuse(c, v->without, name, e)) < 0 || (r = refuse_other_options(name, table, e)) < 0)
+        if ((r = command_check_options("node", table, c, e)) < 0)
                 return r;
         if (v->on_master && geteuid() == 0 && access(TRIARCH_CONFIG_FILE, F_OK) < 0)
                 return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");

@@ -99,3 +99,35 @@ int command_parse_only(int argc, char **argv, const char *path, const struct bin
                 return error_set(e, EXIT_INPUT, "%s: unexpected argument \"%s\"", path, c->args[0]);
         return opt_refuse(c, without, path, e);
 }
+
+int command_check_options(const char *path, const struct binding *table, const struct common *c,
+                          struct error *e) {
+        const struct command *base = tree_find(path), *verb = tree_child(base, c->args[0]);
+
+        for (const struct binding *b = table; b && b->name; b++) {
+                bool given = tree_option(base, b->name)->type == OPT_FLAG ? *(bool *)b->target
+                                                                          : *(const char **)b->target != NULL;
+
+                if (given && !tree_option(verb, b->name))
+                        return error_set(e, EXIT_INPUT, "%s does not accept --%s", verb->path, b->name);
+        }
+        return opt_refuse(c,
+                          (tree_option(verb, "root") ? 0 : OPT_NO_ROOT) |
+                                  (tree_option(verb, "output") ? 0 : OPT_NO_JSON),
+                          verb->path, e);
+}
+
+int command_parse_verb(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                       struct error *e) {
+        const struct command *verb;
+        const char *rest;
+        int r = command_parse(argc, argv, path, table, c, e);
+
+        if (r != 0)
+                return r;
+        verb = descend(tree_find(path), c, &rest);
+        if (rest)
+                return error_set(e, EXIT_INPUT, "%s: unexpected argument \"%s\". See `triarch %s --help`",
+                                 verb->path, rest, verb->path);
+        return command_check_options(path, table, c, e);
+}

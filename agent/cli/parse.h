@@ -22,6 +22,14 @@ int command_parse(int argc, char **argv, const char *path, const struct binding 
 int command_parse_only(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
                        struct error *e);
 
+/* Rejects the options that the tree does not list for the subcommand in c->args[0]. The targets in `table`
+ * must have been false or NULL before command_parse(). */
+int command_check_options(const char *path, const struct binding *table, const struct common *c,
+                          struct error *e);
+/* Calls command_parse() and command_check_options(), and rejects any argument after the subcommand. */
+int command_parse_verb(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
+                       struct error *e);
+
 /* Warns about an option that the subcommand accepts, for the sake of existing scripts, but does not use. */
 void command_warn_unused(const char *command, const char *verb, const char *option);
 

@@ -14,7 +14,6 @@ const struct command_group tree_groups[] = {
         { "Certificates, backup and recovery", tree_backup },
         { "Troubleshooting", tree_diagnose },
         { "Other commands", tree_other },
-        { "Internal commands (run by systemd units)", tree_internal },
         { 0 },
 };
 
@@ -60,6 +59,10 @@ bool tree_is_child(const struct command *parent, const struct command *c) {
         return is_below(parent, c) && !strchr(c->path + strlen(parent->path) + 1, ' ');
 }
 
+bool tree_lists(const struct command *parent, const struct command *c) {
+        return tree_is_child(parent, c) && !c->internal;
+}
+
 const struct command *tree_child(const struct command *parent, const char *name) {
         for (const struct command *c = parent; c; c = tree_next(c))
                 if (tree_is_child(parent, c) &&
@@ -93,7 +96,7 @@ static const struct command *suggest(const struct command *parent, const char *w
 
                 if (distance > 1 && strlen(word) > 1 && !strncmp(tree_name(c), word, strlen(word)))
                         distance = 1;
-                if (tree_is_child(parent, c) && distance < least) {
+                if (tree_lists(parent, c) && distance < least) {
                         least = distance;
                         best = c;
                 }
@@ -104,7 +107,7 @@ static const struct command *suggest(const struct command *parent, const char *w
 static const char *list_children(const struct command *parent, char *out, size_t size) {
         *out = '\0';
         for (const struct command *c = parent; c; c = tree_next(c))
-                if (tree_is_child(parent, c) && !c->internal)
+                if (tree_lists(parent, c))
                         snprintf(out + strlen(out), size - strlen(out), "%s%s", *out ? ", " : "",
                                  tree_name(c));
         return out;

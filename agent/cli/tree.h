@@ -27,7 +27,7 @@ struct command {
         const struct command_option *options; /* only those that it uses; ends with a NULL name; or NULL */
         enum command_args args;               /* how its arguments are completed */
         const char *choices;                  /* the values of its first argument, "on|off"; or NULL */
-        bool internal;                        /* a subcommand that only systemd units run */
+        bool internal;                        /* for systemd units: unlisted, without summary or examples */
 };
 
 struct command_group {
@@ -45,6 +45,8 @@ const struct command *tree_next(const struct command *c);
 const struct command *tree_find(const char *path);
 const char *tree_name(const struct command *c); /* the last word of the path */
 bool tree_is_child(const struct command *parent, const struct command *c);
+/* Tests whether the help, completion and the reference list `c` under `parent`. */
+bool tree_lists(const struct command *parent, const struct command *c);
 /* Returns the direct subcommand with this name or alias, or NULL. */
 const struct command *tree_child(const struct command *parent, const char *name);
 /* Finds an option in one table, which may be NULL. */

@@ -56,8 +56,7 @@ const struct command tree_config[] = {
                   "The workers then get the kubelet's configuration, the endpoint, the registries and the "
                   "time servers: first one alone, then in batches.\n"
                   "A change to a field that is immutable in a running cluster is refused (exit status 3).",
-          .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Retry after you have "
-                      "fixed the cause of a failure\ntriarch config apply -f cluster.yaml --again --yes",
+          .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml",
           .options = OPTIONS(FILE_OPTION, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config undo",
           .summary = "roll back the last configuration change",
@@ -66,13 +65,14 @@ const struct command tree_config[] = {
                          "roll back a version change, use `triarch upgrade undo`.",
           .examples = "# Return to the previous configuration\ntriarch config undo",
           .options = OPTIONS(WORKER_OPTIONS, ROLLOUT_OPTIONS) },
-        { .path = "config adopt",
+        { .path = "config accept",
+          .alias = "adopt",
           .summary = "import changes that were made outside triarch",
           .usage = "[OPTIONS]",
           .description = "Imports the changes that were made with kubeadm, or manually on this master, as a "
                          "new generation, and rolls it out to all masters.",
           .examples = "# Keep a flag that was added manually to this master's API server manifest\ntriarch "
-                      "config adopt",
+                      "config accept",
           .options = OPTIONS(WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config print-defaults",
           .summary = "print a commented configuration with all default values",
@@ -229,5 +229,34 @@ const struct command tree_config[] = {
                          "possible until the last etcd member runs its new minor version.",
           .examples = "# Return to the previous Kubernetes version\ntriarch upgrade undo",
           .options = OPTIONS(ARCHIVE, BUNDLES, DISABLE_EVICTION, DIFF, MAX_UNAVAILABLE, ROLLOUT_OPTIONS) },
+        { .path = "rollout",
+          .run = cmd_rollout,
+          .summary = "show, retry or roll back the current rollout",
+          .description = "Manages the current rollout: a configuration change, an upgrade, a change to the "
+                         "encryption of Secrets, or a CA rotation. Run it on any master.",
+          .examples = "# Show the current rollout\ntriarch rollout status" },
+        { .path = "rollout status",
+          .summary = "show the progress of the current rollout",
+          .usage = "[OPTIONS]",
+          .description = "Shows the step and the time left, or where and why the rollout failed.",
+          .examples = "# Wait for the masters and the workers\ntriarch rollout status --watch",
+          .options = OPTIONS(FLAG("watch", "follow the rollout, and exit with status 1 if it has failed"),
+                             OUTPUT) },
+        { .path = "rollout retry",
+          .summary = "continue a rollout that has halted",
+          .usage = "[OPTIONS]",
+          .description = "Continues a rollout or a rollback that has halted on a master or a worker, and "
+                         "follows it. An upgrade keeps its `--hold`. A change that failed on the first "
+                         "master is already rolled back: repeat the command that started it.",
+          .examples = "# Continue after you have fixed the cause of a failure\ntriarch rollout retry",
+          .options = OPTIONS(CONTROL_OPTIONS) },
+        { .path = "rollout undo",
+          .summary = "roll back the current rollout",
+          .usage = "[OPTIONS]",
+          .description = "Rolls back the rollout in progress, or else the last configuration change or "
+                         "upgrade. A change of keys returns to its previous stage, and only while it is in "
+                         "progress. `triarch upgrade undo` has more options for upgrades.",
+          .examples = "# Roll back a change that has halted\ntriarch rollout undo",
+          .options = OPTIONS(CONTROL_OPTIONS) },
         { 0 },
 };

@@ -9,11 +9,6 @@
         FLAG("drain", "cordon this node and evict its pods first, and uncordon it afterwards"),              \
                 FLAG("disable-eviction", "with --drain: delete the pods, ignoring PodDisruptionBudgets"),    \
                 FLAG("again", "proceed even if the same work failed on another master"), EVENTS
-#define STATUS_OPTIONS FLAG("watch", "follow the rollout or maintenance in progress until it is over"), OUTPUT
-#define LOCK_STATUS                                                                                          \
-        "Shows which master holds the maintenance lock, what each master is waiting for, and the upcoming "  \
-        "and completed steps, with the longest downtime measured at the VIP. For a rollout or maintenance "  \
-        "in progress, it shows the step and the time left."
 
 const struct command tree_operate[] = {
         { .path = "status",
@@ -92,8 +87,7 @@ const struct command tree_operate[] = {
                          "the options of a rollout in progress. It exits with status 1 if a worker fails, or "
                          "is Ready but left behind.",
           .examples = "# Update the workers that were skipped, five at a time\ntriarch node rollout "
-                      "--max-unavailable 5\n# Retry after you have fixed the cause of a failure\ntriarch "
-                      "node rollout --again",
+                      "--max-unavailable 5",
           .options = OPTIONS(FLAG("again", "retry a rollout that failed on a worker"), MAX_UNAVAILABLE,
                              DISABLE_EVICTION, FLAG("no-wait", "do not follow the rollout"), EVENTS) },
         { .path = "node approve",
@@ -107,8 +101,7 @@ const struct command tree_operate[] = {
                          "on a master.",
           .examples = "# List the addresses that are not approved\ntriarch node approve\n# Approve those of "
                       "one worker\ntriarch node approve host4",
-          .options = OPTIONS(FLAG("all", "approve the addresses of all nodes"),
-                             { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }) },
+          .options = OPTIONS(FLAG("all", "approve the addresses of all nodes"), YES) },
         { .path = "node enable",
           .summary = "make this worker follow the cluster",
           .usage = "",
@@ -135,12 +128,10 @@ const struct command tree_operate[] = {
                           ROOT) },
         { .path = "node coordinate",
           .internal = true,
-          .summary = "coordinate the rollout over the workers",
           .usage = "",
           .description =
                   "Cordons, drains and signals the workers in batches, or stays in standby while another "
-                  "master does. It exits when nothing is left to do. triarch-workers.service runs it.",
-          .examples = "# Run the coordinator in the foreground\ntriarch node coordinate" },
+                  "master does. It exits when nothing is left to do. triarch-workers.service runs it." },
         { .path = "vip",
           .run = cmd_vip,
           .summary = "show and manage the virtual IP (VIP)",
@@ -215,23 +206,25 @@ const struct command tree_operate[] = {
           .options = OPTIONS(SOCKET, OUTPUT) },
         { .path = "services run",
           .internal = true,
-          .summary = "assign addresses to Services",
           .usage = "",
           .description = "Runs the allocator, and passes its results to the agent. It does nothing without "
-                         "`serviceAddresses`. triarch-services.service runs it on every master.",
-          .examples = "# Run the allocator in the foreground\ntriarch services run" },
+                         "`serviceAddresses`. triarch-services.service runs it on every master." },
         { .path = "services allocate",
           .internal = true,
-          .summary = "the unprivileged process of `services run`",
           .usage = "",
-          .description = "Switches to the user triarch-services, and assigns addresses to Services. `triarch "
-                         "services run` starts it, and passes its settings and its token on standard input.",
-          .examples = "# The command that the supervisor runs\ntriarch services allocate" },
+          .description =
+                  "Switches to the user triarch-services, and assigns addresses to Services. `triarch "
+                  "services run` starts it, and passes its settings and its token on standard input." },
         { .path = "maintenance",
           .run = cmd_maintenance,
-          .summary = "reboot or patch the masters, one at a time",
+          .summary = "reboot or patch the masters, and manage automatic maintenance",
           .description = "Runs disruptive work, such as a reboot or a package upgrade, on one master at a "
-                         "time. The masters coordinate through the maintenance lock in etcd.",
+                         "time. The masters coordinate through the maintenance lock in etcd.\n"
+                         "Automatic maintenance uses the same lock. triarch restarts the controller manager "
+                         "and the scheduler after their kubeconfig is renewed, and any server that does not "
+                         "reload its new certificate. It restarts the API server once a year, because its "
+                         "loopback certificate exists only in memory. It also defragments an etcd member "
+                         "when much of its database file is unused.",
           .examples =
                   "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl reboot" },
         { .path = "maintenance run",
@@ -272,38 +265,27 @@ const struct command tree_operate[] = {
         { .path = "maintenance status",
           .summary = "show which master holds the maintenance lock",
           .usage = "[OPTIONS]",
-          .description = LOCK_STATUS " The output is the same as that of `triarch upkeep status`.",
-          .examples = "# Find out why maintenance is waiting\ntriarch maintenance status",
-          .options = OPTIONS(STATUS_OPTIONS) },
-        { .path = "upkeep",
-          .run = cmd_upkeep,
-          .summary = "manage automatic maintenance: required restarts and etcd defragmentation",
           .description =
-                  "Manages automatic maintenance, which runs on one master at a time under the maintenance "
-                  "lock. triarch restarts the controller manager and the scheduler after their kubeconfig is "
-                  "renewed, and any server that does not reload its new certificate. It restarts the API "
-                  "server once a year, because its loopback certificate exists only in memory. It also "
-                  "defragments an etcd member when much of its database file is unused.",
-          .examples = "# Show the upcoming and completed steps\ntriarch upkeep status" },
-        { .path = "upkeep status",
-          .summary = "show the maintenance lock and the upcoming and completed steps",
-          .usage = "[OPTIONS]",
-          .description = LOCK_STATUS,
-          .examples = "# Show the state of automatic maintenance as JSON\ntriarch upkeep status -o json",
-          .options = OPTIONS(STATUS_OPTIONS) },
-        { .path = "upkeep pause",
+                  "Shows which master holds the maintenance lock, what each master is waiting for, and the "
+                  "upcoming and completed steps, with the longest downtime measured at the VIP. For a "
+                  "rollout or maintenance in progress, it shows the step and the time left.",
+          .examples = "# Find out why maintenance is waiting\ntriarch maintenance status",
+          .options = OPTIONS(FLAG("watch", "follow the rollout or maintenance in progress until it is over"),
+                             OUTPUT) },
+        { .path = "maintenance pause",
           .summary = "pause automatic maintenance on all masters",
           .usage = "",
-          .description = "Pauses automatic maintenance on all masters until you run `triarch upkeep resume`. "
-                         "Certificates are still renewed, and manual commands still run.",
-          .examples = "# Prevent automatic restarts during a change freeze\ntriarch upkeep pause" },
-        { .path = "upkeep resume",
+          .description =
+                  "Pauses automatic maintenance on all masters until you run `triarch maintenance resume`. "
+                  "Certificates are still renewed, and manual commands still run.",
+          .examples = "# Prevent automatic restarts during a change freeze\ntriarch maintenance pause" },
+        { .path = "maintenance resume",
           .summary = "resume automatic maintenance",
           .usage = "",
-          .description =
-                  "Resumes automatic maintenance on all masters, after `triarch upkeep pause` or a recovery.",
-          .examples = "# Allow automatic restarts again\ntriarch upkeep resume" },
-        { .path = "upkeep defragment",
+          .description = "Resumes automatic maintenance on all masters, after `triarch maintenance pause` or "
+                         "a recovery.",
+          .examples = "# Allow automatic restarts again\ntriarch maintenance resume" },
+        { .path = "maintenance defragment",
           .summary = "defragment the local etcd member now",
           .usage = "[OPTIONS]",
           .description =
@@ -312,39 +294,35 @@ const struct command tree_operate[] = {
                   "When etcd raises the NOSPACE alarm, the masters automatically compact etcd, defragment "
                   "one member at a time, and clear the alarm. They wait for unreachable members. To continue "
                   "without such a member, run this command with `--force` on each other master.",
-          .examples = "# Reclaim disk space after deleting many objects\ntriarch upkeep defragment",
+          .examples = "# Reclaim disk space after deleting many objects\ntriarch maintenance defragment",
           .options = OPTIONS(FLAG("force", "if etcd is full, do not wait for members that are down")) },
+        { .path = "upkeep",
+          .internal = true,
+          .run = cmd_maintenance_units,
+          .description = "Only systemd units run this command. See `triarch maintenance --help`." },
         { .path = "upkeep run",
           .internal = true,
-          .summary = "perform the unfinished and due steps on this machine",
           .usage = "",
           .description = "Performs the unfinished and due maintenance steps on this machine, and exits. "
                          "triarch-upkeep.service runs it after each boot, after each certificate renewal, "
-                         "and every hour.",
-          .examples = "# Perform the due steps now\ntriarch upkeep run" },
+                         "and every hour." },
         { .path = "upkeep watch",
           .internal = true,
-          .summary = "wait for a change that affects this machine",
           .usage = "",
           .description = "Starts triarch-upkeep.service when a configuration change or an upgrade needs this "
                          "master. It also sends the kubelet's probes to the API server; the master is "
-                         "degraded while they are rejected. triarch-watch.service runs it.",
-          .examples = "# Run the watcher in the foreground\ntriarch upkeep watch" },
+                         "degraded while they are rejected. triarch-watch.service runs it." },
         { .path = "upkeep dns",
           .internal = true,
-          .summary = "keep CoreDNS available when a node fails",
           .usage = "",
           .description = "Keeps ready CoreDNS pods on at least two nodes, and removes the pods of a failed "
                          "node from their Services. It does nothing if `dns.disabled` is set. "
-                         "triarch-dns.service runs it on every master.",
-          .examples = "# Run the CoreDNS failover in the foreground\ntriarch upkeep dns" },
+                         "triarch-dns.service runs it on every master." },
         { .path = "upkeep approver",
           .internal = true,
-          .summary = "approve the kubelets' serving certificates",
           .usage = "",
           .description = "Approves a kubelet's request for a serving certificate if it has only the name and "
                          "the verified addresses of that node. It exits unless the cluster signs these "
-                         "certificates. triarch-approver.service runs it on every master.",
-          .examples = "# Run the approver in the foreground\ntriarch upkeep approver" },
+                         "certificates. triarch-approver.service runs it on every master." },
         { 0 },
 };

@@ -111,10 +111,6 @@ const struct command tree_other[] = {
           .description = "Prints the version of triarch.",
           .examples = "# Print the version as JSON\ntriarch version -o json",
           .options = OPTIONS(OUTPUT) },
-        { 0 },
-};
-
-const struct command tree_internal[] = {
         { .path = "agent",
           .run = cmd_agent,
           .summary = "run the node agent, which manages the VIP and checks health",
@@ -131,34 +127,31 @@ const struct command tree_internal[] = {
                                           "keep a VIP that another program assigned to this machine, and "
                                           "take it over when the machine is healthy (used by adopt)")) },
         { .path = "enroll",
+          .internal = true,
           .run = cmd_enroll,
-          .summary = "run the enrollment server for joining machines",
           .usage = "[OPTIONS]",
           .description = "Runs the enrollment server, which sends the cluster's keys to joining machines "
                          "that authenticate with a token. triarch-enroll.socket starts it on demand, and it "
                          "exits when it is idle.",
-          .examples = "# Run the server without socket activation\ntriarch enroll --listen 192.0.2.11:7644",
           .options = OPTIONS(
                   VALUE("listen", "ADDRESS:PORT",
                         "listen on this address (IPv6 in brackets) instead of systemd's socket"),
                   VALUE("idle-timeout", "SECONDS", "exit after this long without a client; default: 60"),
                   ROOT) },
         { .path = "log-server",
+          .internal = true,
           .run = cmd_log_server,
-          .summary = "answer one request of `triarch logs` or `triarch report --all`",
           .usage = "[OPTIONS]",
           .description = "Sends logs or a support report to the master that is connected to standard input. "
                          "triarch-logs.socket starts it for each connection. It only reads, and it refuses a "
                          "client that has no master's certificate.",
-          .examples = "# Run the server from a socket unit with Accept=yes\ntriarch log-server",
           .options = OPTIONS(ROOT) },
         { .path = "reconcile",
+          .internal = true,
           .run = cmd_reconcile,
-          .summary = "keep the VIP member list in sync with etcd's members",
           .usage = "[--follow | --time | --retire] [OPTIONS]",
           .description = "Synchronizes the VIP's member list with the voting members of etcd, one change at "
                          "a time. Without options, it runs once.",
-          .examples = "# Synchronize the member list once\ntriarch reconcile",
           .options = OPTIONS(
                   FLAG("follow", "keep running and reconcile after every change (triarch-reconcile.service)"),
                   FLAG("time",

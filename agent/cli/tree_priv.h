@@ -32,16 +32,16 @@
         VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")
 #define YES                                                                                                  \
         { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
-#define ROLLOUT_OPTIONS                                                                                      \
+#define CONTROL_OPTIONS                                                                                      \
         YES,                                                                                                 \
                 VALUE("settle", "DURATION",                                                                  \
                       "time that the first master must stay healthy; the others get half of it; default: "   \
                       "2m"),                                                                                 \
                 FLAG("no-wait", "exit as soon as the rollout has started"),                                  \
-                FLAG("again", "retry a change that failed or is being rolled back"),                         \
                 FLAG("overwrite",                                                                            \
                      "overwrite files that were changed outside triarch (drift), and keep backup copies"),   \
                 EVENTS
+#define ROLLOUT_OPTIONS FLAG("again", "retry a change that failed or is being rolled back"), CONTROL_OPTIONS
 #define WORKER_OPTIONS                                                                                       \
         MAX_UNAVAILABLE,                                                                                     \
                 FLAG("skip-workers", "leave the workers out; `triarch node rollout` updates them later")
@@ -63,6 +63,6 @@
                       "endpoint that clients use to reach the API; default: the VIP")
 
 extern const struct command tree_setup[], tree_operate[], tree_config[], tree_backup[], tree_diagnose[],
-        tree_other[], tree_internal[];
+        tree_other[];
 
 #endif

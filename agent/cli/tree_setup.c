@@ -219,11 +219,9 @@ const struct command tree_setup[] = {
           .args = ARGS_FILE },
         { .path = "bundle serve",
           .internal = true,
-          .summary = "send this master's bundle to one node",
           .usage = "[OPTIONS]",
           .description = "Sends the stored programs and images to a node of the cluster, over the TCP "
                          "connection on standard input. triarch-bundle.socket runs it for each connection.",
-          .examples = "# Serve one connection\ntriarch bundle serve",
           .options = OPTIONS(ROOT) },
         { .path = "adopt",
           .run = cmd_adopt,

@@ -49,13 +49,14 @@ sample() { # the name of a value in the help
 }
 
 checked=0
-check_command() { # COMMAND
+check_command() { # COMMAND [internal]
 	local words help short long value option sub
 	read -ra words <<<"$1"
 	help=$(./triarch "${words[@]}" --help)
 	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
 	help=$(./triarch help "${words[@]}")
-	grep -q "^  triarch $1\b" <<<"$help" && grep -qx Examples: <<<"$help" || holds "$1 has its own help with examples" false
+	grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; } ||
+		holds "$1 has its own help with examples" false
 	while IFS=';' read -r short long value; do
 		for option in $short $long; do
 			checked=$((checked + 1))
@@ -64,12 +65,15 @@ check_command() { # COMMAND
 	done < <(sed -En '/^Options:/,$ { /--help/d; s/^  ((-.), |    )(--[a-z-]+)( ([^ ]+))?(  .*)?$/\2;\3;\5/p }' <<<"$help")
 	while read -r sub; do
 		check_command "$1 $sub"
-	done < <(sed -En '/^(Commands|Internal commands.*):$/,/^$/ s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help")
+	done < <(sed -En '/^Commands:$/,/^$/ s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help")
 }
 
 while read -r command; do
 	check_command "$command"
-done < <(./triarch --help | sed -En 's/^  ([a-z]+)  .*/\1/p')
+done < <(./triarch --help | sed -En 's/^  ([a-z-]+)  .*/\1/p')
+for command in enroll log-server reconcile "bundle serve" "node coordinate" "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
+	check_command "$command" internal
+done
 holds "$checked options were checked" test "$checked" -gt 200
 
 # Controls: each style of refusal is recognized.

@@ -35,7 +35,7 @@ static void markdown_link_row(FILE *f, const struct command *c) {
         fprintf(f, "| [`%s`](#triarch-", c->path);
         for (const char *p = c->path; *p; p++)
                 fputc(*p == ' ' ? '-' : *p, f);
-        fprintf(f, ") | %s%s |\n", c->internal ? "internal: " : "", c->summary);
+        fprintf(f, ") | %s |\n", c->summary);
 }
 
 static void markdown_phases(FILE *f) {
@@ -51,26 +51,90 @@ static void markdown_phases(FILE *f) {
         }
 }
 
-static void markdown_command(FILE *f, const struct command *c) {
+static size_t count_uses(const struct command_option *o) {
+        size_t n = 0;
+
+        for (const struct command *c = &tree_root; c; c = tree_next(c)) {
+                const struct command_option *same = tree_option_in(c->options, o->name);
+
+                n += !c->internal && same && !strcmp(same->help, o->help);
+        }
+        return n;
+}
+
+/* Returns the most frequent meaning of an option, or NULL if fewer than three commands share it. */
+static const struct command_option *shared_option(const char *name) {
+        const struct command_option *best = NULL;
+
+        for (const struct command *c = &tree_root; c; c = tree_next(c)) {
+                const struct command_option *o = tree_option_in(c->options, name);
+
+                if (o && count_uses(o) > (best ? count_uses(best) : 2))
+                        best = o;
+        }
+        return best;
+}
+
+static bool is_shared(const struct command_option *o) {
+        const struct command_option *shared = shared_option(o->name);
+
+        return shared && !strcmp(shared->help, o->help);
+}
+
+static const char option_heading[] = "\n| Option | Description |\n| --- | --- |\n";
+
+static void markdown_shared_options(FILE *f) {
         char label[HELP_LABEL_SIZE];
 
+        fprintf(f,
+                "\n## Shared options\n\nA command accepts only the shared options that its section "
+                "names.\n%s",
+                option_heading);
+        for (const struct command *c = &tree_root; c; c = tree_next(c))
+                for (const struct command_option *o = c->options; o && o->name; o++)
+                        if (shared_option(o->name) == o)
+                                markdown_row(f, help_option_label(o, label), o->help);
+}
+
+static void markdown_options(FILE *f, const struct command_option *table) {
+        char label[HELP_LABEL_SIZE];
+        size_t own = 0, shared = 0;
+
+        for (const struct command_option *o = table; o && o->name; o++)
+                if (!is_shared(o)) {
+                        fputs(own++ ? "" : option_heading, f);
+                        markdown_row(f, help_option_label(o, label), o->help);
+                }
+        for (const struct command_option *o = table; o && o->name; o++)
+                if (is_shared(o))
+                        fprintf(f, "%s `--%s`",
+                                shared++ ? "," : "\n[Shared options](#shared-options):", o->name);
+        if (shared)
+                fputc('\n', f);
+}
+
+/* Tests whether the examples show more than the command's name. */
+static bool has_useful_examples(const struct command *c) {
+        return strcmp(c->examples + strcspn(c->examples, "\n") + strlen("\ntriarch "), c->path) != 0;
+}
+
+/* Omits what the heading or the sections of the subcommands already say. */
+static void markdown_command(FILE *f, const struct command *c) {
         fprintf(f, "\n%s triarch %s\n\n", tree_is_child(&tree_root, c) ? "##" : "###", c->path);
         markdown_text(f, c->description);
-        fputs("\n\n```text\n", f);
-        help_print_usage(f, "", c);
-        fputs("```\n", f);
+        fputc('\n', f);
         if (!c->usage)
-                fputs("\n| Subcommand | Description |\n| --- | --- |\n", f);
-        for (const struct command *sub = c; !c->usage && sub; sub = tree_next(sub))
-                if (tree_is_child(c, sub))
-                        markdown_link_row(f, sub);
+                return;
+        if (*c->usage && strcmp(c->usage, "[OPTIONS]") != 0) {
+                fputs("\n```text\n", f);
+                help_print_usage(f, "", c);
+                fputs("```\n", f);
+        }
         if (c->args == ARGS_PHASE)
                 markdown_phases(f);
-        if (c->options)
-                fputs("\n| Option | Description |\n| --- | --- |\n", f);
-        for (const struct command_option *o = c->options; o && o->name; o++)
-                markdown_row(f, help_option_label(o, label), o->help);
-        fprintf(f, "\nExamples:\n\n```sh\n%s\n```\n", c->examples);
+        markdown_options(f, c->options);
+        if (has_useful_examples(c))
+                fprintf(f, "\n```sh\n%s\n```\n", c->examples);
 }
 
 static void reference_markdown(FILE *f) {
@@ -87,11 +151,13 @@ static void reference_markdown(FILE *f) {
         for (const struct command_group *g = tree_groups; g->title; g++) {
                 fprintf(f, "\n| %s | |\n| --- | --- |\n", g->title);
                 for (const struct command *c = g->commands; c->path; c++)
-                        if (tree_is_child(&tree_root, c))
+                        if (tree_lists(&tree_root, c))
                                 markdown_link_row(f, c);
         }
+        markdown_shared_options(f);
         for (const struct command *c = tree_next(&tree_root); c; c = tree_next(c))
-                markdown_command(f, c);
+                if (!c->internal)
+                        markdown_command(f, c);
 }
 
 /* Writes `text` and a line break. Text in backticks becomes bold, and each "\n" becomes `separator`. */
@@ -159,7 +225,8 @@ static void reference_roff(FILE *f) {
                         fputc(*p >= 'a' && *p <= 'z' ? *p - 'a' + 'A' : *p, f);
                 fputc('\n', f);
                 for (const struct command *c = g->commands; c->path; c++)
-                        roff_command(f, c);
+                        if (!c->internal)
+                                roff_command(f, c);
         }
 }
 

@@ -130,6 +130,10 @@ static void test_every_command_has_valid_examples(void **state) {
                 char copy[1024], *rest = copy;
                 const char *comment;
 
+                if (c->internal) {
+                        assert_true(c->description && !c->summary && !c->examples);
+                        continue;
+                }
                 if (!c->summary || !c->description || !c->examples)
                         fail_msg("`triarch %s` needs a summary, a description and an example", c->path);
                 assert_true(snprintf(copy, sizeof copy, "%s", c->examples) < (int)sizeof copy);

@@ -1,0 +1,148 @@
+/* `triarch rollout status | retry | undo`, which act on the current rollout whichever command started it. */
+#include "agent/cli/rollout.h"
+#include "agent/cli/certs_rotate.h"
+#include "agent/cli/change.h"
+#include "agent/cli/change_follow.h"
+#include "agent/cli/command.h"
+#include "agent/cli/parse.h"
+#include "agent/cli/print_json.h"
+#include "agent/cli/workers_follow.h"
+#include "agent/state/generation/fields.h"
+
+static const char *const encryption[] = { "keys.encryption", NULL };
+static const char *const rotation[] = { "keys.rotation", NULL };
+
+/* Tests the generation that is being rolled out, or else the last completed change. */
+static bool changes(const struct declared *d, const char *const *fields) {
+        const json_t *other = declared_wanted(d) ? declared_wanted(d) : d->previous;
+
+        return other && fields_differ_in(generation_text(d->current_gen), generation_text(other), fields);
+}
+
+static const char *subject(const struct declared *d) {
+        if (d->kind >= DECLARED_UPGRADE)
+                return d->kind == DECLARED_UPGRADE ? "an upgrade" : "a downgrade";
+        if (changes(d, rotation))
+                return "a CA rotation";
+        return changes(d, encryption) ? "a change to the encryption of Secrets" : "a configuration change";
+}
+
+static int status(struct session *s, const struct change_flags *f, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        struct rollout_status now;
+
+        rollout_status_read(s, &now);
+        o = rollout_status_json(s, &now);
+        if (f->json)
+                return print_json(TAKE_PTR(o), e);
+        if (declared_wanted(&s->declared))
+                printf("the current rollout is %s\n", subject(&s->declared));
+        else
+                printf("no rollout is in progress%s\n",
+                       change_has_workers_left(s, f) ? " on the masters" : "");
+        change_status_text(stdout, "", o);
+        return 0;
+}
+
+/* Reports the result of a rollout that is already over too, so that a script cannot miss a failure. */
+static int watch(struct session *s, const struct change_flags *f, struct error *e) {
+        struct reporter reporter = { .out = stdout, .json = f->json };
+        const struct declared *d = &s->declared;
+        int r = 0;
+
+        if (!declared_wanted(d))
+                reporter_say(&reporter, "note", "no rollout is in progress on the masters");
+        if (declared_wanted(d) || d->result != DECLARED_OPEN)
+                r = change_follow(s, &reporter, e);
+        else
+                reporter_event(&reporter, "result", json_pack("{s:b}", "ok", true));
+        return r == 0 && change_has_workers_left(s, f) ? workers_follow(s, &reporter, e) : r;
+}
+
+int cmd_rollout_choose_retry(const struct declared *d, bool workers_left, struct error *e) {
+        if (declared_wanted(d) && d->back && !d->alone)
+                return RETRY_ROLLBACK;
+        if (declared_wanted(d)) /* a downgrade may be waiting for a worker that failed */
+                return *d->failed_on || d->kind == DECLARED_DOWNGRADE ? RETRY_MASTERS : RETRY_FOLLOW;
+        if (d->result == DECLARED_FAILED)
+                return error_set(e, EXIT_FAILED,
+                                 "nothing to retry: the last rollout failed on %s and was rolled back. Fix "
+                                 "the cause, then repeat the command that started it%s",
+                                 d->failed_on,
+                                 workers_left
+                                         ? ". To retry only the workers, run `triarch node rollout --again`"
+                                         : "");
+        return workers_left ? RETRY_WORKERS
+                            : error_set(e, EXIT_FAILED, "nothing to retry: no rollout is in progress");
+}
+
+static int retry(struct session *s, struct change_flags *f, struct error *e) {
+        const int action = cmd_rollout_choose_retry(&s->declared, change_has_workers_left(s, f), e);
+
+        if (action < 0)
+                return action;
+        f->again = action != RETRY_FOLLOW;
+        if (action == RETRY_WORKERS)
+                return change_rejoin_workers(s, f, e);
+        f->hold = s->declared.options.hold; /* a retry is no consent to pass the point of no return */
+        f->masters_only = changes(&s->declared, encryption);
+        return action == RETRY_ROLLBACK ? change_roll_back(s, f, e) : change_rejoin(s, f, e);
+}
+
+int cmd_rollout_choose_undo(const struct declared *d, struct error *e) {
+        const int by_kind = d->kind >= DECLARED_UPGRADE ? UNDO_UPGRADE : UNDO_CONFIG;
+
+        if (declared_wanted(d))
+                return changes(d, rotation) ? UNDO_ROTATION : by_kind;
+        if (d->first_hop && (d->result == DECLARED_FAILED || d->result == DECLARED_UNDONE))
+                return error_set(e, EXIT_FAILED, "nothing to undo: the last rollout was already rolled back");
+        if (!d->previous)
+                return error_set(e, EXIT_FAILED, "nothing to undo: there is no earlier generation");
+        if (changes(d, rotation))
+                return error_set(e, EXIT_FAILED,
+                                 "cannot undo a completed stage of a CA rotation. To return to the old keys, "
+                                 "run `triarch certs rotate-ca undo`");
+        if (changes(d, encryption))
+                return error_set(e, EXIT_FAILED,
+                                 "cannot undo a completed change to the encryption of Secrets. Use `triarch "
+                                 "secrets-encrypt` to change it again, or `triarch config undo` to roll back "
+                                 "only the other settings");
+        return by_kind;
+}
+
+/* Runs the `undo` of another command, which accepts the same options. */
+static int undo(const struct declared *d, int argc, char **argv, struct error *e) {
+        const int owner = cmd_rollout_choose_undo(d, e);
+
+        if (owner < 0)
+                return owner;
+        if (owner != UNDO_CONFIG)
+                return owner == UNDO_UPGRADE ? cmd_upgrade(argc, argv) : certs_rotate(argc, argv);
+        argv[0] = argv[argc - 1]; /* the parser has moved "undo" behind the options */
+        return cmd_config_change(argc - 1, argv);
+}
+
+int cmd_rollout(int argc, char **argv) {
+        CLEANUP(session_done) struct session s = { 0 };
+        struct error e = { .status = EXIT_FAILED };
+        struct change_flags f = { 0 };
+        struct common common;
+        bool watches = false;
+        const struct binding table[] = {
+                { "watch", &watches },         { "yes", &f.yes },
+                { "settle", &f.settle },       { "no-wait", &f.no_wait },
+                { "overwrite", &f.overwrite }, { 0 },
+        };
+        int r = command_parse_verb(argc, argv, "rollout", table, &common, &e);
+
+        if (r != 0 || (r = change_open(&s, &e)) < 0)
+                return r < 0 ? error_print(&e) : EXIT_DONE;
+        f.json = common.json;
+        if (!strcmp(common.args[0], "undo"))
+                r = undo(&s.declared, argc, argv, &e);
+        else if (!strcmp(common.args[0], "retry"))
+                r = retry(&s, &f, &e);
+        else
+                r = watches ? watch(&s, &f, &e) : status(&s, &f, &e);
+        return r < 0 ? error_print(&e) : r;
+}

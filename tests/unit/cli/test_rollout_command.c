@@ -1,0 +1,103 @@
+/* `triarch rollout retry` and `undo` choose the right action for each kind and state of a rollout. */
+#include "agent/cli/rollout.h"
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define AGENT "kind: AgentConfiguration\n"
+static const char plain[] = AGENT, setting[] = AGENT "timeSync: {maxOffset: 1s}\n",
+                  encrypted[] = AGENT "keys: {encryption: {active: a}}\n",
+                  rotated[] = AGENT "keys: {rotation: {etcd: {stage: trust}}}\n";
+
+static struct declared running(const char *text) {
+        return (struct declared){ .current_gen = json_pack("{s:s}", "config", plain),
+                                  .route = json_pack("[{s:s}]", "config", text) };
+}
+
+static struct declared completed(const char *text) {
+        return (struct declared){ .previous = json_pack("{s:s}", "config", plain),
+                                  .current_gen = json_pack("{s:s}", "config", text),
+                                  .result = DECLARED_VERIFIED };
+}
+
+static void expect_refusal(int r, const struct error *e, const char *text) {
+        assert_true(r < 0);
+        assert_non_null(strstr(e->message, text));
+}
+
+static void test_undo_of_each_kind(void **state) {
+        static const struct {
+                const char *text;
+                enum declared_kind kind;
+                int owner;
+                const char *refusal; /* once it is complete */
+        } cases[] = {
+                { setting, DECLARED_CONFIG, UNDO_CONFIG, NULL },
+                { setting, DECLARED_ADOPT, UNDO_CONFIG, NULL },
+                { setting, DECLARED_UPGRADE, UNDO_UPGRADE, NULL },
+                { encrypted, DECLARED_CONFIG, UNDO_CONFIG, "triarch secrets-encrypt" },
+                { rotated, DECLARED_CONFIG, UNDO_ROTATION, "triarch certs rotate-ca undo" },
+        };
+        struct error e;
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(declared_done) struct declared during = running(cases[i].text);
+                CLEANUP(declared_done) struct declared after = completed(cases[i].text);
+
+                during.kind = after.kind = cases[i].kind;
+                assert_int_equal(cmd_rollout_choose_undo(&during, &e), cases[i].owner);
+                if (cases[i].refusal)
+                        expect_refusal(cmd_rollout_choose_undo(&after, &e), &e, cases[i].refusal);
+                else
+                        assert_int_equal(cmd_rollout_choose_undo(&after, &e), cases[i].owner);
+        }
+}
+
+static void test_undo_spares_the_change_before_a_failed_one(void **state) {
+        CLEANUP(declared_done) struct declared d = completed(setting);
+        struct error e;
+
+        (void)state;
+        d.first_hop = true;
+        d.result = DECLARED_FAILED;
+        expect_refusal(cmd_rollout_choose_undo(&d, &e), &e, "already rolled back");
+        expect_refusal(cmd_rollout_choose_undo(&(struct declared){ 0 }, &e), &e, "no earlier generation");
+}
+
+static void test_retry_keeps_the_requested_direction(void **state) {
+        CLEANUP(declared_done) struct declared d = running(setting);
+        struct error e;
+
+        (void)state;
+        assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_FOLLOW);
+        snprintf(d.failed_on, sizeof d.failed_on, "cp2");
+        d.stage = DECLARED_HALTED;
+        d.back = d.alone = true;
+        assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_MASTERS);
+        d.alone = false;
+        assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_ROLLBACK);
+}
+
+static void test_retry_after_the_masters(void **state) {
+        CLEANUP(declared_done) struct declared d = completed(setting);
+        struct error e;
+
+        (void)state;
+        assert_int_equal(cmd_rollout_choose_retry(&d, true, &e), RETRY_WORKERS);
+        expect_refusal(cmd_rollout_choose_retry(&d, false, &e), &e, "no rollout is in progress");
+        d.result = DECLARED_FAILED;
+        expect_refusal(cmd_rollout_choose_retry(&d, true, &e), &e, "repeat the command");
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_undo_of_each_kind),
+                cmocka_unit_test(test_undo_spares_the_change_before_a_failed_one),
+                cmocka_unit_test(test_retry_keeps_the_requested_direction),
+                cmocka_unit_test(test_retry_after_the_masters),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,6 +1,4 @@
 /* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
-#include "agent/cli/certs_kubeconfig.h"
-#include "agent/cli/certs_rotate.h"
 #include "agent/cli/command.h"
 #include "agent/cli/help.h"
 

@@ -1,5 +1,5 @@
-#include "agent/cli/certs_rotate.h"
 #include "agent/cli/change.h"
+#include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/cli/rotation_status.h"

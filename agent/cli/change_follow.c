@@ -5,13 +5,6 @@
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 
-json_t *change_status_of(const char *config_file) {
-        CLEANUP(config_freep) struct config *own = NULL;
-        struct error e;
-
-        return config_load(config_file, NULL, &own, &e) < 0 ? json_null() : rollout_status_of(own);
-}
-
 static long long number(const json_t *o, const char *key) {
         return (long long)json_integer_value(json_object_get(o, key));
 }

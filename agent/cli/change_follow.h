@@ -6,10 +6,8 @@
 #include "agent/cli/reporter.h"
 #include "agent/lifecycle/rollout/status.h"
 
-/* Returns rollout_status_json() for `triarch status`, or JSON null if the record is missing or cannot be
- * read. */
-json_t *change_status_of(const char *config_file);
-/* Prints that object, starting each line with `label`. Prints nothing for JSON null. */
+/* Prints the result of rollout_status_json(), starting each line with `label`. Prints nothing for JSON null.
+ */
 void change_status_text(FILE *f, const char *label, const json_t *status);
 
 /* Reports the progress until the rollout in s->declared finishes, halts, or stops because of --hold. Returns

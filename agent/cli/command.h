@@ -29,6 +29,8 @@ int cmd_join(int argc, char **argv);
 int cmd_certs(int argc, char **argv);
 int certs_check_expiration(int argc, char **argv);
 int certs_renew(int argc, char **argv);
+int certs_kubeconfig(int argc, char **argv);
+int certs_rotate(int argc, char **argv);
 int certs_generate_csr(int argc, char **argv);
 int cmd_enroll(int argc, char **argv);
 int cmd_token(int argc, char **argv);

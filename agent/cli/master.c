@@ -131,33 +131,18 @@ static int replace(struct master *m, struct error *e) {
         return token_print_new("", m->r.x.config, &terms, "", true, e);
 }
 
-typedef int (*verb_fn)(struct master *m, struct error *e);
-
-static verb_fn verb_of(const struct master *m) {
-        const struct common *c = &m->common;
-
-        if (c->n_args == 1 && !strcmp(c->args[0], "list") && !m->ttl && !m->destroyed && !m->dry_run)
-                return list;
-        if (c->n_args != 2 || c->json)
-                return NULL;
-        if (!strcmp(c->args[0], "remove") && !m->ttl)
-                return remove_one;
-        return !strcmp(c->args[0], "replace") && !m->dry_run ? replace : NULL;
-}
-
 static int run(struct master *m, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
-        verb_fn verb = verb_of(m);
+        const char *verb = m->common.args[0];
+        const bool lists = !strcmp(verb, "list");
         struct error why = { 0 };
         int r;
 
-        if (!verb)
-                return error_set(e, EXIT_INPUT,
-                                 "master: expected `list`, `remove NODE` or `replace NODE`, each with its "
-                                 "own options. Run `triarch master --help` for details");
+        if (m->common.n_args != (lists ? 1 : 2))
+                return error_set(e, EXIT_INPUT, "master %s expects %s", verb,
+                                 lists ? "no arguments" : "one NODE");
         m->node = m->common.args[m->common.n_args - 1];
-        if ((r = opt_refuse(&m->common, OPT_NO_ROOT, "master", e)) < 0 ||
-            (r = token_parse_ttl(m->ttl, &m->ttl_s, e)) < 0)
+        if ((r = token_parse_ttl(m->ttl, &m->ttl_s, e)) < 0)
                 return r;
         if (access(TRIARCH_CONFIG_FILE, F_OK) < 0 && errno == ENOENT)
                 return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
@@ -169,7 +154,7 @@ static int run(struct master *m, struct error *e) {
                                   why.message);
         if (m->r.roster.agreed && (r = gone_read(&m->r.x.client, &m->lost, NULL, e)) < 0)
                 return r;
-        return verb(m, e);
+        return lists ? list(m, e) : !strcmp(verb, "remove") ? remove_one(m, e) : replace(m, e);
 }
 
 int cmd_master(int argc, char **argv) {
@@ -183,7 +168,7 @@ int cmd_master(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "master", table, &m.common, &e);
 
-        if (r == 0)
+        if (r == 0 && (r = command_check_options("master", table, &m.common, &e)) == 0)
                 r = run(&m, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

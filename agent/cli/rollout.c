@@ -1,6 +1,5 @@
 /* `triarch rollout status | retry | undo`, which act on the current rollout whichever command started it. */
 #include "agent/cli/rollout.h"
-#include "agent/cli/certs_rotate.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"

@@ -249,65 +249,32 @@ static int new_key(const struct args *a, struct error *e) {
 
 /* ---- */
 
-enum { SEAL_TO = 1, KEY = 2, FORCE = 4, CONFIG = 8, DAILY = 16 };
-
 static const struct verb {
         const char *name;
         int n_args; /* including the verb */
-        unsigned takes, without;
         int (*run)(const struct args *a, struct error *e);
 } verbs[] = {
-        { "save", 2, SEAL_TO | FORCE | CONFIG, OPT_NO_JSON, save },
-        { "list", 1, 0, 0, list },
-        { "check", 2, KEY, OPT_NO_ROOT, check },
-        { "unseal", 3, KEY | FORCE, OPT_NO_JSON | OPT_NO_ROOT, unseal },
-        { "new-key", 1, 0, OPT_NO_JSON | OPT_NO_ROOT, new_key },
+        { "save", 2, save },     { "list", 1, list },       { "check", 2, check },
+        { "unseal", 3, unseal }, { "new-key", 1, new_key },
 };
 
-/* Rejects options that belong to another verb, which would otherwise be silently ignored. */
-static int refuse_options(const struct args *a, const struct verb *v, struct error *e) {
-        const struct {
-                const char *name;
-                unsigned option;
-                bool given;
-        } options[] = {
-                { "seal-to", SEAL_TO, a->seal_to != NULL },
-                { "key", KEY, a->key_file != NULL },
-                { "force", FORCE, a->force },
-                { "config", CONFIG, a->config_file != NULL },
-                { "daily", DAILY, a->daily },
-        };
-
-        for (size_t i = 0; i < ARRAY_SIZE(options); i++)
-                if (options[i].given && !(v->takes & options[i].option))
-                        return error_set(e, EXIT_INPUT, "snapshot %s%s does not accept --%s", v->name,
-                                         v->takes & DAILY ? " --daily" : "", options[i].name);
-        return 0;
-}
-
 static int run(const struct args *a, struct error *e) {
-        const char *name = a->common.n_args ? a->common.args[0] : "";
-        static const struct verb daily = { "save", 1, CONFIG | DAILY, OPT_NO_JSON, save_daily };
+        static const struct verb daily = { "save", 1, save_daily };
+        const struct verb *v = verbs;
 
-        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
-                const struct verb *v = a->daily && i == 0 ? &daily : &verbs[i];
-                char full[32];
-
-                if (strcmp(name, v->name) != 0)
-                        continue;
-                if (refuse_options(a, v, e) < 0)
-                        return -EINVAL;
-                if (a->common.n_args != v->n_args)
-                        return error_set(
-                                e, EXIT_INPUT, "snapshot %s: %s. See `triarch snapshot %s --help`", name,
-                                a->common.n_args < v->n_args ? "missing FILE argument" : "too many arguments",
-                                name);
-                snprintf(full, sizeof full, "snapshot %s", name);
-                return opt_refuse(&a->common, v->without, full, e) < 0 ? -EINVAL : v->run(a, e);
-        }
-        return error_set(
-                e, EXIT_INPUT,
-                "snapshot: expected save, list, check, unseal or new-key. See `triarch snapshot --help`");
+        while (v + 1 < verbs + ARRAY_SIZE(verbs) && strcmp(v->name, a->common.args[0]) != 0)
+                v++;
+        if (a->daily)
+                v = &daily;
+        if (a->daily && (a->seal_to || a->force))
+                return error_set(e, EXIT_INPUT, "snapshot save --daily does not accept --%s",
+                                 a->seal_to ? "seal-to" : "force");
+        if (a->common.n_args != v->n_args)
+                return error_set(e, EXIT_INPUT, "snapshot %s: %s. See `triarch snapshot %s --help`", v->name,
+                                 a->common.n_args < v->n_args ? "missing FILE argument"
+                                                              : "too many arguments",
+                                 v->name);
+        return v->run(a, e);
 }
 
 int cmd_snapshot(int argc, char **argv) {
@@ -319,9 +286,7 @@ int cmd_snapshot(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "snapshot", table, &a.common, &e);
 
-        if (r > 0)
-                return EXIT_DONE;
-        if (r == 0)
+        if (r == 0 && (r = command_check_options("snapshot", table, &a.common, &e)) == 0)
                 r = run(&a, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -63,37 +63,25 @@ static void ask_members(const struct config *c, json_t *list) {
         }
 }
 
-static json_t *certificates(const char *config_file) {
-        CLEANUP(config_freep) struct config *c = NULL;
+static json_t *certificates(const struct config *c) {
         struct pki_params p = { .root = "", .kube_dir = KUBE_DIR, .now = time(NULL) };
-        struct error e;
 
-        if (config_load(config_file, NULL, &c, &e) < 0)
-                return json_null();
         p.cert_dir = c->cert_dir;
         p.external_etcd = c->etcd_external.endpoints.n > 0;
         return status_certs_json(&p);
 }
 
-static json_t *snapshot(const char *config_file) {
-        CLEANUP(config_freep) struct config *c = NULL;
-        struct error e;
-
-        return config_load(config_file, NULL, &c, &e) < 0 ? json_null() : status_snapshot_json(c);
-}
-
 /* Returns {"members": [...], "differ": ...} or {"error": "..."}, or JSON null if this machine or user has
  * no access to etcd. The VIP's member list in the report is empty unless the VIP owner is elected by
  * majority. */
-static json_t *etcd_members(const char *config_file, const json_t *report) {
+static json_t *etcd_members(const struct config *c, const json_t *report) {
         const json_t *listed = json_object_get(report, "members");
-        CLEANUP(config_freep) struct config *c = NULL;
         struct etcd_members members;
         struct error e = { 0 };
         json_t *list, *differ = NULL;
         int r;
 
-        if (config_load(config_file, NULL, &c, &e) < 0 || !c->cluster)
+        if (!c->cluster)
                 return json_null();
         if ((r = etcd_own_members(c, ETCD_TIMEOUT_MS, &members, &e)) < 0)
                 return r == -ENOENT ? json_null() : json_pack("{s:s}", "error", e.message);
@@ -108,18 +96,6 @@ static json_t *etcd_members(const char *config_file, const json_t *report) {
         return json_pack("{s:o, s:o?}", "members", list, "differ", differ);
 }
 
-/* Updates the report's Kubernetes version from the configuration file. The agent reads that file only at
- * startup, and an upgrade does not restart the agent. */
-static void refresh_version(json_t *report, const char *config_file) {
-        CLEANUP(config_freep) struct config *c = NULL;
-        struct error e;
-
-        if (json_is_object(json_object_get(report, "configuration")) &&
-            config_load(config_file, NULL, &c, &e) == 0)
-                json_object_set_new(json_object_get(report, "cluster"), "kubernetesVersion",
-                                    json_string(c->kubernetes_version));
-}
-
 static bool read_fresh_summary(struct summary *ret) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
@@ -128,15 +104,14 @@ static bool read_fresh_summary(struct summary *ret) {
                summary_parse(text, size, ret) == 0 && time(NULL) - ret->checked_s <= SUMMARY_STALE_S;
 }
 
-/* Prints the text output. `report` is NULL if the agent is not running. */
-static void print_text(const json_t *report, const char *config_file, bool verbose) {
-        CLEANUP(config_freep) struct config *c = NULL;
+/* Prints the text output. `report` is NULL if the agent is not running; `c` may be NULL. */
+static void print_text(const json_t *report, const struct config *c, bool verbose) {
         struct status_options options = { .verbose = verbose };
         struct retired retired;
         struct summary summary;
         struct error e;
 
-        if (report && config_load(config_file, NULL, &c, &e) == 0)
+        if (c)
                 options.external_etcd = c->etcd_external.endpoints.n > 0;
         if (root_has("", TRIARCH_RETIRED_FILE))
                 options.retired =
@@ -150,24 +125,30 @@ static void print_text(const json_t *report, const char *config_file, bool verbo
 }
 
 static int print(json_t *report, const char *config_file, const struct common *common) {
-        bool cluster = json_is_object(json_object_get(report, "cluster"));
-        json_t *members = cluster ? etcd_members(config_file, report) : json_null();
+        CLEANUP(config_freep) struct config *c = NULL;
         struct error e;
+        bool cluster = config_load(config_file, NULL, &c, &e) == 0 &&
+                       json_is_object(json_object_get(report, "cluster"));
+        json_t *members = cluster ? etcd_members(c, report) : json_null();
 
         json_object_set_new(report, "etcdMembers", members);
         json_object_set_new(report, "quorumLost", json_boolean(status_quorum_lost(report)));
-        status_space_add(report, config_file);
-        json_object_set_new(report, "certificates", cluster ? certificates(config_file) : json_null());
-        json_object_set_new(report, "snapshot", cluster ? snapshot(config_file) : json_null());
+        status_space_add(report, c);
+        json_object_set_new(report, "certificates", cluster ? certificates(c) : json_null());
+        json_object_set_new(report, "snapshot", cluster ? status_snapshot_json(c) : json_null());
         /* Skip this query if the first one to etcd failed, to avoid a second timeout. */
         json_object_set_new(report, "configuration",
-                            json_object_get(members, "members") ? change_status_of(config_file)
-                                                                : json_null());
-        json_object_set_new(report, "capacity", status_capacity_json(report, config_file));
-        json_object_set_new(report, "addons", status_addons_json(report, config_file));
-        refresh_version(report, config_file);
+                            json_object_get(members, "members") ? rollout_status_of(c) : json_null());
+        /* The agent reads the version only at startup, and an upgrade does not restart the agent. */
+        if (cluster && json_is_object(json_object_get(report, "configuration")))
+                json_object_set_new(json_object_get(report, "cluster"), "kubernetesVersion",
+                                    json_string(c->kubernetes_version));
+        json_object_set_new(report, "capacity",
+                            cluster && config_resolve(c, &e) >= 0 ? status_capacity_json(report, c)
+                                                                  : json_null());
+        json_object_set_new(report, "addons", status_addons_json(report, c));
         if (!common->json) {
-                print_text(report, config_file, common->verbose > 0);
+                print_text(report, c, common->verbose > 0);
                 return EXIT_DONE;
         }
         return print_json(json_incref(report), &e) < 0 ? error_print(&e) : EXIT_DONE;
@@ -190,7 +171,7 @@ int cmd_status(int argc, char **argv) {
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         r = agent_status(socket_path, &report, &e);
         if (r == -ENOENT && !common.json)
-                print_text(NULL, config_file, false);
+                print_text(NULL, NULL, false);
         if (r < 0)
                 return error_print(&e);
         r = print(report, config_file, &common);

@@ -16,8 +16,7 @@ static json_t *cause_json(char *cause) {
         return valid ?: json_string(cause);
 }
 
-json_t *status_addons_json(const json_t *report, const char *config_file) {
-        CLEANUP(config_freep) struct config *c = NULL;
+json_t *status_addons_json(const json_t *report, const struct config *c) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_URL_SIZE];
         struct addon_healths all;
@@ -25,7 +24,7 @@ json_t *status_addons_json(const json_t *report, const char *config_file) {
         json_t *list;
 
         if (!json_is_object(json_object_get(report, "capacity")) ||
-            config_load(config_file, NULL, &c, &e) < 0 || config_resolve(c, &e) < 0 ||
+
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
                 return json_null();
         kube_limits(k, CALL_MS, 0);

@@ -2,13 +2,13 @@
 #ifndef AGENT_CLI_STATUS_ADDONS_H
 #define AGENT_CLI_STATUS_ADDONS_H
 
+#include "agent/base/config/settings.h"
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Returns [{"name", "state", "ready", "desired", "cause"}], or JSON null if the API server does not respond.
  * Sends no request unless the report's "capacity" shows that it has just responded. */
-json_t *status_addons_json(const json_t *report, const char *config_file);
+json_t *status_addons_json(const json_t *report, const struct config *c);
 /* Returns the warning for the verdict, or NULL. */
 const char *status_addons_warning(const json_t *addons);
 /* Prints the add-ons that are not ready, or all of them if `always` is set. */

@@ -35,14 +35,11 @@ static void query_other_members(const struct config *c, const json_t *members, j
         }
 }
 
-void status_space_add(json_t *report, const char *config_file) {
+void status_space_add(json_t *report, const struct config *c) {
         const json_t *members = json_object_get(json_object_get(report, "etcdMembers"), "members");
-        CLEANUP(config_freep) struct config *c = NULL;
-        struct error e;
-        bool may_ask = members && config_load(config_file, NULL, &c, &e) >= 0;
 
-        json_object_set_new(report, "etcdFull", may_ask ? nospace_alarm_json(c) : json_null());
-        if (may_ask && json_array_size(json_object_get(report, "members")) == 0)
+        json_object_set_new(report, "etcdFull", members ? nospace_alarm_json(c) : json_null());
+        if (members && json_array_size(json_object_get(report, "members")) == 0)
                 query_other_members(c, members, json_object_get(report, "etcdSpace"));
 }
 

@@ -193,18 +193,14 @@ static int delete_one(const struct token_args *a, const char *id, struct error *
 }
 
 static int run(const struct token_args *a, char **args, int n, struct error *e) {
-        const char *verb = n > 0 ? args[0] : "";
-        bool has_flags = a->ttl || a->uses || a->node || a->worker || a->print_command;
+        const bool deletes = !strcmp(args[0], "delete");
 
-        if (!strcmp(verb, "create") && n == 1 && !a->common.json)
-                return create(a, e);
-        if (!strcmp(verb, "list") && n == 1 && !has_flags)
-                return list(a, e);
-        if (!strcmp(verb, "delete") && n == 2 && !has_flags && !a->common.json)
+        if (n != 1 + deletes)
+                return error_set(e, EXIT_INPUT, "token %s expects %s", args[0],
+                                 deletes ? "one ID" : "no arguments");
+        if (deletes)
                 return delete_one(a, args[1], e);
-        return error_set(e, EXIT_INPUT,
-                         "token: expected create, list or delete ID, with only the options of that "
-                         "subcommand. See `triarch token --help`");
+        return !strcmp(args[0], "create") ? create(a, e) : list(a, e);
 }
 
 int cmd_token(int argc, char **argv) {
@@ -220,9 +216,7 @@ int cmd_token(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "token", table, &a.common, &e);
 
-        if (r > 0)
-                return EXIT_DONE;
-        if (r == 0)
+        if (r == 0 && (r = command_check_options("token", table, &a.common, &e)) == 0)
                 r = run(&a, a.common.args, a.common.n_args, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -1,6 +1,7 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/decimal.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
@@ -63,12 +64,10 @@ static void owner_of(const json_t *report, const char *address, char out[256]) {
 
         out[0] = '\0';
         json_array_foreach(json_object_get(report, "vips"), i, vip) {
-                const char *a = json_string_value(json_object_get(vip, "address"));
-                const char *name = json_string_value(json_object_get(vip, "ownerName"));
-                const char *owner = json_string_value(json_object_get(vip, "owner"));
+                const char *name = json_text(vip, "ownerName");
 
-                if (a && !strcmp(a, address))
-                        snprintf(out, 256, "%s", name && *name ? name : owner ? owner : "");
+                if (!strcmp(json_text(vip, "address"), address))
+                        snprintf(out, 256, "%s", *name ? name : json_text(vip, "owner"));
         }
 }
 
@@ -116,16 +115,13 @@ static int post(const struct vip *v, const char *path, json_t *body, json_t **re
 static int move(const struct vip *v, const char *node, struct error *e) {
         CLEANUP(json_decrefp) json_t *answer = NULL;
         json_t *body = request_body(v);
-        const char *address, *from;
         int r;
 
         if (node)
                 json_object_set_new(body, "to", json_string(node));
         if ((r = post(v, "/v1/vip/move", body, &answer, e)) < 0)
                 return r;
-        address = json_string_value(json_object_get(answer, "address"));
-        from = json_string_value(json_object_get(answer, "from"));
-        return wait_for_owner(v, address ? address : "", from ? from : "", e);
+        return wait_for_owner(v, json_text(answer, "address"), json_text(answer, "from"), e);
 }
 
 static int standby(const struct vip *v, const char *word, struct error *e) {
@@ -238,27 +234,14 @@ static int rotate_key(const struct vip *v, const char *arg, struct error *e) {
 
 /* ---- verbs ---- */
 
-enum takes { SOCKET = 1, CONFIG = 2, JSON = 4, ROOT = 8, GROUP = 16, FORCE = 32, STEP = 64 };
-
 static const struct verb {
         const char *name;
         int (*fn)(const struct vip *v, const char *arg, struct error *e);
         int min_args, max_args;
-        unsigned takes;
 } verbs[] = {
-        { "status", status, 0, 0, SOCKET | JSON },
-        { "move", move, 0, 1, SOCKET | GROUP | FORCE },
-        { "standby", standby, 1, 1, SOCKET | GROUP | FORCE },
-        { "flush", flush, 0, 0, CONFIG | ROOT },
-        { "reload", reload, 0, 0, SOCKET | CONFIG },
-        { "rotate-key", rotate_key, 0, 0, SOCKET | CONFIG | ROOT | STEP },
+        { "status", status, 0, 0 }, { "move", move, 0, 1 },     { "standby", standby, 1, 1 },
+        { "flush", flush, 0, 0 },   { "reload", reload, 0, 0 }, { "rotate-key", rotate_key, 0, 0 },
 };
-
-static unsigned given(const struct vip *v) {
-        return (v->socket_path ? SOCKET : 0U) | (v->config_file ? CONFIG : 0U) |
-               (v->common.json ? JSON : 0U) | (*v->common.root ? ROOT : 0U) | (v->group ? GROUP : 0U) |
-               (v->force ? FORCE : 0U) | (v->new_key || v->send || v->drop_old ? STEP : 0U);
-}
 
 static int run(struct vip *v, char **args, int n, struct error *e) {
         if (v->group && !decimal_parse(v->group, 1, 255, &v->vrid))
@@ -266,12 +249,11 @@ static int run(struct vip *v, char **args, int n, struct error *e) {
                                  "invalid --group \"%s\": expected a virtualRouterID from 1 to 255",
                                  v->group);
         for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-                if (n > 0 && !strcmp(args[0], verbs[i].name) && n - 1 >= verbs[i].min_args &&
-                    n - 1 <= verbs[i].max_args && !(given(v) & ~verbs[i].takes))
+                if (!strcmp(args[0], verbs[i].name) && n - 1 >= verbs[i].min_args &&
+                    n - 1 <= verbs[i].max_args)
                         return verbs[i].fn(v, n > 1 ? args[1] : NULL, e);
-        return error_set(e, EXIT_INPUT,
-                         "vip: expected status, move, standby, flush, reload or rotate-key, with only the "
-                         "arguments and options of that subcommand. See `triarch vip --help`");
+        return error_set(e, EXIT_INPUT, "vip %s: unexpected or missing argument. See `triarch vip %s --help`",
+                         args[0], args[0]);
 }
 
 int cmd_vip(int argc, char **argv) {
@@ -286,7 +268,7 @@ int cmd_vip(int argc, char **argv) {
         };
 
         r = command_parse(argc, argv, "vip", table, &v.common, &e);
-        if (r)
+        if (r != 0 || (r = command_check_options("vip", table, &v.common, &e)) < 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         return run(&v, v.common.args, v.common.n_args, &e) < 0 ? error_print(&e) : EXIT_DONE;
 }

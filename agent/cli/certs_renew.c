@@ -69,7 +69,7 @@ static int print_all(const json_t *list, const struct renewal_order *order) {
                 puts("no certificates are due for renewal");
         if (restart && !order->due && !*order->root)
                 puts("kube-controller-manager and kube-scheduler read their certificates only at startup. "
-                     "They will be restarted automatically, one master at a time. Run `triarch upkeep "
+                     "They will be restarted automatically, one master at a time. Run `triarch maintenance "
                      "status` to see the progress");
         return has_failed(list) ? EXIT_FAILED : EXIT_DONE;
 }

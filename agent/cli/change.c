@@ -144,7 +144,7 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
         if (f->no_wait) {
                 reporter_say(
                         &reporter, "note",
-                        "the rollout continues in the background. Run `triarch upkeep status --watch` to "
+                        "the rollout continues in the background. Run `triarch rollout status --watch` to "
                         "follow it");
                 return 0;
         }

@@ -13,10 +13,6 @@ static bool flag(const json_t *o, const char *key) {
         return json_is_true(json_object_get(o, key));
 }
 
-static bool is_kind(const json_t *status, enum declared_kind kind) {
-        return !strcmp(json_text(status, "kind"), declared_kind_word(kind));
-}
-
 static void print_workers(FILE *f, const char *label, const json_t *workers) {
         const json_t *failure = json_object_get(workers, "failure");
 
@@ -31,8 +27,6 @@ static void print_workers(FILE *f, const char *label, const json_t *workers) {
 void change_status_text(FILE *f, const char *label, const json_t *status) {
         const json_t *failure = json_object_get(status, "refuted"),
                      *progress = json_object_get(status, "progress");
-        bool upgrade = is_kind(status, DECLARED_UPGRADE) || is_kind(status, DECLARED_DOWNGRADE);
-        char advice[ROLLOUT_ADVICE];
 
         if (!json_is_object(status))
                 return;
@@ -50,7 +44,7 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
         if (json_is_object(progress))
                 clean_line(f, "%s%s", label, json_text(progress, "text"));
         else if (!strcmp(json_text(status, "stage"), declared_stage_word(DECLARED_HALTED)))
-                clean_line(f, "%s%s", label, rollout_halt_advice(upgrade, flag(status, "passed"), advice));
+                clean_line(f, "%s%s", label, rollout_halt_advice(flag(status, "passed")));
         print_workers(f, label, json_object_get(status, "workerRollout"));
 }
 

@@ -59,7 +59,7 @@ static json_t *rollback_hint(const json_t *preview, const struct preview_request
 
         if (encryption_changes(q->from, q->route))
                 return json_string(
-                        "run `triarch config undo` during the rollout to return to the previous stage. "
+                        "run `triarch rollout undo` during the rollout to return to the previous stage. "
                         "Afterwards, only `triarch secrets-encrypt` changes the encryption");
         if (rotation_route_changes(q->from, q->route))
                 return json_string("run `triarch certs rotate-ca undo`, during or after the rollout. After "

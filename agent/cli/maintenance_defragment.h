@@ -1,4 +1,4 @@
-/* The `triarch upkeep defragment` command. */
+/* The `triarch maintenance defragment` command. */
 #ifndef AGENT_CLI_MAINTENANCE_DEFRAGMENT_H
 #define AGENT_CLI_MAINTENANCE_DEFRAGMENT_H
 

@@ -232,7 +232,7 @@ static void print_text(FILE *f, const json_t *status) {
         status_space_text(f, status, false);
         if (json_is_true(json_object_get(status, "paused")))
                 fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
-                      "upkeep resume` to resume it\n",
+                      "maintenance resume` to resume it\n",
                       f);
         if (json_is_object(lock))
                 clean_line(

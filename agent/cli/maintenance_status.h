@@ -1,5 +1,5 @@
-/* The `triarch upkeep status` command: the maintenance state that the masters publish in etcd, as JSON and
- * as text. */
+/* The `triarch maintenance status` command: the maintenance state that the masters publish in etcd, as JSON
+ * and as text. */
 #ifndef AGENT_CLI_MAINTENANCE_STATUS_H
 #define AGENT_CLI_MAINTENANCE_STATUS_H
 

@@ -1,4 +1,4 @@
-/* `triarch upkeep status --watch`. */
+/* `triarch maintenance status --watch`. */
 #ifndef AGENT_CLI_MAINTENANCE_WATCH_H
 #define AGENT_CLI_MAINTENANCE_WATCH_H
 

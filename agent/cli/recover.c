@@ -174,7 +174,7 @@ static void print_next_steps(const struct config *c) {
                               : "master");
         puts("  1. Join new masters:                   triarch token create --print-join-command\n"
              "  2. Restart the kubelet on each worker: systemctl restart kubelet\n"
-             "  3. Resume automatic maintenance:       triarch upkeep resume");
+             "  3. Resume automatic maintenance:       triarch maintenance resume");
         if (profile_signs_kubelets(c))
                 puts("  4. Check for unapproved addresses:     triarch node approve");
 }

@@ -87,6 +87,6 @@ void status_space_text(FILE *f, const json_t *report, bool always) {
                       f);
         else if (any(list, "warning", "file"))
                 fputs("warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
-                      "shrink it now, run `triarch upkeep defragment` on each master\n",
+                      "shrink it now, run `triarch maintenance defragment` on each master\n",
                       f);
 }

@@ -141,4 +141,4 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: "A master failed to roll back a step and keeps the maintenance lock."
-      description: "Run `triarch upkeep status`."
+      description: "Run `triarch maintenance status`."

@@ -69,9 +69,9 @@ expect "nobody joins meanwhile" said 'no machine can join until the rollout has 
 on host2 touch /root/config-of-host1
 on host3 touch /root/config-of-host1
 run host1 config apply -f /root/F "${quickly[@]}"
-expect "it does not go on by the same command" eval '[ $status = 1 ] && said "retry with --again"'
-run host1 config apply -f /root/F "${quickly[@]}" --again
-expect "but with --again" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3'
+expect "it does not go on by the same command" eval '[ $status = 1 ] && said "triarch rollout retry"'
+run host1 rollout retry
+expect "but with rollout retry" eval '[ $status = 0 ] && has_flag kube-scheduler --v=3'
 
 say "  changes by others"
 on host2 sed -i 's/^\( *\)- --leader-elect=true/&\n\1- --v=4/' $manifests/kube-controller-manager.yaml

@@ -52,7 +52,7 @@ crash_on_each() {
         expect "on the second master it halts the rollout" exited 1 "on host2: kube-scheduler exited with status 137" "the rollout is halted"
         expect "the second master is rolled back" [ "$(files_of host2)" = "$second" ]
         expect "the canary keeps the change" has_flag kube-scheduler --v=3 host1
-        run host1 config undo --settle 1s
+        run host1 rollout undo --settle 1s
         expect "undo rolls back the others" [ "$status $(files_of "${machines[@]}")" = "0 $files" ]
 }
 
@@ -72,6 +72,8 @@ expect "a file from standard input is rolled out, with events" events_are "$lab_
         'len(e["steps"][0]["list"]) == 5 and e["progress"][-1]["node"] == "host1" and e["failure"] and not e["result"][0]["ok"]'
 expect "an unknown flag fails with the API server's message" exited 1 "on host1: .*unknown flag.* --no-such-flag"
 expect "all files are rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
+run host2 rollout retry
+expect "nothing is left to retry" exited 1 'failed on host1 and was rolled back'
 shown=1 run host2 logs --since 5m --grep no-such-flag kube-apiserver
 expect "another master shows the failed container's log" exited 0 'host1 kube-apiserver: .*unknown flag'
 expect "and the rollback kept it" on host1 grep -rq no-such-flag /var/lib/triarch/failed-logs
@@ -92,16 +94,18 @@ argument("apiServer", "audit-log-path", "-")
 argument("apiServer", "token-auth-file", "/etc/triarch/files/tokens.csv")'
 {
         wait_until 60 declared 'c["progress"]'
-        on host3 triarch upkeep status >"$lab_out/$test_name.status"
-        on host3 triarch upkeep status --watch -o json >"$lab_out/$test_name.watch"
+        on host3 triarch maintenance status >"$lab_out/$test_name.status"
+        on host3 triarch rollout retry --no-wait >"$lab_out/$test_name.retry"
+        on host3 triarch rollout status --watch -o json >"$lab_out/$test_name.watch"
 } &
 watching=$!
 shown=30 run host2 config apply -f /root/F "${quickly[@]}"
 expect "the steps are listed, and then reached" reached_all_steps
 expect "no progress line looks like a failure" looks_calm
-expect "upkeep status follows the rollout to its end" wait "$watching"
-expect "it shows the step" grep -E '^rollout: host.: step [0-9] of 5, about .* left: ' "$lab_out/$test_name.status"
-expect "and prints events" events_are "$lab_out/$test_name.watch" 'e["progress"][-1]["secondsLeft"] > 0 and e["result"][0]["ok"]'
+expect "rollout status follows the rollout to its end" wait "$watching"
+expect "rollout retry lets a healthy rollout continue" grep -q 'continues in the background' "$lab_out/$test_name.retry"
+expect "maintenance status shows the step" grep -E '^rollout: host.: step [0-9] of 5, about .* left: ' "$lab_out/$test_name.status"
+expect "--watch prints events" events_are "$lab_out/$test_name.watch" 'e["progress"][-1]["secondsLeft"] > 0 and e["result"][0]["ok"]'
 expect "flags and the files that they name are applied" exited 0 'tokens.csv: added'
 expect "the token is not printed" [ "$(grep -c "$shared_token" "$log" || true)" = 0 ]
 expect "and not in etcd as plain text" [ "$(etcd host1 get --prefix /triarch/ | grep -ac "$shared_token" || true)" = 0 ]
@@ -110,6 +114,8 @@ for name in "${machines[@]}"; do
         expect "$name accepts the token" accepts_shared_token "$name"
 done
 expect "kubeadm-config has the flags" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config audit-policy-file
+run host1 config accept
+expect "config accept finds no drift to import" exited 0 'nothing to change'
 shown=0 run host1 config undo
 expect "undo first says what it would roll back" grep -E '^rolling back generation [0-9]+ to .*apiServer.extraArgs' <(head -n 1 "$log")
 expect "and lists its steps before it asks" exited 3 '^5 steps, about ' 'cannot ask for confirmation'

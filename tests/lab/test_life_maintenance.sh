@@ -40,7 +40,7 @@ expect "the steps are listed, and the first three are shown" said '^4 steps, abo
         "^$active: step 2 of 4, about 2 min left: " "^$active: step 3 of 4: run"
 expect "$active reboots" wait_until 120 grep -qx "$active" "$lab_state/reboots"
 cluster_settle
-expect "upkeep status shows the last step" poll 60 told "$active"'["progress"]["step"] == 4 and '"$active"'["progress"]["secondsLeft"] <= 120'
+expect "maintenance status shows the last step" poll 60 told "$active"'["progress"]["step"] == 4 and '"$active"'["progress"]["secondsLeft"] <= 120'
 upkeep_show
 expect "the application pod was moved" poll 30 runs_elsewhere "$active"
 expect "CoreDNS runs on two nodes" poll 60 dns_is_spread

@@ -59,7 +59,7 @@ experienced application
 expect "no request to the application failed" [ "$failed" = 0 ]
 expect "a new pod starts and resolves a name" new_pod_works
 
-on "$survivor" triarch upkeep resume
+on "$survivor" triarch maintenance resume
 # A single master is the cheapest cluster for the three stages of secrets-encrypt.
 k create secret generic resting --from-literal value=plain-text >/dev/null
 kubelet=$(on "$worker" systemctl show -p InvocationID kubelet)
@@ -83,4 +83,6 @@ expect "it accepts the same front proxy CAs" poll 30 proxy_gets "$first" "$lab_s
 expect_hardened "$first" "$survivor"
 expect "its API server decrypts the Secret" \
         [ "$(k --server "https://${machine_address[$first]}:6443" get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]
+run "$survivor" maintenance defragment # last, because it keeps the lock for two minutes
+expect "etcd is defragmented on request" exited 0 '^defragmented the local etcd member'
 finish

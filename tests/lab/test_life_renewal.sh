@@ -34,7 +34,7 @@ done <<END
 certs check-expiration|apiserver-kubelet-client
 master list|3 of 3
 vip status|$vip
-upkeep status|host3
+maintenance status|host3
 config validate /etc/triarch/config.yaml|
 config images list|kube-apiserver:$kube_version
 config images save /root/pause.tar registry.k8s.io/pause:3.10|

@@ -1,5 +1,5 @@
 #!/bin/bash
-# kubeadm itself upgrades two masters, and `config adopt` takes that in. See real.sh.
+# kubeadm itself upgrades two masters, and `config accept` takes that in. See real.sh.
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
@@ -27,9 +27,9 @@ sleep 20 # a kubelet of another version may start its containers anew
 
 edit host1 'argument("scheduler", "v", "3")'
 shown=8 run host1 config apply -f /root/F "${quickly[@]}"
-expect "a change is refused, and names the way" eval '[ $status != 0 ] && said "config adopt"'
+expect "a change is refused, and names the way" eval '[ $status != 0 ] && said "config accept"'
 before=$(containers)
-timed follow host1 config adopt "${quickly[@]}"
+timed follow host1 config accept "${quickly[@]}"
 cut -c1-200 "$log" | sed 's/^/    /'
 expect "it is taken in" eval '[ $status = 0 ] && on host2 triarch config show | grep -q "kubernetesVersion: .\?$next"'
 expect "nothing restarts on the masters that had it" [ "$(containers)" = "$before" ]

@@ -157,8 +157,8 @@ partition "$owner" -D
 if [ "${TEST_LONG:-0}" != 1 ]; then
         helm uninstall front >/dev/null
         k delete service web-outside >/dev/null
-        shown=3 run host1 config undo "${quickly[@]}"
-        expect "config undo removes the pool" exited 0
+        shown=3 run host1 rollout undo "${quickly[@]}"
+        expect "rollout undo removes the pool" exited 0
         check "and its objects" poll 30 no_objects
         expect "no master holds its addresses" [ -z "$(holders $cluster_ip)$(holders $local_ip)" ]
         cluster_settle

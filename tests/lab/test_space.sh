@@ -63,10 +63,10 @@ defragment_during_snapshot() { # MASTER
                 { dd bs=1 count=1 status=none; until [ -e /root/resume ]; do sleep 0.1; done; cat; } >/root/slow.snapshot' </dev/null &
         snapshot=$!
         expect "a slow snapshot begins on $1" wait_until 60 on "$1" test -s /root/slow.snapshot
-        on "$1" timeout 400 triarch upkeep defragment >"$output" 2>&1 </dev/null &
+        on "$1" timeout 400 triarch maintenance defragment >"$output" 2>&1 </dev/null &
         defragment=$!
         # The reason comes from etcd's metrics, or from the lock if the socket buffers hold the rest of the database.
-        expect "upkeep defragment says that it waits for the snapshot" wait_until 180 \
+        expect "maintenance defragment says that it waits for the snapshot" wait_until 180 \
                 grep -E 'defragmentation is waiting .* sending a snapshot|snapshot .* the defragmentation waits' "$output"
         expect "the member serves a read" wait_until 30 etcd "$1" get /before
         expect "and a write" wait_until 30 etcd "$1" del /ballast
@@ -136,19 +136,19 @@ cluster_settle 240
 fill 1 136
 etcd host1 del --prefix /fill/ >/dev/null
 etcd host1 compact --physical "$(etcd host1 get /kept -w fields | awk '/"Revision"/ { print $3 }')" >/dev/null
-expect "a file of free pages is told apart" wait_until 90 eval 'etcd host1 put /kept 1 && says host2 "^warning .*upkeep defragment"'
+expect "a file of free pages is told apart" wait_until 90 eval 'etcd host1 put /kept 1 && says host2 "^warning .*maintenance defragment"'
 on host2 rm /var/lib/triarch/upkeep/defragment.json # as if a day had passed
 on host2 systemctl start triarch-upkeep
 expect "host2 is defragmented by itself" poll 90 is_small host2
 expect "in its turn" told 's["turn"]["node"] == "host2" and s["turn"]["step"] == "defragment"'
 expect "on standby" says_verbose host2 '^vip .*, in standby'
 
-timed on host1 unshare -m sh -c 'mount -t tmpfs -o size=1m none /var/lib/etcd && timeout 400 triarch upkeep defragment'
+timed on host1 unshare -m sh -c 'mount -t tmpfs -o size=1m none /var/lib/etcd && timeout 400 triarch maintenance defragment'
 sed 's/^/    /' "$log"
 expect "a command on host1 waits for that turn" grep 'host2 holds the maintenance lock' "$log"
 expect "and is refused on a full disk" grep 'Free some space.*has 1 MiB free' "$log"
 expect "which changes nothing" eval '[ $status = 1 ] && ! is_small host1 && told "not s[\"turn\"] or s[\"turn\"][\"node\"] != \"host1\""'
-timed on host1 timeout 400 triarch upkeep defragment
+timed on host1 timeout 400 triarch maintenance defragment
 sed 's/^/    /' "$log"
 expect "with room on the disk it is done" eval '[ $status = 0 ] && poll 60 is_small host1'
 expect "never two members at once" one_at_a_time
@@ -159,7 +159,7 @@ expect "etcd fills up in the turn of host1, and host3 is dead" fill_up
 etcd host1 del --prefix /fill/ >/dev/null
 expect "it waits, and says what to do" poll 120 says host1 '^alarm .*host3 is not responding.*--force'
 for name in host1 host2; do
-        on "$name" timeout 240 triarch upkeep defragment --force 2>&1 | sed 's/^/    /' || fail "--force on $name"
+        on "$name" timeout 240 triarch maintenance defragment --force 2>&1 | sed 's/^/    /' || fail "--force on $name"
 done
 expect "so it heals" poll 30 healed
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What people say to the turn: `upkeep pause` and `resume`, `maintenance begin`, `status` and `end`. Whole turns take minutes:
+# What people say to the turn: `maintenance pause` and `resume`, `maintenance begin`, `status` and `end`. Whole turns take minutes:
 # test_restarts.sh and test_maintenance.sh have those.
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
@@ -7,7 +7,7 @@ lab_enter "$@"
 [ "$(flavor=bare left_by)" != "${machines[*]}" ] || flavor=bare # the cluster of test_bundle.sh will do
 cluster_ensure
 scheduler=$(container host2 kube-scheduler)
-expect "paused on host1" on host1 triarch upkeep pause
+expect "paused on host1" on host1 triarch maintenance pause
 expect "host2 renews all the same" on host2 triarch certs renew scheduler.conf
 expect "but its restart waits, and host3 tells why" wait_until 60 told 's["paused"] and "paused" in host2["why"]'
 
@@ -20,7 +20,7 @@ on host3 systemctl start triarch-agent
 expect "then a command goes before the pause" wait $begin
 expect "host1 has the turn" grep '^lock: host1 .*, for maintenance' <(on host3 triarch maintenance status)
 expect "and another master has the address" wait_until 10 eval '[[ $(vip_holders) =~ ^host[23]$ ]]'
-expect "resumed on host2" on host2 triarch upkeep resume
+expect "resumed on host2" on host2 triarch maintenance resume
 expect "now it waits for host1" wait_until 90 told 'not s["paused"] and "host1" in host2["why"]'
 upkeep_show
 expect "its scheduler is untouched" [ "$(container host2 kube-scheduler)" = "$scheduler" ]

@@ -59,7 +59,7 @@ kubelet.setdefault("authentication", {})["x509"] = {"clientCAFile": "/etc/kubern
         expect "node list shows the failure" exited 0 "^$worker .* failed$" "^$second .* prepared$" "^$worker: the kubelet exited"
         expect "so does status" grep "failed on worker $worker" <(on host3 triarch status)
         run host1 config apply -f /root/F "${quickly[@]}"
-        expect "the same command does not retry" exited 1 'node rollout --again'
+        expect "the same command does not retry" exited 1 'rollout retry'
 }
 
 coordinator() {
@@ -74,7 +74,7 @@ power_loss() {
         local lost asked=host1
 
         give_ca "$worker" "$second"
-        run host1 node rollout --again --no-wait
+        run host1 rollout retry --no-wait
         wait_until 60 is_cordoned "$worker" || fail "$worker is not cordoned"
         lost=$(coordinator)
         [ "$lost" != host1 ] || asked=host2

@@ -77,6 +77,21 @@ if [ -n "${released:-}" ]; then
 	start_watch "$triarch"
 fi
 
+for verb in retry undo; do
+	run "$triarch" rollout $verb
+	has "rollout $verb needs a rollout" "nothing to $verb"
+done
+run "$triarch" rollout status --watch
+has "and there is none to follow" '^no rollout is in progress'
+begin_change enable
+run "$triarch" rollout status
+has "rollout status names the change" 'is a change to the encryption of Secrets'
+run "$triarch" rollout retry --no-wait
+has "rollout retry joins it" 'continues in the background'
+run "$triarch" rollout --no-wait undo --settle 1s
+is "rollout undo cancels it" "$(route_length)" 0
+rm -r "$pki"/ring # the checks below expect a single key
+
 # ---- enable ----
 cp /etc/triarch/config.yaml "$dir/plain.yaml"
 ctl put /triarch/declared/workers '{"format":1,"round":0,"maxUnavailable":3,"percent":false,"noEviction":false,"skipFrom":1,"skipTo":1,"resumed":0}' >/dev/null

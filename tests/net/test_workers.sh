@@ -52,7 +52,7 @@ await "no worker changes before all have prepared" '1 of 3 prepared; w2 has not 
 sync_now w2
 wait $first
 run node rollout
-expect "the rollout halts with the reason" 'rollout failed on worker w1: not healthy after 1 s: the kubelet does not renew its Lease.*--again'
+expect "the rollout halts with the reason" 'rollout failed on worker w1: not healthy after 1 s: the kubelet does not renew its Lease.*rollout retry'
 check "w1 has restored its file" [ "$(config_of w1)" = "$before" ]
 await "and is uncordoned" '^w1 +worker +Ready +.* 1 +failed$'
 expect "w2 has not changed" '^w2 +worker +Ready +.* 1 +prepared$'

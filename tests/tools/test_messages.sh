@@ -13,6 +13,14 @@ missing() { # PAGE C-FILE...
 mapfile -t sources < <(find "$top"/{agent,pki,vrrp,templates} -name '*.c')
 is "the product has every quoted message" "status 0" "$(missing "$top/docs/troubleshooting.md" "${sources[@]}")"
 
+# Prints the hints that use a former spelling, also across adjacent string literals.
+former_spellings() { # FILE...
+	grep -Pzo '(triarch["\s]+|`)(upkeep["\s]+[a-z]+|config["\s]+adopt)' "$@" | tr '\0' '\n' || true
+}
+is "no hint, help or alert uses a former spelling" "" \
+	"$(former_spellings "${sources[@]}" "$top"/agent/cli/*.h "$top"/packaging/{triarch.8,monitoring/*.*} "$top/docs/reference/commands.md")"
+is "a split hint is found" $'triarch "\n"upkeep resume' "$(former_spellings <<<$'"Run triarch "\n"upkeep resume"')"
+
 cd "$dir"
 cat >source.c <<'END'
 /* "only in a comment" */

@@ -60,10 +60,9 @@ static void progress(FILE *f, const struct summary *s) {
 }
 
 static void remedy(FILE *f, const struct summary *s) {
-        html(f, "<p>Fix the cause, then repeat the command with <code>--again</code>");
+        html(f, "<p>Fix the cause, then run <code>triarch rollout retry</code>");
         if (!s->irreversible)
-                html(f, ", or roll back with <code>triarch %s undo</code>",
-                     is_upgrade(s) ? "upgrade" : "config");
+                html(f, ", or roll back with <code>triarch rollout undo</code>");
         html(f, ".</p>\n");
 }
 
@@ -72,7 +71,7 @@ static void lock(FILE *f, const struct html_view *v, const struct summary *s) {
              html_duration(v->now_s - s->lock_since_s).v, s->lock_step);
         if (s->lock_halted)
                 html(f, "<p class=\"message bad\">Maintenance is halted, because the rollback of that step "
-                        "failed. Run <code>triarch upkeep status</code>.</p>\n");
+                        "failed. Run <code>triarch maintenance status</code>.</p>\n");
 }
 
 static void details(FILE *f, const struct html_view *v, const struct summary *s) {

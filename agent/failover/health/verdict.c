@@ -138,7 +138,7 @@ static const char *noun(const struct status_cluster *c) {
 
 /* ---- planned restarts ---- */
 
-#define FOLLOW "Use `triarch upkeep status` to follow the progress."
+#define FOLLOW "Use `triarch maintenance status` to follow the progress."
 
 /* Tells whether the filter selects only masters that are restarting on purpose. A master that reboots cannot
  * report its maintenance, but still holds the lock. */
@@ -319,7 +319,7 @@ static const struct condition {
         { is_unreachable, "is degraded", "unreachable",
           "Check the power, network and triarch-agent.service of" },
         { in_maintenance, "is under maintenance", "in maintenance",
-          "Use `triarch upkeep status` to follow the progress of" },
+          "Use `triarch maintenance status` to follow the progress of" },
         { is_failed, "is degraded", "unhealthy", "Fix the failure shown below for" },
         { has_etcd_down, "is degraded", "without a working etcd member", "Check the etcd pod on" },
         { is_degraded, "is degraded", "degraded", "Fix the problem shown below for" },
@@ -333,8 +333,8 @@ static void advise(const struct status_cluster *c, const struct condition *k, co
         bool unhealthy = k->applies == is_failed || k->applies == is_degraded || k->applies == has_etcd_down;
 
         if (k->applies == in_maintenance && c->lock_halted)
-                append(line,
-                       "Maintenance is halted and waits for you. `triarch upkeep status` shows the cause.");
+                append(line, "Maintenance is halted and waits for you. `triarch maintenance status` shows "
+                             "the cause.");
         else if (k->applies == is_unreachable && is_planned(c, is_unreachable))
                 append(line, "It holds the maintenance lock and may be restarting. If it does not return, "
                              "check its power, network and triarch-agent.service.");
@@ -374,7 +374,8 @@ static bool rollout_halted(const struct status_cluster *c, struct status_verdict
         if (!c->rollout_halted)
                 return false;
         summarize(c, "needs attention", v->line);
-        append(v->line, ": a rollout is halted. Fix the cause shown below, then retry with --again.");
+        append(v->line,
+               ": a rollout is halted. Fix the cause shown below, then run `triarch rollout retry`.");
         return true;
 }
 

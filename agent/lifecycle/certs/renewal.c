@@ -200,7 +200,7 @@ static void report_rejected(struct run *r, const struct serving_cert *x) {
                         json_array_remove(r->list, i);
         snprintf(text, sizeof text,
                  "%s: the server did not load the new certificate: %s. Check that server's log. `triarch "
-                 "upkeep status` shows what happens next",
+                 "maintenance status` shows what happens next",
                  x->leaf.path, x->refusal);
         add(r, &x->leaf, "failed", text);
 }

@@ -36,7 +36,8 @@ static const struct {
                                "automatically",
                                "Reboot the machine at a convenient time. An API server is restarted "
                                "automatically in the last week before its certificate expires" },
-        [LOCK_WHY_PAUSED] = { "automatic maintenance is paused", "Run `triarch upkeep resume` to resume it" },
+        [LOCK_WHY_PAUSED] = { "automatic maintenance is paused",
+                              "Run `triarch maintenance resume` to resume it" },
         [LOCK_WHY_FAILED] = { "the same change failed on %s",
                               "Fix the cause on %s, then retry with --again" },
         [LOCK_WHY_DISK] = { "etcd's disk has too little free space for the copy that a defragmentation "
@@ -49,7 +50,7 @@ static const struct {
                             "on that master shows why",
                             NULL },
         [LOCK_WHY_FULL_SILENT] = { "etcd is full, and the member on %s is not responding",
-                                   "Start that member. If it is lost, run `triarch upkeep defragment "
+                                   "Start that member. If it is lost, run `triarch maintenance defragment "
                                    "--force` on each other master" },
         [LOCK_WHY_FULL_DATA] = { "live data fills etcd's quota, so defragmentation did not help",
                                  "Raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml, one "

@@ -1,5 +1,5 @@
 /* The maintenance status that each master publishes for display. Each master has its own key in etcd, so
- * that `triarch upkeep status` shows the same on every master. No decision depends on it. */
+ * that `triarch maintenance status` shows the same on every master. No decision depends on it. */
 #ifndef AGENT_MAINTENANCE_NODE_STATE_H
 #define AGENT_MAINTENANCE_NODE_STATE_H
 

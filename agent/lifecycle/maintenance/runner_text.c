@@ -58,7 +58,7 @@ static bool space_text(const struct runner *r, const struct lock_action *a, char
         else if (due && a->why == LOCK_WHY_COMMAND)
                 snprintf(out, size,
                          "a defragmentation is due, but it briefly interrupts service. At a convenient time, "
-                         "run: triarch upkeep defragment");
+                         "run: triarch maintenance defragment");
         else if (*last.problem && (failed || a->why == LOCK_WHY_FULL_DATA))
                 snprintf(out, size, "the defragmentation failed and will be retried. Check the etcd log (%s)",
                          last.problem);

@@ -209,8 +209,8 @@ void recover_ring_rewrite(const struct recover *x, struct kube *k) {
                 recover_log("warning: %s", e.message);
         else if (w.rewritten)
                 recover_log("rewrote %" PRIu64 " Secrets with the key %s", w.rewritten, keys.v[0].v);
-        recover_log(
-                "the API server accepts more than one encryption provider. After `triarch upkeep resume`, "
-                "run `triarch secrets-encrypt %s` to drop the others",
-                key_id_is_identity(keys.v[0]) && !keys.has_next ? "disable" : "enable");
+        recover_log("the API server accepts more than one encryption provider. After `triarch maintenance "
+                    "resume`, "
+                    "run `triarch secrets-encrypt %s` to drop the others",
+                    key_id_is_identity(keys.v[0]) && !keys.has_next ? "disable" : "enable");
 }

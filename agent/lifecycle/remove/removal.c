@@ -80,11 +80,12 @@ int removal_check_lock(const struct removal *r, const struct leaver *old, struct
                                   "%s is being removed. Wait for that to finish. If the removal was "
                                   "interrupted, run `triarch master remove %s` to complete it",
                                   holder, holder);
-        return error_file(e, -EBUSY, NULL,
-                          "%s holds the maintenance lock (%s) and may stop a component. Wait until it "
-                          "finishes; see `triarch upkeep status`. If that master does not come back, run "
-                          "`triarch maintenance end --node %s`",
-                          holder, r->turn.step, holder);
+        return error_file(
+                e, -EBUSY, NULL,
+                "%s holds the maintenance lock (%s) and may stop a component. Wait until it "
+                "finishes; see `triarch maintenance status`. If that master does not come back, run "
+                "`triarch maintenance end --node %s`",
+                holder, r->turn.step, holder);
 }
 
 static int acquire_lock(struct removal *r, const struct leaver *old, struct error *e) {

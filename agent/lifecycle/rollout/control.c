@@ -11,10 +11,6 @@
 
 enum { TRIES = 5 };
 
-static const char *noun(const struct declared *d) {
-        return d->kind >= DECLARED_UPGRADE ? "upgrade" : "config";
-}
-
 /* The record has an etcd lease before the switch starts and after it has completed. */
 int rollout_check_adoption(const struct etcd_client *c, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
@@ -33,9 +29,10 @@ int rollout_check_idle(const struct session *s, struct error *e) {
         if (declared_wanted(d))
                 error_set(e, EXIT_FAILED,
                           "the rollout of generation %lld is still in progress, and only one change can run "
-                          "at a time. Run `triarch status` to see the progress, or `triarch %s undo` to roll "
+                          "at a time. Run `triarch rollout status` to see the progress, or `triarch rollout "
+                          "undo` to roll "
                           "it back",
-                          (long long)generation_number(declared_wanted(d)), noun(d));
+                          (long long)generation_number(declared_wanted(d)));
         else if (s->joining)
                 error_set(e, EXIT_FAILED,
                           "a master is joining. Wait until `triarch master list` shows it as a voter");
@@ -142,9 +139,9 @@ int rollout_update(struct session *s, rollout_update_fn update, const void *user
                 if ((r = session_refresh(s, e)) < 0)
                         return r;
                 if (s->declared.id != id || !declared_wanted(&s->declared))
-                        return error_set(
-                                e, EXIT_FAILED,
-                                "the rollout has just finished. Run `triarch status` to see the result");
+                        return error_set(e, EXIT_FAILED,
+                                         "the rollout has just finished. Run `triarch rollout status` to see "
+                                         "the result");
                 if ((r = update(s, userdata, e)) == 0)
                         r = session_store(s, e);
         }
@@ -158,9 +155,10 @@ int rollout_retry(struct session *s, bool again, struct error *e) {
         if (again)
                 progress_again(d);
         else if (progress_failure(d, &failure))
-                return error_set(e, EXIT_FAILED,
-                                 "rollout failed on %s: %.700s. Fix the cause, then retry with --again",
-                                 failure.node, failure.why);
+                return error_set(
+                        e, EXIT_FAILED,
+                        "rollout failed on %s: %.700s. Fix the cause, then run `triarch rollout retry`",
+                        failure.node, failure.why);
         else if (d->back)
                 return error_set(e, EXIT_FAILED,
                                  "this change is being rolled back. Use --again to roll it out again");

@@ -1,4 +1,4 @@
-/* `config adopt`: turns the changes made by kubeadm or the operator into a generation. */
+/* `config accept`: turns the changes made by kubeadm or the operator into a generation. */
 #include "agent/lifecycle/rollout/desired.h"
 #include "agent/lifecycle/rollout/plan.h"
 #include "agent/state/generation/merge.h"

@@ -101,9 +101,10 @@ int encryption_hold(struct session *s, const void *userdata, struct error *e) {
                 if (r < 0 || keys.has_next)
                         return r;
         }
-        return error_set(e, EXIT_FAILED,
-                         "--hold: the change in progress is past the read stage. Repeat the command without "
-                         "--hold to follow it, or run `triarch config undo` to return to the previous stage");
+        return error_set(
+                e, EXIT_FAILED,
+                "--hold: the change in progress is past the read stage. Repeat the command without "
+                "--hold to follow it, or run `triarch rollout undo` to return to the previous stage");
 }
 
 /* ---- one master ---- */

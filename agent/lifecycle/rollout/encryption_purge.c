@@ -116,7 +116,8 @@ bool purge_needs_defragment(const struct config *own, struct declared *d) {
         if ((last = defrag_last()).revision <= (uint64_t)d->compacted)
                 return true;
         snprintf(note, sizeof note,
-                 "the etcd database of %s still contains old values of the Secrets (%s). Run `triarch upkeep "
+                 "the etcd database of %s still contains old values of the Secrets (%s). Run `triarch "
+                 "maintenance "
                  "defragment` there",
                  own->node_name, last.problem);
         if (*last.problem)

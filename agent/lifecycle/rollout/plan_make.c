@@ -76,7 +76,7 @@ static bool report_drift(const struct making *m, const struct texts *t, bool cha
         if ((changes || l->overwrite) && tag_of(t->there, &there) && tag_of(t->after, &after) &&
             live_config_compare(there.tag, after.tag) > 0) {
                 finding_add(l->findings, FINDING_ERROR,
-                            "%s runs %s and would be downgraded to %s. Run `triarch config adopt` to adopt "
+                            "%s runs %s and would be downgraded to %s. Run `triarch config accept` to keep "
                             "the running version",
                             t->path, there.tag, after.tag);
                 return false;
@@ -88,7 +88,7 @@ static bool report_drift(const struct making *m, const struct texts *t, bool cha
                             t->path);
         else
                 finding_add(l->findings, changes ? FINDING_ERROR : FINDING_NOTE,
-                            "%s matches no generation %s. Run `triarch config adopt` on that master to adopt "
+                            "%s matches no generation %s. Run `triarch config accept` on that master to keep "
                             "its versions, arguments and volumes, or use --overwrite to regenerate the file. "
                             "Differences:%s",
                             t->path, changes ? "and would be changed" : "and is left unchanged", lines);

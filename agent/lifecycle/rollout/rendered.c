@@ -87,13 +87,14 @@ static void on_deviation(void *userdata, const char *path, bool conflict) {
                             TRIARCH_CONFIG_FILE ": this master's value of %s will be overwritten", path);
         else if (!strncmp(path, "keys.rotation", strlen("keys.rotation")))
                 return;                                    /* rotation_check() reports it */
-        else if (!strncmp(path, "keys.", strlen("keys."))) /* `config adopt` never takes keys */
+        else if (!strncmp(path, "keys.", strlen("keys."))) /* `config accept` never takes keys */
                 finding_add(l->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
         else
                 finding_add(
                         l->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
                         TRIARCH_CONFIG_FILE
-                        ": %s on this master differs from the cluster's value %s. Run `triarch config adopt` "
+                        ": %s on this master differs from the cluster's value %s. Run `triarch config "
+                        "accept` "
                         "on that master to apply its value to the cluster, or use --overwrite to discard it",
                         path, conflict ? "and conflicts with the change" : "and is left unchanged");
 }

@@ -244,8 +244,9 @@ static enum stage_result finish(struct stage *x) {
             (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
         if (x->declared->back && x->declared->passed)
-                progress_note(x->declared, "etcd keeps its new version. Run `triarch config adopt` to record "
-                                           "that version in the configuration");
+                progress_note(x->declared,
+                              "etcd keeps its new version. Run `triarch config accept` to record "
+                              "that version in the configuration");
         record_steps(x);
         return done(x);
 }
@@ -326,7 +327,7 @@ static enum stage_result move(struct stage *x) {
                 if (!d->options.overwrite && drift_in(*x->plan, x->pace.parts))
                         return wait_for(x, drift_in(*x->plan, x->pace.parts),
                                         "the file was changed externally after the rollout began. Restore "
-                                        "it, repeat the command with --overwrite, or undo the change");
+                                        "it, run `triarch rollout retry --overwrite`, or undo the change");
                 if (!d->back && progress_touch(d, x->config->node_name))
                         return STAGE_RECORD;
                 if (!is_drained(x) || !has_package(x, x->pace.parts))
@@ -398,8 +399,9 @@ enum stage_result stage_next(struct stage *x) {
                 return STAGE_RECORD;
         }
         if (x->paused && !x->declared->back)
-                return wait_for(x, NULL,
-                                "automatic maintenance is paused. Run `triarch upkeep resume` to resume it");
+                return wait_for(
+                        x, NULL,
+                        "automatic maintenance is paused. Run `triarch maintenance resume` to resume it");
         if ((r = prepare(x)) != STAGE_NOTHING)
                 return r;
         switch (x->declared->stage) {

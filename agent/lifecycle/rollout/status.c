@@ -90,25 +90,21 @@ json_t *rollout_status_of(const struct config *own) {
 
 /* ---- the end ---- */
 
-const char *rollout_halt_advice(bool upgrade, bool passed, char out[ROLLOUT_ADVICE]) {
-        snprintf(out, ROLLOUT_ADVICE,
-                 "the rollout is halted. Fix the cause, then repeat the command with --again%s",
-                 passed    ? ""
-                 : upgrade ? ", or roll back with `triarch upgrade undo`"
-                           : ", or roll back with `triarch config undo`");
-        return out;
+#define HALTED "the rollout is halted. Fix the cause, then run `triarch rollout retry`"
+
+const char *rollout_halt_advice(bool passed) {
+        return passed ? HALTED : HALTED ", or roll back with `triarch rollout undo`";
 }
 
 int rollout_verdict(const struct declared *d, bool rollback, struct error *e) {
         long long current = generation_number(d->current_gen);
         struct progress_failure failure;
         bool failed = progress_failure(d, &failure);
-        char advice[ROLLOUT_ADVICE];
 
         if (failed && failure.state == FAILURE_HALTED)
-                return error_set(
-                        e, EXIT_FAILED, "the change failed on %s and will not start on any other master; %s",
-                        failure.node, rollout_halt_advice(d->kind >= DECLARED_UPGRADE, d->passed, advice));
+                return error_set(e, EXIT_FAILED,
+                                 "the change failed on %s and will not start on any other master; %s",
+                                 failure.node, rollout_halt_advice(d->passed));
         if (d->result == DECLARED_UNDONE)
                 return rollback ? 0
                                 : error_set(e, EXIT_FAILED, "the change was rolled back by another command");

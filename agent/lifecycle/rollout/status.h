@@ -27,9 +27,8 @@ json_t *rollout_status_of(const struct config *own);
 /* Returns the remaining steps of s->declared as a list of step_list_add(). */
 json_t *rollout_steps_left(const struct session *s);
 
-enum { ROLLOUT_ADVICE = 160 };
-/* Formats what the operator can do about a halted rollout. */
-const char *rollout_halt_advice(bool upgrade, bool passed, char out[ROLLOUT_ADVICE]);
+/* Returns what the operator can do about a halted rollout. */
+const char *rollout_halt_advice(bool passed);
 /* Judges a rollout that is over or halted. Returns 0 if it has reached what the operator asked for, which was
  * a rollback if `rollback` is set. Otherwise returns a negative value with *e. Pure. */
 int rollout_verdict(const struct declared *d, bool rollback, struct error *e);

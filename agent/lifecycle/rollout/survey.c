@@ -160,14 +160,14 @@ static void check_drift(const struct session *s, const struct preview_request *q
                 return;
         if (live_config_compare(now->kubernetes_version, c->kubernetes_version) > 0)
                 finding_add(findings, FINDING_ERROR,
-                            "the cluster was upgraded to %s outside triarch. Run `triarch config adopt` to "
+                            "the cluster was upgraded to %s outside triarch. Run `triarch config accept` to "
                             "adopt that version",
                             now->kubernetes_version);
         else
                 finding_add(findings,
                             q->overwrite || !json_array_size(q->route) ? FINDING_WARNING : FINDING_ERROR,
                             "the running configuration, or the ConfigMap kubeadm-config or kubelet-config, "
-                            "was changed externally (%s). Run `triarch config adopt` to keep the change, or "
+                            "was changed externally (%s). Run `triarch config accept` to keep the change, or "
                             "use --overwrite to discard it",
                             path);
 }

@@ -43,7 +43,7 @@ static int halted(const struct workers_record *r, struct error *e) {
         return error_set(e, EXIT_FAILED,
                          "rollout failed on worker %s: %s. It will not start on any other worker. Fix the "
                          "cause and run "
-                         "`triarch node rollout --again`, or undo the change",
+                         "`triarch rollout retry`, or undo the change",
                          r->failed_on, r->why);
 }
 

@@ -30,7 +30,7 @@ struct coordinator {
         struct node_desired desired;
         bool was_soon;  /* the goal's value when `desired` was made */
         bool drifts;    /* the running cluster is not the one that the generation describes */
-        bool suspended; /* by `upkeep pause` */
+        bool suspended; /* by `maintenance pause` */
         bool standby;   /* another master has been seen to coordinate */
         uint64_t seen;  /* the record's revision when `takeover` began */
         struct waiting takeover, beat;
@@ -122,7 +122,7 @@ static const char *pause_reason(const struct coordinator *c) {
         const struct declared *d = &c->s->declared;
 
         if (c->suspended)
-                return "automatic maintenance is paused. Run `triarch upkeep resume` to resume it";
+                return "automatic maintenance is paused. Run `triarch maintenance resume` to resume it";
         if (c->drifts)
                 return "the cluster was changed outside triarch. Run `triarch config diff` to see how";
         if (d->addons_failed && !declared_wanted(d) && c->goal.options.resumed != c->goal.number)

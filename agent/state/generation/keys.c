@@ -117,7 +117,7 @@ int generation_keys_fetch(const struct etcd_client *c, const struct config *own,
                 return ring_store("", own->cert_dir, &t.ring, e);
         return error_file(e, -ENOKEY, NULL,
                           "waiting for the encryption key %s from another master. If the master that began "
-                          "this change is lost, roll back with `triarch config undo`",
+                          "this change is lost, roll back with `triarch rollout undo`",
                           missing->v);
 }
 

@@ -51,7 +51,7 @@ static void test_members_text(void **state) {
                 "-0.250 s, key 2, "
                 "list 5: etcd: no leader",
                 "warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
-                "shrink it now, run `triarch upkeep defragment` on each master",
+                "shrink it now, run `triarch maintenance defragment` on each master",
                 "  n3  10.0.0.3  witness  priority   0  unknown   never seen",
                 "keys     /k: is gone (the previous keys remain in use)",
                 "refused  3 datagrams on eth0 that failed authentication: they are forged, or a member has "
@@ -162,7 +162,7 @@ static void test_problems_reach_the_summary(void **state) {
                   "expired 2 days ago" },
                 { "{'snapshot': {'ageSeconds': 999999}}", "is overdue. See below", "\nsnapshot " },
                 { "{'configuration': {'wanted': 2, 'stage': 'halted'}}", "a rollout is halted",
-                  "config undo" },
+                  "rollout undo" },
                 { "{'checks': [{'name': 'etcd', 'class': 'degraded'}]}", "check is failing",
                   "  etcd  degraded" },
                 { "{'etcdMembers': {'error': 'timeout'}}", "cannot be listed", "list the members: timeout" },

@@ -1,4 +1,4 @@
-/* The hardened profile in a running cluster: what kubeadm, workers and `config adopt` get of it, and the
+/* The hardened profile in a running cluster: what kubeadm, workers and `config accept` get of it, and the
  * route by which the cluster changes its profile. */
 #include "agent/base/config/profile.h"
 #include "agent/lifecycle/rollout/outline.h"

@@ -117,22 +117,13 @@ static int check(const struct input *in, const char *file, struct error *e) {
         return print_json(o, e);
 }
 
-static int serve(const struct common *c, struct error *e) {
-        int r = opt_refuse(c, OPT_NO_JSON, "bundle serve", e);
-
-        if (r == 0 && c->n_args > 1)
-                return error_set(e, EXIT_INPUT, "unexpected argument \"%s\"", c->args[1]);
-        return r < 0 ? r : bundle_serve(c->root, STDIN_FILENO, e);
-}
-
 static int run(struct input *in, struct error *e) {
         const struct common *c = &in->common;
         bool creates = !strcmp(c->args[0], "create");
-        int r = opt_refuse(c, OPT_NO_ROOT | (creates ? OPT_NO_JSON : 0),
-                           creates ? "bundle create" : "bundle check", e);
 
-        if (r < 0)
-                return r;
+        if (!strcmp(c->args[0], "serve"))
+                return c->n_args > 1 ? error_set(e, EXIT_INPUT, "unexpected argument \"%s\"", c->args[1])
+                                     : bundle_serve(c->root, STDIN_FILENO, e);
         if (c->n_args != 2)
                 return error_set(e, EXIT_INPUT, "expected `bundle %s FILE`; see --help", c->args[0]);
         return creates ? create(in, c->args[1], e) : check(in, c->args[1], e);
@@ -153,8 +144,8 @@ int cmd_bundle(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "bundle", table, &in.common, &e);
 
-        if (r == 0)
-                r = strcmp(in.common.args[0], "serve") ? run(&in, &e) : serve(&in.common, &e);
+        if (r == 0 && (r = command_check_options("bundle", NULL, &in.common, &e)) == 0)
+                r = run(&in, &e);
         fflush(stdout);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

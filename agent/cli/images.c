@@ -188,13 +188,6 @@ static const struct {
         { "list", false, false }, { "pull", false, true }, { "save", true, true }, { "load", true, true }
 };
 
-static int refuse_common(const struct images *in, const char *verb, struct error *e) {
-        char name[32];
-
-        snprintf(name, sizeof name, "config images %s", verb);
-        return opt_refuse(&in->common, OPT_NO_JSON | OPT_NO_ROOT, name, e);
-}
-
 static int check_usage(const struct images *in, int *ret_first, struct error *e) {
         for (size_t i = 0; in->common.n_args && i < ARRAY_SIZE(verbs); i++) {
                 if (strcmp(verbs[i].name, in->common.args[0]) != 0)
@@ -206,7 +199,7 @@ static int check_usage(const struct images *in, int *ret_first, struct error *e)
                 if (!verbs[i].names && in->common.n_args > *ret_first)
                         return error_set(e, EXIT_INPUT, "unexpected argument \"%s\"",
                                          in->common.args[*ret_first]);
-                return strcmp(verbs[i].name, "list") != 0 ? refuse_common(in, verbs[i].name, e) : 0;
+                return command_check_options("config images", NULL, &in->common, e);
         }
         return error_set(e, EXIT_INPUT,
                          "expected `config images list`, `pull`, `save FILE` or `load FILE`; see --help");

@@ -23,7 +23,7 @@ int command_parse_only(int argc, char **argv, const char *path, const struct bin
                        struct error *e);
 
 /* Rejects the options that the tree does not list for the subcommand in c->args[0]. The targets in `table`
- * must have been false or NULL before command_parse(). */
+ * must have been false or NULL before command_parse(). With a NULL table, checks only -o and --root. */
 int command_check_options(const char *path, const struct binding *table, const struct common *c,
                           struct error *e);
 /* Calls command_parse() and command_check_options(), and rejects any argument after the subcommand. */

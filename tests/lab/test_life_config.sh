@@ -62,6 +62,9 @@ capture_start
 probe_start 50
 mark
 
+run host1 config accept
+expect "config accept finds no drift to import" exited 0 'nothing to change'
+
 edit host1 'argument("apiServer", "no-such-flag", "1")'
 shown=0 run host1 config diff -f /root/F
 expect "config diff shows the change once" [ "$(grep -Ec '^ .*\+ .*--no-such-flag=1' "$log")" = 1 ]
@@ -114,8 +117,6 @@ for name in "${machines[@]}"; do
         expect "$name accepts the token" accepts_shared_token "$name"
 done
 expect "kubeadm-config has the flags" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config audit-policy-file
-run host1 config accept
-expect "config accept finds no drift to import" exited 0 'nothing to change'
 shown=0 run host1 config undo
 expect "undo first says what it would roll back" grep -E '^rolling back generation [0-9]+ to .*apiServer.extraArgs' <(head -n 1 "$log")
 expect "and lists its steps before it asks" exited 3 '^5 steps, about ' 'cannot ask for confirmation'

@@ -77,6 +77,9 @@ if [ -n "${released:-}" ]; then
 	start_watch "$triarch"
 fi
 
+# ---- the commands for any rollout ----
+run "$triarch" config accept </dev/null
+has "config accept finds no drift" 'nothing to change'
 for verb in retry undo; do
 	run "$triarch" rollout $verb
 	has "rollout $verb needs a rollout" "nothing to $verb"
@@ -90,6 +93,11 @@ run "$triarch" rollout retry --no-wait
 has "rollout retry joins it" 'continues in the background'
 run "$triarch" rollout --no-wait undo --settle 1s
 is "rollout undo cancels it" "$(route_length)" 0
+must "$triarch" certs rotate-ca front-proxy --yes --no-wait
+run "$triarch" rollout status
+has "rollout status recognizes a CA rotation" 'is a CA rotation'
+run "$triarch" rollout undo --no-wait
+is "and rollout undo cancels it" "$(route_length)" 0
 rm -r "$pki"/ring # the checks below expect a single key
 
 # ---- enable ----

@@ -63,7 +63,7 @@ static int take_token(struct args *a, int argc, char **argv, struct error *e) {
         return 0;
 }
 
-static int take_pins(const struct str_list *from, struct enroll_pins *to, struct error *e) {
+static int take_pins(const struct str_list *from, struct tls_pins *to, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *out = open_memstream(&text, &size);
@@ -73,7 +73,7 @@ static int take_pins(const struct str_list *from, struct enroll_pins *to, struct
         for (size_t i = 0; i < from->n; i++)
                 fprintf(out, "%s%s", i ? "," : "", from->items[i]);
         fclose(out);
-        return from->n ? enroll_pins_parse(text, to, e) : 0;
+        return from->n ? tls_pins_parse(text, to, e) : 0;
 }
 
 /* Reads the JoinConfiguration; flags take precedence over it. Only the host of apiServerEndpoint is used,
@@ -147,7 +147,7 @@ static int parse(int argc, char **argv, struct args *a, struct join *j, struct e
                                  j->worker ? "workloads" : "control plane");
         if ((r = take_token(a, argc, argv, e)) < 0)
                 return r;
-        if (a->pins && (r = enroll_pins_parse(a->pins, &j->pins, e)) < 0)
+        if (a->pins && (r = tls_pins_parse(a->pins, &j->pins, e)) < 0)
                 return r;
         if ((r = parse_positional(a, j, e)) < 0 ||
             (a->config_file && (r = take_file(a, j, j->worker, e)) < 0))

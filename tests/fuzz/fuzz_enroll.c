@@ -1,5 +1,6 @@
 /* What a peer may send: an enrolment message and a bundle; and a token as it is kept. What decodes must
  * encode to what decodes to the same. */
+#include "agent/base/tls/conn.h"
 #include "agent/setup/enroll/token.h"
 #include <errno.h>
 #include <stdint.h>
@@ -56,7 +57,7 @@ static void check_token(const uint8_t *data, size_t size) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-        if (size > ENROLL_FRAME_MAX)
+        if (size > TLS_FRAME_MAX)
                 return 0;
         check_message(data, size);
         check_bundle(data, size);

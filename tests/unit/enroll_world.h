@@ -27,7 +27,7 @@ struct world {
         const char *root; /* the test's directory */
         struct config *config;
         struct enroll_server server;
-        struct enroll_pins pins;
+        struct tls_pins pins;
         struct etcd_members members;
         int members_result;
         int node_result;         /* of the API server, about any node */

@@ -1,7 +1,7 @@
 #include "agent/diagnostics/logs/remote.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/ports.h"
-#include "agent/setup/enroll/client.h"
+#include "agent/base/tls/tcp.h"
 #include <errno.h>
 #include <openssl/err.h>
 #include <pthread.h>
@@ -51,9 +51,7 @@ int log_remote_next(struct log_remote *r, struct log_frame *ret) {
 
 static int connect_to(struct log_remote *r) {
         const struct vrrp_ip_text address = vrrp_ip_text(&r->master->address);
-        char local[ENROLL_ADDRESS_SIZE];
-        struct error unused;
-        int fd = enroll_connect(address.v, PORT_LOGS, NULL, CONNECT_MS, local, &unused);
+        int fd = tcp_connect(address.v, PORT_LOGS, NULL, CONNECT_MS, NULL);
 
         if (fd < 0)
                 error_set(&r->failure, EXIT_FAILED, "failed to connect to %s on TCP port %d: %s. %s",
@@ -93,7 +91,7 @@ static void *open_one(void *userdata) {
                 return NULL;
         r->open = true;
         r->conn.timeout_ms = HELLO_MS;
-        if (enroll_conn_open(&r->conn.tls, o->ctx, fd, false, HELLO_MS, &why) < 0 ||
+        if (tls_conn_open(&r->conn.tls, o->ctx, fd, false, HELLO_MS, &why) < 0 ||
             ask(r, o->request, &why) < 0) {
                 error_set(&r->failure, EXIT_FAILED,
                           "%.600s. Check that it belongs to this cluster, and run `triarch logs --node %s "

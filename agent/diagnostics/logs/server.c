@@ -106,11 +106,11 @@ int log_serve(const char *root, int fd, log_report_fn report, struct error *e) {
         if ((r = peer_of(fd, &peer, e)) < 0 || (r = log_tls_new(root, cert_dir, &ctx, e)) < 0)
                 return r;
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int)); /* HELLO measures the clock */
-        if (enroll_conn_open(&c.tls, ctx, fd, true, REQUEST_MS, &why) < 0)
+        if (tls_conn_open(&c.tls, ctx, fd, true, REQUEST_MS, &why) < 0)
                 printf("refused %s, which did not present a master's certificate: %s\n", peer.v, why.message);
         else
                 r = serve(root, &c, peer.v, report, e);
-        enroll_conn_close(&c.tls);
+        tls_conn_close(&c.tls);
         free(c.payload);
         return r;
 }

@@ -43,13 +43,13 @@ static int load_failed(const char *path, struct error *e) {
 }
 
 int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct error *e) {
-        CLEANUP(SSL_CTX_freep) SSL_CTX *ctx = SSL_CTX_new(TLS_method());
+        CLEANUP(SSL_CTX_freep) SSL_CTX *ctx = tls_context_new(TLS_method());
         bool enrolls = root_has(root, TRIARCH_ENROLL_CRT);
         const char *dir = enrolls ? TRIARCH_PKI_DIR : cert_dir;
         char ca[PATH_MAX], crt[PATH_MAX], key[PATH_MAX];
         int r;
 
-        if (!ctx || SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) != 1)
+        if (!ctx)
                 return error_memory(e);
         if ((r = root_path_below(ca, root, cert_dir, "ca.crt")) < 0 ||
             (r = root_path_below(crt, root, dir, enrolls ? "enroll.crt" : "apiserver.crt")) < 0 ||
@@ -61,8 +61,6 @@ int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct er
                 return load_failed(crt, e);
         if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) != 1)
                 return load_failed(key, e);
-        SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
-        SSL_CTX_set_num_tickets(ctx, 0);
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
         SSL_CTX_set_cert_verify_callback(ctx, verify_peer, NULL);
         *ret = TAKE_PTR(ctx);
@@ -107,7 +105,7 @@ int log_conn_recv(struct log_conn *c, size_t max, struct log_frame *ret, struct 
         int r;
 
         restart_timeout(c);
-        if ((r = enroll_conn_read(&c->tls, header, sizeof header, e)) < 0)
+        if ((r = tls_conn_read(&c->tls, header, sizeof header, e)) < 0)
                 return r;
         *ret = log_get_header(header);
         if (ret->size > max)
@@ -120,14 +118,14 @@ int log_conn_recv(struct log_conn *c, size_t max, struct log_frame *ret, struct 
         }
         if (!(ret->data = c->payload))
                 return error_memory(e);
-        return enroll_conn_read(&c->tls, c->payload, ret->size, e);
+        return tls_conn_read(&c->tls, c->payload, ret->size, e);
 }
 
 static ssize_t stream_write(void *cookie, const char *data, size_t size) {
         struct log_conn *c = cookie;
 
         restart_timeout(c);
-        return enroll_conn_write(&c->tls, data, size, NULL) < 0 ? 0 : (ssize_t)size;
+        return tls_conn_write(&c->tls, data, size, NULL) < 0 ? 0 : (ssize_t)size;
 }
 
 FILE *log_conn_stream(struct log_conn *c) {

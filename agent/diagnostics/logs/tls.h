@@ -11,9 +11,9 @@
 #ifndef AGENT_LOGS_TLS_H
 #define AGENT_LOGS_TLS_H
 
+#include "agent/base/tls/conn.h"
 #include "agent/diagnostics/logs/masters.h"
 #include "agent/diagnostics/logs/wire.h"
-#include "agent/setup/enroll/tls.h"
 
 /* Creates the context for either side. `cert_dir` is certificatesDir, below `root`. */
 int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct error *e);
@@ -22,7 +22,7 @@ int log_tls_new(const char *root, const char *cert_dir, SSL_CTX **ret, struct er
 const char *log_tls_refusal(const SSL *ssl, const char *peer, const struct log_masters *masters);
 
 struct log_conn {
-        struct enroll_conn tls;
+        struct tls_conn tls;
         unsigned timeout_ms; /* for each frame that is received, and each write */
         char *payload;
         size_t allocated;

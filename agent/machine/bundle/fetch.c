@@ -1,8 +1,8 @@
 #include "agent/machine/bundle/fetch.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/tls/tcp.h"
 #include "agent/machine/bundle/wire.h"
 #include "agent/machine/runtime/images.h"
-#include "agent/setup/enroll/client.h"
 #include "pki/cert.h"
 #include "pki/key.h"
 #include <errno.h>
@@ -18,8 +18,8 @@ struct fetch {
         const char *wanted;
         const struct store *into;
         struct bundle *bundle;
-        struct enroll_trust trust;
-        struct enroll_conn conn;
+        struct tls_trust trust;
+        struct tls_conn conn;
         bool connected;    /* the handshake of this attempt has completed */
         uint64_t received; /* over all attempts */
         struct progress progress;
@@ -27,9 +27,7 @@ struct fetch {
 };
 
 bool bundle_is_served(const char *host, uint16_t port) {
-        char local[ENROLL_ADDRESS_SIZE];
-        struct error unused;
-        CLEANUP(closep) int fd = enroll_connect(host, port, NULL, PROBE_MS, local, &unused);
+        CLEANUP(closep) int fd = tcp_connect(host, port, NULL, PROBE_MS, NULL);
 
         return fd >= 0;
 }
@@ -69,7 +67,7 @@ static int get_manifest(struct fetch *f, struct error *e) {
         int r = text ? ask(f, f->wanted, 0, BUNDLE_MAX_MANIFEST, &size, e) : error_memory(e);
 
         bundle_done(f->bundle);
-        if (r < 0 || (r = wire_read(&f->conn, text, size, e)) < 0 ||
+        if (r < 0 || (r = tls_conn_read(&f->conn, text, size, e)) < 0 ||
             (r = bundle_parse(text, size, NULL, f->bundle, e)) < 0)
                 return r;
         if (strcmp(f->wanted, b->id) != 0 && strcmp(f->wanted, b->version) != 0)
@@ -86,7 +84,7 @@ static int get_rest(struct fetch *f, const struct bundle_file *file, struct stor
         while (r == 0 && left > 0) {
                 size_t n = left < sizeof block ? left : sizeof block;
 
-                if ((r = wire_read(&f->conn, block, n, e)) < 0 ||
+                if ((r = tls_conn_read(&f->conn, block, n, e)) < 0 ||
                     (r = store_part_write(part, block, n, e)) < 0)
                         return r;
                 left -= n;
@@ -129,8 +127,7 @@ static int get_all(struct fetch *f, struct error *e) {
 }
 
 static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
-        char local[ENROLL_ADDRESS_SIZE];
-        CLEANUP(closep) int fd = enroll_connect(f->from->host, f->from->port, NULL, CONNECT_MS, local, e);
+        CLEANUP(closep) int fd = tcp_connect(f->from->host, f->from->port, NULL, CONNECT_MS, NULL);
         int r;
 
         f->connected = false;
@@ -141,15 +138,16 @@ static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
                         "on that master, and that no firewall blocks the port",
                         f->from->port, strerror(-fd));
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
-        r = enroll_conn_open(&f->conn, tls, fd, false, WIRE_IDLE_MS, e);
+        r = tls_conn_open(&f->conn, tls, fd, false, WIRE_IDLE_MS, e);
         if (r < 0 && *f->trust.refusal.message) {
                 *e = f->trust.refusal;
                 r = -EKEYREJECTED;
         }
         f->connected = r == 0;
+        f->conn.call_ms = WIRE_IDLE_MS;
         if (r == 0)
                 r = get_all(f, e);
-        enroll_conn_close(&f->conn);
+        tls_conn_close(&f->conn);
         return r;
 }
 
@@ -185,7 +183,7 @@ int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, cons
         int r;
 
         *ret = (struct bundle){ 0 };
-        if ((r = enroll_tls_client(&f.trust, &tls, e)) < 0 || (r = use_certificate(tls, from, e)) < 0)
+        if ((r = tls_context_client(&f.trust, &tls, e)) < 0 || (r = use_certificate(tls, from, e)) < 0)
                 return r;
         signal(SIGPIPE, SIG_IGN);
         r = attempts(&f, tls, &why);

@@ -4,13 +4,13 @@
 #ifndef AGENT_BUNDLE_FETCH_H
 #define AGENT_BUNDLE_FETCH_H
 
+#include "agent/base/tls/pins.h"
 #include "agent/machine/bundle/store.h"
-#include "agent/setup/enroll/tls.h"
 
 struct bundle_peer { /* borrowed */
         const char *host;
         uint16_t port;
-        const struct enroll_pins *pins;
+        const struct tls_pins *pins;
         bool optional; /* the node can do without the bundle, so it does not wait long for a busy master */
         const char *certificate, *key; /* this node's, as PEM; both may be the same text */
 };

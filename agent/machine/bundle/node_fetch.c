@@ -2,12 +2,13 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/setup/enroll/proto.h"
 #include "pki/cert.h"
 #include "pki/kubelet.h"
 #include "pki/pin.h"
 
-static void add_pin(struct enroll_pins *pins, const char *pem) {
+enum { PEM_MAX = 64 * 1024 };
+
+static void add_pin(struct tls_pins *pins, const char *pem) {
         CLEANUP(X509_freep) X509 *ca = NULL;
 
         if (pem && pki_cert_from_pem(pem, strlen(pem), &ca) == 0 && pki_cert_pin(ca, pins->v[pins->n]) == 0)
@@ -17,7 +18,7 @@ static void add_pin(struct enroll_pins *pins, const char *pem) {
 int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char *host,
                          const char *version_or_id, struct bundle *ret, struct error *e) {
         static const struct store store = { BUNDLE_STORE };
-        struct enroll_pins pins = { .n = 1 };
+        struct tls_pins pins = { .n = 1 };
         CLEANUP(secret_freep) char *pem = NULL;
         struct pki_error pe = { 0 };
         char ca[PATH_MAX];
@@ -27,7 +28,7 @@ int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char 
         if (root_path(ca, cert_dir, "/ca.crt") < 0 || pki_ca_pin(ca, pins.v[0], &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         add_pin(&pins, newer_ca);
-        if ((r = file_read(PKI_KUBELET_CURRENT, ENROLL_TEXT_MAX, &pem, &size)) < 0)
+        if ((r = file_read(PKI_KUBELET_CURRENT, PEM_MAX, &pem, &size)) < 0)
                 return error_errno(e, r, PKI_KUBELET_CURRENT,
                                    "failed to read the certificate for fetching the bundle");
         return bundle_fetch(

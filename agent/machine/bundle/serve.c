@@ -25,7 +25,7 @@ static int load_tls(const char *root, SSL_CTX **ret, struct error *e) {
                 return r;
         if (!c->cluster || root_path_below(ca, root, c->cert_dir, "ca.crt") < 0)
                 return error_set(e, EXIT_FAILED, "this machine is not a master");
-        if ((r = enroll_tls_server(crt, key, ca, ret, e)) < 0)
+        if ((r = tls_context_server(crt, key, ca, ret, e)) < 0)
                 return r;
         if (SSL_CTX_load_verify_locations(*ret, ca, NULL) != 1)
                 return error_file(e, -EBADMSG, ca, "not a valid CA certificate");
@@ -55,7 +55,7 @@ static const char *node_of(SSL *ssl, char name[320]) {
         return name + strlen(prefix);
 }
 
-static int send_file(struct enroll_conn *c, int dir, const struct wire_request *q, struct error *e) {
+static int send_file(struct tls_conn *c, int dir, const struct wire_request *q, struct error *e) {
         const char *colon = strchr(q->file, ':');
         char name[OCI_DIGEST + 8], block[STORE_BLOCK];
         CLEANUP(closep) int fd = -1;
@@ -73,13 +73,13 @@ static int send_file(struct enroll_conn *c, int dir, const struct wire_request *
 
                 if (n <= 0)
                         return error_errno(e, n < 0 ? -errno : -EIO, name, "failed to read");
-                r = wire_write(c, block, (size_t)n, e);
+                r = tls_conn_write(c, block, (size_t)n, e);
                 at += n;
         }
         return r;
 }
 
-static int serve_requests(struct enroll_conn *c, int dir, struct error *e) {
+static int serve_requests(struct tls_conn *c, int dir, struct error *e) {
         struct wire_request q;
         char subject[320];
         const char *node = node_of(c->ssl, subject);
@@ -89,6 +89,7 @@ static int serve_requests(struct enroll_conn *c, int dir, struct error *e) {
         if (!node)
                 return error_set(e, EXIT_FAILED,
                                  "refused a client whose certificate is not a node certificate");
+        c->call_ms = WIRE_IDLE_MS;
         while ((r = wire_request_recv(c, &q, e)) == 0 && (r = send_file(c, dir, &q, e)) == 0)
                 n++;
         progress_print("answered %u requests of node %s", n, node);
@@ -97,7 +98,7 @@ static int serve_requests(struct enroll_conn *c, int dir, struct error *e) {
 
 int bundle_serve(const char *root, int fd, struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
-        CLEANUP(enroll_conn_close) struct enroll_conn c = { 0 };
+        CLEANUP(tls_conn_close) struct tls_conn c = { 0 };
         CLEANUP(closep) int dir = -1;
         struct store store;
         struct error why;
@@ -113,7 +114,7 @@ int bundle_serve(const char *root, int fd, struct error *e) {
         if ((r = drop_privileges(e)) < 0)
                 return r;
         signal(SIGPIPE, SIG_IGN);
-        if (enroll_conn_open(&c, tls, fd, true, WIRE_HANDSHAKE_MS, &why) == 0)
+        if (tls_conn_open(&c, tls, fd, true, WIRE_HANDSHAKE_MS, &why) == 0)
                 return serve_requests(&c, dir, e);
         progress_print("closed a connection without a certificate of this cluster: %s", why.message);
         return 0;

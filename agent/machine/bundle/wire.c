@@ -1,44 +1,26 @@
 #include "agent/machine/bundle/wire.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/common/monotonic.h"
 #include <errno.h>
 
-int wire_write(struct enroll_conn *c, const void *data, size_t size, struct error *e) {
-        c->deadline_us = monotonic_us() + WIRE_IDLE_MS * INT64_C(1000);
-        return enroll_conn_write(c, data, size, e);
-}
-
-int wire_read(struct enroll_conn *c, void *data, size_t size, struct error *e) {
-        c->deadline_us = monotonic_us() + WIRE_IDLE_MS * INT64_C(1000);
-        return enroll_conn_read(c, data, size, e);
-}
-
 /* Consumes o. */
-static int send_message(struct enroll_conn *c, json_t *o, struct error *e) {
-        uint8_t frame[ENROLL_HEADER + WIRE_MESSAGE_MAX];
-        size_t size = o ? json_dumpb(o, (char *)frame + ENROLL_HEADER, WIRE_MESSAGE_MAX, JSON_COMPACT) : 0;
+static int send_message(struct tls_conn *c, json_t *o, struct error *e) {
+        char text[WIRE_MESSAGE_MAX];
+        size_t size = o ? json_dumpb(o, text, sizeof text, JSON_COMPACT) : 0;
 
         json_decref(o);
         if (size == 0 || size > WIRE_MESSAGE_MAX)
                 return error_memory(e);
-        enroll_header_put(frame, size);
-        return wire_write(c, frame, ENROLL_HEADER + size, e);
+        return tls_conn_send(c, text, size, e);
 }
 
 static int invalid(struct error *e) {
         return error_file(e, -EBADMSG, NULL, "the peer sent an invalid message");
 }
 
-static int recv_message(struct enroll_conn *c, char text[WIRE_MESSAGE_MAX], size_t *ret_size,
-                        struct error *e) {
-        uint8_t header[ENROLL_HEADER];
-        int r = wire_read(c, header, sizeof header, e);
+static int recv_message(struct tls_conn *c, char text[WIRE_MESSAGE_MAX], size_t *ret_size, struct error *e) {
+        int r = tls_conn_recv(c, text, WIRE_MESSAGE_MAX, ret_size, e);
 
-        if (r < 0)
-                return r;
-        if (enroll_header_get(header, ret_size) < 0 || *ret_size > WIRE_MESSAGE_MAX)
-                return invalid(e);
-        return wire_read(c, text, *ret_size, e);
+        return r == -EMSGSIZE ? invalid(e) : r;
 }
 
 int wire_request_parse(const char *text, size_t size, struct wire_request *ret) {
@@ -55,11 +37,11 @@ int wire_request_parse(const char *text, size_t size, struct wire_request *ret) 
                                                                                                   : -EBADMSG;
 }
 
-int wire_request_send(struct enroll_conn *c, const char *file, uint64_t offset, struct error *e) {
+int wire_request_send(struct tls_conn *c, const char *file, uint64_t offset, struct error *e) {
         return send_message(c, json_pack("{s:s, s:I}", "file", file, "offset", (json_int_t)offset), e);
 }
 
-int wire_request_recv(struct enroll_conn *c, struct wire_request *ret, struct error *e) {
+int wire_request_recv(struct tls_conn *c, struct wire_request *ret, struct error *e) {
         char text[WIRE_MESSAGE_MAX];
         size_t size = 0;
         int r = recv_message(c, text, &size, e);
@@ -67,11 +49,11 @@ int wire_request_recv(struct enroll_conn *c, struct wire_request *ret, struct er
         return r < 0 || wire_request_parse(text, size, ret) == 0 ? r : invalid(e);
 }
 
-int wire_size_send(struct enroll_conn *c, int64_t size, struct error *e) {
+int wire_size_send(struct tls_conn *c, int64_t size, struct error *e) {
         return send_message(c, json_pack("{s:I}", "size", (json_int_t)size), e);
 }
 
-int wire_size_recv(struct enroll_conn *c, int64_t *ret, struct error *e) {
+int wire_size_recv(struct tls_conn *c, int64_t *ret, struct error *e) {
         const struct jread_field fields[] = {
                 { .name = "size", .type = JREAD_INT, .target = ret, .min = -1, .max = BUNDLE_MAX_FILE_SIZE },
                 { 0 },

@@ -1,6 +1,6 @@
 /* The protocol through which nodes get a bundle from a master, on TCP port 7646. It runs over TLS 1.3: the
- * server presents its enrollment certificate (agent/setup/enroll/tls.h), and the client a node certificate of
- * the cluster. Messages are framed as in agent/setup/enroll/proto.h, and a connection carries any number of
+ * server presents its enrollment certificate (agent/base/tls/pins.h), and the client a node certificate of
+ * the cluster. Messages are framed as in agent/base/tls/conn.h, and a connection carries any number of
  * requests.
  *
  *   client  {"file": NAME, "offset": N}   NAME is a digest, or a Kubernetes version for its manifest
@@ -11,8 +11,8 @@
 #ifndef AGENT_BUNDLE_WIRE_H
 #define AGENT_BUNDLE_WIRE_H
 
+#include "agent/base/tls/conn.h"
 #include "agent/machine/bundle/manifest.h"
-#include "agent/setup/enroll/tls.h"
 
 enum { WIRE_MESSAGE_MAX = 1024, WIRE_HANDSHAKE_MS = 10000, WIRE_IDLE_MS = 60000 };
 
@@ -24,12 +24,10 @@ struct wire_request {
  */
 int wire_request_parse(const char *text, size_t size, struct wire_request *ret);
 
-/* Each of these calls may take WIRE_IDLE_MS, and fails like enroll_conn_open(), or with -EBADMSG. */
-int wire_request_send(struct enroll_conn *c, const char *file, uint64_t offset, struct error *e);
-int wire_request_recv(struct enroll_conn *c, struct wire_request *ret, struct error *e);
-int wire_size_send(struct enroll_conn *c, int64_t size, struct error *e);
-int wire_size_recv(struct enroll_conn *c, int64_t *ret, struct error *e);
-int wire_write(struct enroll_conn *c, const void *data, size_t size, struct error *e);
-int wire_read(struct enroll_conn *c, void *data, size_t size, struct error *e);
+/* These fail like tls_conn_open(), or with -EBADMSG. */
+int wire_request_send(struct tls_conn *c, const char *file, uint64_t offset, struct error *e);
+int wire_request_recv(struct tls_conn *c, struct wire_request *ret, struct error *e);
+int wire_size_send(struct tls_conn *c, int64_t size, struct error *e);
+int wire_size_recv(struct tls_conn *c, int64_t *ret, struct error *e);
 
 #endif

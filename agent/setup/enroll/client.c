@@ -1,63 +1,16 @@
 #include "agent/setup/enroll/client.h"
 #include "agent/base/config/settings.h"
+#include "agent/base/tls/tcp.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/enroll/clock.h"
 #include "pki/pin.h"
 #include "vrrp/protocol/ip.h"
-#include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/x509.h>
-#include <poll.h>
 #include <sys/socket.h>
 
 enum { EXCHANGE_TIMEOUT_MS = 45000 };
-
-static void addrinfo_done(struct addrinfo **a) {
-        if (*a)
-                freeaddrinfo(*a);
-}
-
-static int bind_local(int fd, const char *local, int family) {
-        struct sockaddr_storage sa;
-        struct vrrp_ip ip;
-
-        if (!local)
-                return 0;
-        if (vrrp_ip_parse(local, &ip) < 0)
-                return -EINVAL;
-        if (ip.family != family)
-                return -EAFNOSUPPORT;
-        return bind(fd, (const void *)&sa, vrrp_ip_sockaddr(&ip, 0, 0, &sa)) < 0 ? -errno : 0;
-}
-
-static int finish_connect(int fd, unsigned timeout_ms) {
-        struct pollfd p = { .fd = fd, .events = POLLOUT };
-        socklen_t size = sizeof(int);
-        int r = poll(&p, 1, (int)timeout_ms), soerr = 0;
-
-        if (r <= 0)
-                return r < 0 ? -errno : -ETIMEDOUT;
-        return getsockopt(fd, SOL_SOCKET, SO_ERROR, &soerr, &size) < 0 ? -errno : -soerr;
-}
-
-static int connect_one(const struct addrinfo *a, const char *local, unsigned timeout_ms, int *ret_fd) {
-        CLEANUP(closep) int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        int r;
-
-        if (fd < 0)
-                return -errno;
-        if ((r = bind_local(fd, local, a->ai_family)) < 0)
-                return r;
-        if (connect(fd, a->ai_addr, a->ai_addrlen) < 0 &&
-            (r = errno == EINPROGRESS ? finish_connect(fd, timeout_ms) : -errno) < 0)
-                return r;
-        *ret_fd = fd;
-        fd = -1;
-        return 0;
-}
 
 static int local_address(int fd, char out[ENROLL_ADDRESS_SIZE]) {
         struct sockaddr_storage sa = { 0 };
@@ -73,21 +26,13 @@ static int local_address(int fd, char out[ENROLL_ADDRESS_SIZE]) {
 
 int enroll_connect(const char *host, uint16_t port, const char *local, unsigned timeout_ms,
                    char ret_local[ENROLL_ADDRESS_SIZE], struct error *e) {
-        const struct addrinfo hints = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM };
-        CLEANUP(addrinfo_done) struct addrinfo *list = NULL;
-        char service[8], server[CONFIG_HOST_PORT_SIZE];
-        int r, fd = -1;
+        const char *unresolved = NULL;
+        char server[CONFIG_HOST_PORT_SIZE];
+        int fd = tcp_connect(host, port, local, timeout_ms, &unresolved);
+        int r = fd < 0 ? fd : local_address(fd, ret_local);
 
-        snprintf(service, sizeof service, "%u", port);
-        if ((r = getaddrinfo(host, service, &hints, &list)) != 0) {
-                error_set(e, EXIT_FAILED, "failed to resolve \"%s\": %s", host, gai_strerror(r));
-                return -EHOSTUNREACH;
-        }
-        r = -EHOSTUNREACH;
-        for (const struct addrinfo *a = list; a && fd < 0; a = a->ai_next)
-                r = connect_one(a, local, timeout_ms, &fd);
-        if (fd >= 0)
-                r = local_address(fd, ret_local);
+        if (unresolved)
+                return error_file(e, r, NULL, "failed to resolve \"%s\": %s", host, unresolved);
         if (r < 0) {
                 error_set(e, EXIT_FAILED,
                           "failed to connect to %s%s%s: %s. Check that `systemctl status "
@@ -110,7 +55,7 @@ static int refused(const struct enroll_refusal *f, struct enroll_result *ret, st
         return -EACCES;
 }
 
-static int expect(struct enroll_conn *c, enum enroll_type type, struct enroll_message *m,
+static int expect(struct tls_conn *c, enum enroll_type type, struct enroll_message *m,
                   struct enroll_result *ret, struct error *e) {
         int r = enroll_conn_recv(c, m, e);
 
@@ -125,7 +70,7 @@ static int expect(struct enroll_conn *c, enum enroll_type type, struct enroll_me
         return -EBADMSG;
 }
 
-static int fill_request(struct enroll_conn *c, const struct enroll_joiner *j, const char *cluster_id,
+static int fill_request(struct tls_conn *c, const struct enroll_joiner *j, const char *cluster_id,
                         const uint8_t kp[PKI_KP_SIZE], struct enroll_request *q, struct pki_transcript *t) {
         int r;
 
@@ -163,7 +108,7 @@ int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]) {
 /* The bundle is authentic, because it was encrypted under Kp. Its role and its CA are still checked
  * against the request and the pins before anything is written. */
 static int check_bundle(const struct enroll_bundle *b, const struct enroll_joiner *j) {
-        const struct enroll_pins *pins = j->pins;
+        const struct tls_pins *pins = j->pins;
         char pin[PKI_PIN_SIZE];
 
         if (b->role != j->role || enroll_bundle_pin(b, pin) < 0)
@@ -195,7 +140,7 @@ static int open_bundle(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SI
         return r;
 }
 
-static int exchange(struct enroll_conn *c, const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SIZE],
+static int exchange(struct tls_conn *c, const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SIZE],
                     struct enroll_result *ret, struct error *e) {
         struct enroll_message m;
         struct enroll_message request = { .type = ENROLL_REQUEST };
@@ -217,15 +162,15 @@ static int exchange(struct enroll_conn *c, const struct enroll_joiner *j, const 
 
 int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *ctx = NULL;
-        struct enroll_trust trust = { .pins = *j->pins };
+        struct tls_trust trust = { .pins = *j->pins };
         uint8_t kp[PKI_KP_SIZE];
-        struct enroll_conn c;
+        struct tls_conn c;
         int r;
 
         *ret = (struct enroll_result){ 0 };
-        if ((r = enroll_tls_client(&trust, &ctx, e)) < 0)
+        if ((r = tls_context_client(&trust, &ctx, e)) < 0)
                 return r;
-        r = enroll_conn_open(&c, ctx, fd, false, EXCHANGE_TIMEOUT_MS, e);
+        r = tls_conn_open(&c, ctx, fd, false, EXCHANGE_TIMEOUT_MS, e);
         if (r < 0 && *trust.refusal.message) {
                 *e = trust.refusal;
                 r = -EIO;
@@ -238,6 +183,6 @@ int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_r
                 r = exchange(&c, j, kp, ret, e);
         }
         OPENSSL_cleanse(kp, sizeof kp);
-        enroll_conn_close(&c);
+        tls_conn_close(&c);
         return r;
 }

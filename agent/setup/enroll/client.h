@@ -2,13 +2,12 @@
 #ifndef AGENT_ENROLL_CLIENT_H
 #define AGENT_ENROLL_CLIENT_H
 
-#include "agent/setup/enroll/tls.h"
+#include "agent/setup/enroll/conn.h"
 
 enum { ENROLL_ADDRESS_SIZE = 46 };
 
-/* Connects to `host` (a name or an address) from `local` (NULL: any), trying each of its addresses in
- * order. Returns the socket, with the local address in canonical form in ret_local. A failure is
- * EXIT_FAILED, and the message names the target. */
+/* Calls tcp_connect(), and stores the local address in canonical form. A failure is EXIT_FAILED, and the
+ * message names the target. */
 int enroll_connect(const char *host, uint16_t port, const char *local, unsigned timeout_ms,
                    char ret_local[ENROLL_ADDRESS_SIZE], struct error *e);
 
@@ -16,7 +15,7 @@ struct enroll_joiner {
         const char *token, *node_name, *address; /* address: from enroll_connect(), or advertised */
         enum enroll_role role;
         const char *csr; /* a worker's kubelet CSR in PEM, else NULL */
-        const struct enroll_pins *pins;
+        const struct tls_pins *pins;
         uint8_t priv[PKI_X25519_SIZE], pub[PKI_X25519_SIZE];
         int64_t (*clock_ns)(void *userdata); /* this node's clock: enroll_clock_now() */
         void *userdata;

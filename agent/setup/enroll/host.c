@@ -205,7 +205,7 @@ static int open_identity(struct enroll_server *s, struct error *e) {
         }
         if ((r = make_decoy(s, e)) < 0)
                 return r;
-        return enroll_tls_server(crt, key, ca, &s->ctx, e);
+        return tls_context_server(crt, key, ca, &s->ctx, e);
 }
 
 int enroll_server_init(struct enroll_server *s, const char *root, const struct config *c,

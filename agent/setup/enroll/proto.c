@@ -1,5 +1,6 @@
 #include "agent/setup/enroll/proto.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/tls/conn.h"
 #include "vrrp/protocol/ip.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,23 +20,6 @@ static const char *const code_names[ENROLL_CODES] = {
         [ENROLL_BUSY] = "busy",       [ENROLL_MALFORMED] = "malformed",
         [ENROLL_FAILED] = "failed",
 };
-
-void enroll_header_put(uint8_t out[ENROLL_HEADER], size_t size) {
-        uint32_t n = htonl((uint32_t)size);
-
-        memcpy(out, &n, sizeof n);
-}
-
-int enroll_header_get(const uint8_t in[ENROLL_HEADER], size_t *ret_size) {
-        uint32_t n;
-
-        memcpy(&n, in, sizeof n);
-        n = ntohl(n);
-        if (n == 0 || n > ENROLL_FRAME_MAX)
-                return -EMSGSIZE;
-        *ret_size = n;
-        return 0;
-}
 
 const char *enroll_code_name(enum enroll_code code) {
         return code < ENROLL_CODES ? code_names[code] : "unknown";
@@ -98,7 +82,7 @@ static int dump(const json_t *o, char **ret, size_t *ret_size) {
 
         if (!text)
                 return -ENOMEM;
-        if (strlen(text) > ENROLL_FRAME_MAX) {
+        if (strlen(text) > TLS_FRAME_MAX) {
                 free(text);
                 return -EMSGSIZE;
         }

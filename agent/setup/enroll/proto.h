@@ -1,5 +1,5 @@
-/* The codec for enrollment messages, which are sent over TLS 1.3 (agent/setup/enroll/tls.h) on TCP port 7644.
- * Pure.
+/* The codec for enrollment messages, which are sent over TLS 1.3 (agent/setup/enroll/conn.h) on TCP port
+ * 7644. Pure.
  *
  * A message is a 32-bit big-endian length, followed by that many bytes of one JSON object. Binary values are
  * lower-case hexadecimal. Every field is required. The decoder rejects wrong types, invalid names and
@@ -54,17 +54,11 @@
 #define ENROLL_EXPORTER_LABEL "EXPORTER-triarch-enroll"
 enum {
         ENROLL_VERSION = 2,
-        ENROLL_HEADER = 4,
-        ENROLL_FRAME_MAX = 256 * 1024,
         ENROLL_REQUEST_MAX = 4 * 1024, /* limit for messages to the server */
         ENROLL_SEALED_MAX = 120 * 1024,
         ENROLL_CSR_MAX = 1536,       /* including the NUL */
         ENROLL_TEXT_MAX = 64 * 1024, /* per bundle entry */
 };
-
-void enroll_header_put(uint8_t out[ENROLL_HEADER], size_t size);
-/* Decodes the size of the message. Returns 0, or -EMSGSIZE if the size is 0 or above ENROLL_FRAME_MAX. */
-int enroll_header_get(const uint8_t in[ENROLL_HEADER], size_t *ret_size);
 
 enum enroll_type { ENROLL_HELLO, ENROLL_REQUEST, ENROLL_GRANT, ENROLL_REFUSAL };
 /* Refusal codes. The joiner does not retry, unless stated otherwise. */

@@ -44,12 +44,12 @@ static void audit_refusal(const struct enroll_server *s, const char *peer, const
         s->ops.audit(s->ops.userdata, LOG_WARNING, line);
 }
 
-static void answer_refusal(struct enroll_conn *c, const struct enroll_refusal *f) {
+static void answer_refusal(struct tls_conn *c, const struct enroll_refusal *f) {
         struct enroll_message m = { .type = ENROLL_REFUSAL, .refusal = *f };
 
         clean_blank(m.refusal.message); /* it will be printed on a terminal */
         enroll_conn_send(c, &m, NULL);
-        enroll_conn_close(c);
+        tls_conn_close(c);
 }
 
 static void fill_transcript(struct session *x) {
@@ -78,7 +78,7 @@ static struct token_store open_store(const struct enroll_server *s, bool pick, s
         return (struct token_store){ s->root, s->ops.etcd ? etcd : NULL };
 }
 
-static enum enroll_outcome answer(struct session *x, struct enroll_conn *c, int64_t came_us) {
+static enum enroll_outcome answer(struct session *x, struct tls_conn *c, int64_t came_us) {
         struct enroll_message m = { .type = ENROLL_GRANT };
         char line[512];
         int r;
@@ -96,11 +96,11 @@ static enum enroll_outcome answer(struct session *x, struct enroll_conn *c, int6
         x->s->ops.audit(x->s->ops.userdata, LOG_NOTICE, line);
         r = enroll_conn_send(c, &m, NULL);
         enroll_message_done(&m);
-        enroll_conn_close(c);
+        tls_conn_close(c);
         return r < 0 ? ENROLL_OUT_BROKEN : ENROLL_OUT_GRANTED;
 }
 
-static int exchange_hello(struct session *x, struct enroll_conn *c, struct error *e) {
+static int exchange_hello(struct session *x, struct tls_conn *c, struct error *e) {
         struct enroll_message m = { .type = ENROLL_HELLO };
         int r = enroll_conn_exporter(c, x->transcript.exporter);
 
@@ -120,7 +120,7 @@ static int exchange_hello(struct session *x, struct enroll_conn *c, struct error
         return 0;
 }
 
-static enum enroll_outcome handle_request(const struct enroll_server *s, struct enroll_conn *c,
+static enum enroll_outcome handle_request(const struct enroll_server *s, struct tls_conn *c,
                                           const char *peer) {
         struct session x = { .s = s, .peer = peer };
         struct error e = { 0 };
@@ -179,9 +179,9 @@ static bool refuse_early(const struct enroll_server *s, unsigned hold_s, struct 
 enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const char *peer, unsigned hold_s) {
         enum enroll_outcome out = ENROLL_OUT_BROKEN;
         struct enroll_refusal f;
-        struct enroll_conn c;
+        struct tls_conn c;
 
-        if (enroll_conn_open(&c, s->ctx, fd, true, HELLO_TIMEOUT_MS, NULL) == 0) {
+        if (tls_conn_open(&c, s->ctx, fd, true, HELLO_TIMEOUT_MS, NULL) == 0) {
                 if (refuse_early(s, hold_s, &f)) {
                         audit_refusal(s, peer, NULL, &f);
                         answer_refusal(&c, &f);
@@ -189,6 +189,6 @@ enum enroll_outcome enroll_serve(const struct enroll_server *s, int fd, const ch
                 } else
                         out = handle_request(s, &c, peer);
         }
-        enroll_conn_close(&c);
+        tls_conn_close(&c);
         return out;
 }

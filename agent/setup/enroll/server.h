@@ -9,7 +9,7 @@
 #define AGENT_ENROLL_SERVER_H
 
 #include "agent/base/config/settings.h"
-#include "agent/setup/enroll/tls.h"
+#include "agent/setup/enroll/conn.h"
 #include "agent/setup/enroll/token_store.h"
 #include <stdatomic.h>
 

@@ -49,24 +49,24 @@ static void name_files(struct join *j) {
 
 /* Verifies that the server is a master of the pinned cluster, without sending the token. */
 static int check_master(struct join *j, struct error *e) {
-        struct enroll_trust trust = { .pins = j->pins };
+        struct tls_trust trust = { .pins = j->pins };
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
-        struct enroll_conn conn = { 0 };
+        struct tls_conn conn = { 0 };
         char local[ENROLL_ADDRESS_SIZE], server[CONFIG_HOST_PORT_SIZE];
         CLEANUP(closep)
         int fd = enroll_connect(j->host, j->port, j->flags.advertise_address, JOIN_CONNECT_MS, local, e);
         int r = fd;
 
-        if (r < 0 || (r = enroll_tls_client(&trust, &tls, e)) < 0)
+        if (r < 0 || (r = tls_context_client(&trust, &tls, e)) < 0)
                 return r;
-        if ((r = enroll_conn_open(&conn, tls, fd, false, JOIN_CONNECT_MS, e)) == 0)
+        if ((r = tls_conn_open(&conn, tls, fd, false, JOIN_CONNECT_MS, e)) == 0)
                 printf("[join] %s is a master of the cluster with CA hash sha256:%.16s...; this machine "
                        "would join as %s at %s\n",
                        config_host_port(j->host, j->port, server), trust.cluster_id, j->state.node_name,
                        local);
         else if (*trust.refusal.message && e)
                 *e = trust.refusal;
-        enroll_conn_close(&conn);
+        tls_conn_close(&conn);
         return r;
 }
 

@@ -14,7 +14,7 @@ enum { HOST_SIZE = 256 };
 
 struct credentials {
         char *key, *certificate;
-        struct enroll_pins pins;
+        struct tls_pins pins;
 };
 
 static void credentials_done(struct credentials *c) {

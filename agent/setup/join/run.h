@@ -13,7 +13,7 @@ struct join {
         const char *host; /* NULL only when resuming after enrollment */
         uint16_t port;
         const char *token;         /* may be NULL, like host */
-        struct enroll_pins pins;   /* may be empty, like host */
+        struct tls_pins pins;      /* may be empty, like host */
         struct config_flags flags; /* this node's own values, and ignored checks */
         const char
                 *overlay; /* a JoinConfiguration without its discovery (agent/base/config/join.h), or NULL */

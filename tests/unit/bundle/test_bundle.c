@@ -253,7 +253,7 @@ static void stop_server(pid_t pid) {
         assert_true(pid > 0 && kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid);
 }
 
-static void make_master(void *state, char root[PATH_MAX], struct enroll_pins *ret) {
+static void make_master(void *state, char root[PATH_MAX], struct tls_pins *ret) {
         struct pki_error pe = { 0 };
         char file[PATH_MAX];
 
@@ -268,7 +268,7 @@ static void test_transfer(void **state) {
         CLEANUP(bundle_done) struct bundle theirs = { 0 }, b = { 0 };
         char root[PATH_MAX], path[PATH_MAX], name[OCI_DIGEST + 8];
         CLEANUP(freep) char *pem = NULL;
-        struct enroll_pins pins;
+        struct tls_pins pins;
         struct bundle_peer peer = { .host = "127.0.0.1", .pins = &pins };
         struct store master, node;
         struct error e;
@@ -303,29 +303,29 @@ static void test_transfer(void **state) {
 }
 
 /* Asks for the manifest, with the certificate in these files or with none. Returns true if it is offered. */
-static bool is_offered(uint16_t port, const struct enroll_pins *pins, const char *crt, const char *key) {
+static bool is_offered(uint16_t port, const struct tls_pins *pins, const char *crt, const char *key) {
         const struct sockaddr_in at = { .sin_family = AF_INET,
                                         .sin_port = htons(port),
                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
         CLEANUP(closep) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        struct enroll_trust trust = { .pins = *pins };
+        struct tls_trust trust = { .pins = *pins };
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
-        CLEANUP(enroll_conn_close) struct enroll_conn c = { 0 };
+        CLEANUP(tls_conn_close) struct tls_conn c = { 0 };
         int64_t size = 0;
         struct error e;
 
         assert_int_equal(connect(fd, (const void *)&at, sizeof at), 0);
-        assert_int_equal(enroll_tls_client(&trust, &tls, &e), 0);
+        assert_int_equal(tls_context_client(&trust, &tls, &e), 0);
         assert_true(!crt || (SSL_CTX_use_certificate_file(tls, crt, SSL_FILETYPE_PEM) == 1 &&
                              SSL_CTX_use_PrivateKey_file(tls, key, SSL_FILETYPE_PEM) == 1));
-        assert_int_equal(enroll_conn_open(&c, tls, fd, false, WIRE_IDLE_MS, &e), 0);
+        assert_int_equal(tls_conn_open(&c, tls, fd, false, WIRE_IDLE_MS, &e), 0);
         return wire_request_send(&c, OLD, 0, &e) == 0 && wire_size_recv(&c, &size, &e) == 0 && size > 0;
 }
 
 static void test_only_nodes_are_served(void **state) {
         char root[PATH_MAX], other[PATH_MAX], crt[PATH_MAX], key[PATH_MAX];
         CLEANUP(freep) char *own = NULL, *foreign = NULL;
-        struct enroll_pins pins;
+        struct tls_pins pins;
         uint16_t port;
         pid_t server;
 

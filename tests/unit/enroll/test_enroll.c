@@ -316,7 +316,7 @@ static void test_other_serving_certificate_of_the_cluster(void **state) {
         world_path(&s->w, "/etc/kubernetes/pki/apiserver.key", key);
         world_path(&s->w, "/etc/kubernetes/pki/ca.crt", ca);
         SSL_CTX_free(s->w.server.ctx);
-        assert_int_equal(enroll_tls_server(crt, key, ca, &s->w.server.ctx, &e), 0);
+        assert_int_equal(tls_context_server(crt, key, ca, &s->w.server.ctx, &e), 0);
         joining_run(&s->j, &s->w);
         assert_int_equal(s->j.r, -EIO);
         assert_false(s->j.result.sent);

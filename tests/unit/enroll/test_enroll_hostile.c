@@ -39,9 +39,9 @@ static void *impostor_thread(void *userdata) {
         struct enroll_message m = { .type = ENROLL_HELLO };
         struct pki_transcript t = { .cluster_id = im->s->w.server.cluster_id };
         struct enroll_request q;
-        struct enroll_conn c;
+        struct tls_conn c;
 
-        if (enroll_conn_open(&c, im->s->w.server.ctx, im->fd, true, 5000, NULL) < 0 ||
+        if (tls_conn_open(&c, im->s->w.server.ctx, im->fd, true, 5000, NULL) < 0 ||
             enroll_conn_exporter(&c, t.exporter) < 0 || enroll_conn_send(&c, &m, NULL) < 0 ||
             enroll_conn_recv(&c, &m, NULL) < 0)
                 return NULL;
@@ -57,7 +57,7 @@ static void *impostor_thread(void *userdata) {
         impostor_seal(im, &t, &m.grant);
         enroll_conn_send(&c, &m, NULL);
         enroll_message_done(&m);
-        enroll_conn_close(&c);
+        tls_conn_close(&c);
         close(im->fd);
         return NULL;
 }
@@ -103,9 +103,9 @@ static void test_bundle_of_another_ca_is_not_used(void **state) {
 
 struct raw {
         struct setup *s;
-        struct enroll_trust trust;
+        struct tls_trust trust;
         SSL_CTX *ctx;
-        struct enroll_conn c;
+        struct tls_conn c;
         struct serving serving;
         pthread_t thread;
         int fd;
@@ -120,14 +120,14 @@ static void raw_open(struct raw *r, struct setup *s) {
         r->serving = (struct serving){ &s->w, &s->j, fds[0] };
         r->fd = fds[1];
         assert_int_equal(pthread_create(&r->thread, NULL, serve_thread, &r->serving), 0);
-        assert_int_equal(enroll_tls_client(&r->trust, &r->ctx, NULL), 0);
-        assert_int_equal(enroll_conn_open(&r->c, r->ctx, r->fd, false, 5000, NULL), 0);
+        assert_int_equal(tls_context_client(&r->trust, &r->ctx, NULL), 0);
+        assert_int_equal(tls_conn_open(&r->c, r->ctx, r->fd, false, 5000, NULL), 0);
         assert_int_equal(enroll_conn_recv(&r->c, &hello, NULL), 0);
         assert_int_equal(hello.type, ENROLL_HELLO);
 }
 
 static void raw_close(struct raw *r) {
-        enroll_conn_close(&r->c);
+        tls_conn_close(&r->c);
         close(r->fd);
         pthread_join(r->thread, NULL);
         SSL_CTX_free(r->ctx);
@@ -233,12 +233,12 @@ static void test_malformed_request_is_told(void **state) {
 /* Before the proof nothing that costs memory is taken in: a long message is refused by its length. */
 static void test_long_request_is_not_read(void **state) {
         struct setup *s = begin(state, 1);
-        uint8_t header[ENROLL_HEADER];
+        uint8_t header[TLS_HEADER];
         struct enroll_message m;
         struct raw r;
         size_t done;
 
-        enroll_header_put(header, ENROLL_REQUEST_MAX + 1);
+        tls_header_put(header, ENROLL_REQUEST_MAX + 1);
         raw_open(&r, s);
         assert_int_equal(SSL_write_ex(r.c.ssl, header, sizeof header, &done), 1);
         assert_int_equal(enroll_conn_recv(&r.c, &m, NULL), 0);

@@ -1,4 +1,5 @@
 /* Messages of enrolment: round trips, and every class of malformed message. */
+#include "agent/base/tls/conn.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -208,24 +209,24 @@ static void test_text_around_a_message_is_refused(void **state) {
 }
 
 static void test_lengths_are_bounded(void **state) {
-        uint8_t header[ENROLL_HEADER];
+        uint8_t header[TLS_HEADER];
         struct enroll_message m = { .type = ENROLL_GRANT }, got;
         size_t size;
         char *text;
 
         (void)state;
-        enroll_header_put(header, 0x00012345);
+        tls_header_put(header, 0x00012345);
         assert_memory_equal(header, "\x00\x01\x23\x45", 4);
-        assert_int_equal(enroll_header_get(header, &size), 0);
+        assert_int_equal(tls_header_get(header, &size), 0);
         assert_int_equal(size, 0x12345);
-        enroll_header_put(header, 0);
-        assert_int_equal(enroll_header_get(header, &size), -EMSGSIZE);
-        enroll_header_put(header, ENROLL_FRAME_MAX);
-        assert_int_equal(enroll_header_get(header, &size), 0);
-        enroll_header_put(header, ENROLL_FRAME_MAX + 1);
-        assert_int_equal(enroll_header_get(header, &size), -EMSGSIZE);
+        tls_header_put(header, 0);
+        assert_int_equal(tls_header_get(header, &size), -EMSGSIZE);
+        tls_header_put(header, TLS_FRAME_MAX);
+        assert_int_equal(tls_header_get(header, &size), 0);
+        tls_header_put(header, TLS_FRAME_MAX + 1);
+        assert_int_equal(tls_header_get(header, &size), -EMSGSIZE);
         memset(header, 255, sizeof header);
-        assert_int_equal(enroll_header_get(header, &size), -EMSGSIZE);
+        assert_int_equal(tls_header_get(header, &size), -EMSGSIZE);
 
         m.grant.size = ENROLL_SEALED_MAX + 1;
         m.grant.sealed = calloc(1, m.grant.size);

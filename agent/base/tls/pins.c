@@ -1,4 +1,4 @@
-#include "agent/setup/enroll/tls.h"
+#include "agent/base/tls/pins.h"
 #include "pki/pin.h"
 #include <errno.h>
 #include <openssl/err.h>
@@ -17,16 +17,16 @@ static int parse_one(const char *text, size_t n, char out[PKI_PIN_SIZE]) {
         return !strncmp(out, "sha256:", 7) && strspn(out + 7, "0123456789abcdef") == n - 7 ? 0 : -EINVAL;
 }
 
-int enroll_pins_parse(const char *text, struct enroll_pins *ret, struct error *e) {
+int tls_pins_parse(const char *text, struct tls_pins *ret, struct error *e) {
         const char *s = text;
 
         for (ret->n = 0;; s++) {
                 size_t n = strcspn(s, ",");
 
-                if (ret->n == ENROLL_MAX_PINS)
+                if (ret->n == TLS_MAX_PINS)
                         return error_set(e, EXIT_INPUT,
                                          "--discovery-token-ca-cert-hash: at most %d hashes are allowed",
-                                         ENROLL_MAX_PINS);
+                                         TLS_MAX_PINS);
                 if (parse_one(s, n, ret->v[ret->n++]) < 0)
                         return error_set(e, EXIT_INPUT,
                                          "invalid --discovery-token-ca-cert-hash \"%.*s\": expected "
@@ -39,7 +39,7 @@ int enroll_pins_parse(const char *text, struct enroll_pins *ret, struct error *e
         }
 }
 
-static void pins_text(const struct enroll_pins *pins, char *out, size_t size) {
+static void pins_text(const struct tls_pins *pins, char *out, size_t size) {
         size_t at = 0;
 
         *out = '\0';
@@ -48,9 +48,9 @@ static void pins_text(const struct enroll_pins *pins, char *out, size_t size) {
 }
 
 /* Finds the CA certificate in the chain whose public key is pinned. */
-static int find_anchor(STACK_OF(X509) * chain, const struct enroll_pins *pins, X509 **ret, char id[],
+static int find_anchor(STACK_OF(X509) * chain, const struct tls_pins *pins, X509 **ret, char id[],
                        struct error *e) {
-        char pin[PKI_PIN_SIZE], seen[PKI_PIN_SIZE] = "", wanted[ENROLL_MAX_PINS * (PKI_PIN_SIZE + 4)];
+        char pin[PKI_PIN_SIZE], seen[PKI_PIN_SIZE] = "", wanted[TLS_MAX_PINS * (PKI_PIN_SIZE + 4)];
 
         for (int i = 0; i < sk_X509_num(chain); i++) {
                 X509 *cert = sk_X509_value(chain, i);
@@ -127,8 +127,8 @@ static int verify_role(X509 *leaf, const char *cluster_id, struct error *e) {
         return 0;
 }
 
-int enroll_verify_server(X509 *leaf, STACK_OF(X509) * chain, const struct enroll_pins *pins,
-                         char ret_cluster_id[PKI_CLUSTER_ID_SIZE], struct error *e) {
+int tls_pins_verify(X509 *leaf, STACK_OF(X509) * chain, const struct tls_pins *pins,
+                    char ret_cluster_id[PKI_CLUSTER_ID_SIZE], struct error *e) {
         char id[PKI_CLUSTER_ID_SIZE];
         X509 *anchor = NULL;
         int r;

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "agent/setup/enroll/tls.h"
+#include "agent/setup/enroll/conn.h"
 #include "pki/pin.h"
 #include <openssl/x509v3.h>
 #include <time.h>
@@ -89,7 +89,7 @@ static X509 *leaf_make(const struct ca *ca, const struct leaf_spec *spec) {
 /* The server presents `leaf` with `sent` as its CA, the joiner pins `pinned`. */
 static int judge(X509 *leaf, const struct ca *sent, const struct ca *pinned, struct error *e) {
         STACK_OF(X509) *chain = sk_X509_new_null();
-        struct enroll_pins pins = { .n = 1 };
+        struct tls_pins pins = { .n = 1 };
         char id[PKI_CLUSTER_ID_SIZE] = "";
         int r;
 
@@ -97,7 +97,7 @@ static int judge(X509 *leaf, const struct ca *sent, const struct ca *pinned, str
         sk_X509_push(chain, leaf);
         if (sent)
                 sk_X509_push(chain, sent->cert);
-        r = enroll_verify_server(leaf, chain, &pins, id, e);
+        r = tls_pins_verify(leaf, chain, &pins, id, e);
         assert_true((r == 0) == (strlen(id) == 32));
         sk_X509_free(chain);
         return r;
@@ -180,7 +180,7 @@ static void test_other_clusters_are_refused(void **state) {
 
 /* The CA's own certificate as leaf, and a leaf whose key is pinned: a pin names a CA, never a server. */
 static void test_pin_of_a_leaf_is_no_anchor(void **state) {
-        struct enroll_pins pins = { .n = 1 };
+        struct tls_pins pins = { .n = 1 };
         STACK_OF(X509) *chain = sk_X509_new_null();
         char id[PKI_CLUSTER_ID_SIZE];
         struct error e;
@@ -192,7 +192,7 @@ static void test_pin_of_a_leaf_is_no_anchor(void **state) {
         leaf = leaf_make(&ca, &(struct leaf_spec){ 0 });
         assert_int_equal(pki_cert_pin(leaf, pins.v[0]), 0);
         sk_X509_push(chain, leaf);
-        assert_true(enroll_verify_server(leaf, chain, &pins, id, &e) < 0);
+        assert_true(tls_pins_verify(leaf, chain, &pins, id, &e) < 0);
         assert_true(judge(ca.cert, &ca, &ca, &e) < 0);
         sk_X509_free(chain);
         X509_free(leaf);
@@ -211,29 +211,29 @@ static void test_pins_on_the_command_line(void **state) {
                 "sha256:12,",
                 "sha256:zz23456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
         };
-        struct enroll_pins pins;
+        struct tls_pins pins;
         struct error e;
 
         (void)state;
         snprintf(text, sizeof text, "sha256:%s", hex);
-        assert_int_equal(enroll_pins_parse(text, &pins, &e), 0);
+        assert_int_equal(tls_pins_parse(text, &pins, &e), 0);
         assert_int_equal(pins.n, 1);
         assert_string_equal(pins.v[0], text);
         snprintf(upper, sizeof upper, "%s", text);
         for (char *p = upper; *p; p++)
                 *p = *p >= 'a' && *p <= 'z' ? (char)(*p - 32) : *p;
-        assert_int_equal(enroll_pins_parse(upper, &pins, &e), 0);
+        assert_int_equal(tls_pins_parse(upper, &pins, &e), 0);
         assert_string_equal(pins.v[0], text);
         snprintf(text, sizeof text, "sha256:%s,sha256:%s", hex, hex);
-        assert_int_equal(enroll_pins_parse(text, &pins, &e), 0);
+        assert_int_equal(tls_pins_parse(text, &pins, &e), 0);
         assert_int_equal(pins.n, 2);
         for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-                assert_true(enroll_pins_parse(bad[i], &pins, &e) < 0);
+                assert_true(tls_pins_parse(bad[i], &pins, &e) < 0);
                 assert_int_equal(e.status, EXIT_INPUT);
         }
         snprintf(text, sizeof text, "sha256:%s,sha256:%s,sha256:%s,sha256:%s,sha256:%s", hex, hex, hex, hex,
                  hex);
-        assert_true(enroll_pins_parse(text, &pins, &e) < 0);
+        assert_true(tls_pins_parse(text, &pins, &e) < 0);
 }
 
 int main(void) {

@@ -38,7 +38,7 @@ pkg_check_modules(KMOD REQUIRED IMPORTED_TARGET libkmod)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2>=1.12.0) # nghttp2_session_set_local_window_size()
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(ARCHIVE REQUIRED libarchive>=3.3.3) # zstd; headers only, see agent/base/common/archive_lib.h
-pkg_check_modules(NFTABLES REQUIRED libnftables) # header only, see agent/failover/daemon/balance_kernel.c
+pkg_check_modules(NFTABLES REQUIRED libnftables) # header only, see agent/failover/balance/kernel.c
 
 add_library(triarch-flags INTERFACE)
 target_compile_definitions(triarch-flags INTERFACE _GNU_SOURCE)
@@ -104,7 +104,9 @@ triarch_library(agent/machine/bundle)
 triarch_library(agent/failover/health)
 triarch_library(agent/failover/services Threads::Threads ${CMAKE_DL_LIBS})
 triarch_library(agent/failover/dns)
-triarch_library(agent/failover/daemon PkgConfig::MICROHTTPD)
+triarch_library(agent/failover/balance)
+triarch_library(agent/failover/status PkgConfig::MICROHTTPD)
+triarch_library(agent/failover/daemon)
 triarch_library(agent/setup/approver)
 triarch_library(agent/setup/enroll)
 triarch_library(agent/setup/preflight)
@@ -129,14 +131,14 @@ else()
   add_custom_target(triarch-version BYPRODUCTS version.h version.cmake COMMENT "" VERBATIM
     COMMAND ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D PROJECT_VERSION=${PROJECT_VERSION}
       -D OUTPUT=${CMAKE_BINARY_DIR} -P ${CMAKE_SOURCE_DIR}/packaging/version.cmake)
-  foreach(user clients node snapshot daemon report cli)
+  foreach(user clients node snapshot status daemon report cli)
     add_dependencies(triarch-agent-${user} triarch-version)
   endforeach()
 endif()
 
 include(templates/embed.cmake OPTIONAL)
 include(packaging/completion/embed.cmake)
-include(agent/failover/daemon/embed.cmake)
+include(agent/failover/status/embed.cmake)
 
 add_executable(triarch agent/main.c)
 target_link_libraries(triarch PRIVATE triarch-agent-cli)

@@ -1,8 +1,8 @@
 /* Reads any bytes as an INFO message, as the summary and as the file of events, and renders the status page
  * with whatever was accepted. No input may add markup to the page. */
-#include "agent/failover/daemon/events_file.h"
-#include "agent/failover/daemon/html_page.h"
-#include "agent/failover/daemon/timeline_observe.h"
+#include "agent/failover/status/events_file.h"
+#include "agent/failover/status/html_page.h"
+#include "agent/failover/status/timeline_observe.h"
 #include "tests/fuzz/exact.h"
 
 struct world {

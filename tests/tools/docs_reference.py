@@ -1,6 +1,6 @@
 """Checks json.md and ports-and-files.md against the program's output and, where that needs a cluster, against its source.
 
-tests/unit/daemon/test_agent_pages.c checks the agent's report and the metrics.
+tests/unit/status/test_agent_pages.c checks the agent's report and the metrics.
 """
 import json
 import re
@@ -14,7 +14,8 @@ ALL_SOURCE = "\n".join(SOURCES.values())
 JSON_PAGE = (TOP / "docs/reference/json.md").read_text()
 JSON_TABLES = {heading: {row[0].strip("`"): row[1:] for row in rows} for heading, rows in tables("json.md").items() if heading != "The agent's socket"}
 # The files that build JSON output.
-WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/lifecycle/certs/renewal.c", "agent/base/clients/etcd_space.c", "agent/state/generation/document.c",
+WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/failover/status/*.c",
+           "agent/lifecycle/certs/renewal.c", "agent/base/clients/etcd_space.c", "agent/state/generation/document.c",
            "agent/lifecycle/rollout/finding.c", "agent/lifecycle/rollout/inspect.c", "agent/lifecycle/rollout/preview_local.c", "agent/lifecycle/rollout/survey.c",
            "agent/lifecycle/rollout/survey_workers.c", "agent/lifecycle/rollout/workers.c", "agent/lifecycle/rollout/status.c", "agent/base/common/step_progress.c"]
 TYPES = {dict: "object", list: "list", str: "string", bool: "boolean", int: "number", float: "number", type(None): "null"}

@@ -3,7 +3,7 @@
 #ifndef TESTS_REPORT_WORLD_H
 #define TESTS_REPORT_WORLD_H
 
-#include "agent/failover/daemon/status.h"
+#include "agent/failover/status/report.h"
 #include "version.h"
 #include <jansson.h>
 #include <setjmp.h>

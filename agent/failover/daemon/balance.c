@@ -1,7 +1,7 @@
 /* Load balancing of the API server. The owner of the control plane's VIP distributes new connections among
  * the reachable, healthy masters. The loop selects the targets. The worker applies them, because that may
  * block. */
-#include "agent/failover/daemon/balance_rules.h"
+#include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/priv.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>

@@ -1,10 +1,10 @@
 /* The collector of what the status page shows beyond the agent's own state. It runs once a second at idle
  * priority, and leaves all files to the worker. */
 #include "agent/base/util/file.h"
-#include "agent/failover/daemon/events_file.h"
 #include "agent/failover/daemon/priv.h"
-#include "agent/failover/daemon/report_cluster.h"
-#include "agent/failover/daemon/timeline_observe.h"
+#include "agent/failover/status/events_file.h"
+#include "agent/failover/status/report_cluster.h"
+#include "agent/failover/status/timeline_observe.h"
 #include "version.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* The HTTP endpoints on the agent's control socket and TCP port. */
-#include "agent/failover/daemon/html_page.h"
 #include "agent/failover/daemon/priv.h"
-#include "agent/failover/daemon/report_cluster.h"
 #include "agent/failover/daemon/services.h"
+#include "agent/failover/status/html_page.h"
+#include "agent/failover/status/report_cluster.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <sys/stat.h>

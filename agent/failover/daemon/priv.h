@@ -2,15 +2,15 @@
 #ifndef AGENT_DAEMON_PRIV_H
 #define AGENT_DAEMON_PRIV_H
 
+#include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/agent.h"
-#include "agent/failover/daemon/balance_rules.h"
 #include "agent/failover/daemon/journal.h"
-#include "agent/failover/daemon/server.h"
-#include "agent/failover/daemon/status.h"
 #include "agent/failover/daemon/thread.h"
 #include "agent/failover/health/expiry.h"
 #include "agent/failover/health/node.h"
 #include "agent/failover/health/probe.h"
+#include "agent/failover/status/control.h"
+#include "agent/failover/status/report.h"
 #include "vrrp/protocol/keyring.h"
 #include "vrrp/router/host.h"
 

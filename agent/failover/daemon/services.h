@@ -6,8 +6,8 @@
 #define AGENT_DAEMON_SERVICES_H
 
 #include "agent/failover/daemon/priv.h"
-#include "agent/failover/daemon/services_report.h"
 #include "agent/failover/health/http.h"
+#include "agent/failover/status/report_services.h"
 
 /* Queries kube-proxy's health port, or the healthCheckNodePort of one Service. */
 struct proxy_probe {

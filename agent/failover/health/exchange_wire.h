@@ -15,7 +15,7 @@
  *   IDLE     Follows the first report after that step. If it is lost, the last UPKEEP expires like a report.
  *   SPACE    Follows each report to all peers if the size of the sender's etcd database is known.
  *   CLIENTS  The connections to the VIP. agent/failover/daemon/clients_wire.h encodes and decodes it.
- *   INFO     Facts for the status page. agent/failover/daemon/info_wire.h encodes and decodes it.
+ *   INFO     Facts for the status page. agent/failover/status/info_wire.h encodes and decodes it.
  *
  * Additions by newer releases (docs/hacking.md) are ignored. An unknown health status counts as failed, an
  * unknown outcome or chronyd state as unknown, and an unknown MOVED result as EXCHANGE_MOVED_UNFIT. A message

@@ -9,6 +9,7 @@
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/setup/init/phase.h"
+#include "agent/setup/join/run.h"
 #include "pki/kubelet.h"
 #include <errno.h>
 
@@ -62,7 +63,7 @@ static int reset_live(struct reset *r, struct error *e) {
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
         if (!r->keep_kubernetes)
-                reset_etcd_member(r);
+                reset_etcd_member(r, join_leave_by_journal);
         reset_node(r);
         if ((k = reset_etcd_off(r, b, e)) < 0)
                 return k;

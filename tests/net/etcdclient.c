@@ -150,7 +150,7 @@ static int run_reset(const char *root, struct error *e) {
         if (k < 0)
                 return k;
         reset_vip_member(&r);
-        reset_etcd_member(&r);
+        reset_etcd_member(&r, join_leave_by_journal);
         printf("%s\n", r.left ? "others are left" : "nobody is left");
         return 0;
 }

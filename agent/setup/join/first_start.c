@@ -11,8 +11,6 @@
 #include "agent/setup/join/learner_cause.h"
 #include <errno.h>
 
-#define JOIN_FIRST "first-start" /* holds the runtime's socket while the pod may exist */
-
 enum { PAUSE_MS = 20, ASK_MS = 1000, STALL_US = 5000000 };
 
 struct first {
@@ -126,20 +124,6 @@ static int fetch(struct first *f, struct error *why) {
                 }
         } while (!wait_is_over(&whole) && data_grows(&f->etcd, &bytes));
         return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
-}
-
-int join_first_end(const char *root, struct error *e) {
-        CLEANUP(cri_freep) struct cri *cri = NULL;
-        CLEANUP(freep) char *socket = NULL;
-        size_t size;
-        int r;
-
-        if (!join_has(root, JOIN_FIRST))
-                return 0;
-        if ((r = join_file_get(root, JOIN_FIRST, &socket, &size, e)) < 0 ||
-            (r = cri_new(socket, &cri, e)) < 0 || (r = run_remove(cri, e)) < 0)
-                return r;
-        return join_file_remove(root, JOIN_FIRST, e);
 }
 
 static bool get_data(struct join *j) {

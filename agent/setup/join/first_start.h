@@ -13,7 +13,5 @@
  * possible, leaves the start to the kubelet. Fails if the pod cannot be removed afterwards: such an etcd
  * must not be promoted, because nothing would restart it. */
 int join_first_start(struct join *j, struct error *e);
-/* Removes the pod that an interrupted join left behind, if any. */
-int join_first_end(const char *root, struct error *e);
 
 #endif

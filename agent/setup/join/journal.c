@@ -3,6 +3,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/machine/runtime/run.h"
 #include <dirent.h>
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -263,4 +264,18 @@ int join_state_load(const char *root, struct join_state *ret, struct error *e) {
                             "failed to parse the join journal, which is corrupt or from another version (run "
                             "`triarch reset` to start over)");
         return *ret->cluster_id ? words_load(root, ret, e) : 0;
+}
+
+int join_first_end(const char *root, struct error *e) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        CLEANUP(freep) char *socket = NULL;
+        size_t size;
+        int r;
+
+        if (!join_has(root, JOIN_FIRST))
+                return 0;
+        if ((r = join_file_get(root, JOIN_FIRST, &socket, &size, e)) < 0 ||
+            (r = cri_new(socket, &cri, e)) < 0 || (r = run_remove(cri, e)) < 0)
+                return r;
+        return join_file_remove(root, JOIN_FIRST, e);
 }

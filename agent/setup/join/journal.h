@@ -57,6 +57,10 @@ int join_mark(const char *root, const char *name, struct error *e);
 bool join_has(const char *root, const char *name);
 bool join_may_be_member(const char *root, const struct join_state *s);
 
+#define JOIN_FIRST "first-start" /* holds the runtime's socket while the pod may exist */
+/* Removes the pod for etcd's first start that an interrupted join left behind, if any. */
+int join_first_end(const char *root, struct error *e);
+
 /* Returns true if /var/lib/triarch exists. A refused join removes only what it created itself. */
 bool join_base_exists(const char *root);
 void join_journal_remove(const char *root, bool base_too);

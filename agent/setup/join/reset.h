@@ -42,8 +42,8 @@ bool reset_keeps(const struct reset *r, const char *name); /* true if r->found o
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
- * warning. */
-void reset_etcd_member(struct reset *r);
+ * warning. Calls `leave_by_journal` instead if no manifest describes the member. */
+void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r));
 /* Deletes a master's Node object. Call it after the master has left etcd and its API server has stopped,
  * because its kubelet would keep reporting through that API server. Never fails, as above. */
 void reset_node(struct reset *r);

@@ -6,7 +6,6 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/join/reset.h"
-#include "agent/setup/join/run.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/vip_record.h"
@@ -252,21 +251,7 @@ static void leave_external(struct reset *r) {
                        x->cert_file, x->key_file);
 }
 
-/* Leaves etcd using the join journal, because a join adds its member before it writes the manifest. */
-static void leave_by_journal(struct reset *r) {
-        CLEANUP(join_done) struct join j = { .root = r->root };
-        struct error e = { 0 };
-
-        if (join_state_load(r->root, &j.state, &e) < 0 || j.state.finished ||
-            !join_may_be_member(r->root, &j.state) || join_has(r->root, JOIN_LEFT))
-                return;
-        r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
-        if (!r->left)
-                reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
-                           e.message);
-}
-
-void reset_etcd_member(struct reset *r) {
+void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r)) {
         CLEANUP(freep) char *text = NULL;
         CLEANUP(freep) struct endpoints *l = calloc(1, sizeof *l);
         CLEANUP(freep) struct etcd_members *list = calloc(1, sizeof *list);

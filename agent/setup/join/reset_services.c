@@ -3,7 +3,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/bundle/install.h"
-#include "agent/setup/join/first_start.h"
+#include "agent/setup/join/journal.h"
 #include "agent/setup/join/reset.h"
 #include "agent/setup/preflight/checks.h"
 #include "vrrp/router/group.h"

@@ -50,6 +50,9 @@ int join_undo(struct join *j, struct error *e);
 /* Undoes only the changes in etcd. The journal and its configuration must be loaded. Takes at most 30
  * seconds. */
 int join_leave_etcd(struct join *j, struct error *e);
+struct reset;
+/* Leaves etcd using the join journal, because a join adds its member before it writes the manifest. */
+void join_leave_by_journal(struct reset *r);
 void join_done(struct join *j);
 
 enum { JOIN_CONNECT_MS = 10000 }; /* timeout for connecting to the master */

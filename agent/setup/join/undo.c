@@ -157,3 +157,16 @@ int join_undo(struct join *j, struct error *e) {
              "ran here, its rules stay until the next reboot.");
         return 0;
 }
+
+void join_leave_by_journal(struct reset *r) {
+        CLEANUP(join_done) struct join j = { .root = r->root };
+        struct error e = { 0 };
+
+        if (join_state_load(r->root, &j.state, &e) < 0 || j.state.finished ||
+            !join_may_be_member(r->root, &j.state) || join_has(r->root, JOIN_LEFT))
+                return;
+        r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
+        if (!r->left)
+                reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
+                           e.message);
+}

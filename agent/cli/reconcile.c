@@ -6,7 +6,7 @@
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/maintenance/reconcile_loop.h"
 #include "agent/machine/host/parts.h"
-#include "agent/setup/join/retire.h"
+#include "agent/setup/reset/retire.h"
 #include <errno.h>
 
 static void say(void *userdata, const char *text) {

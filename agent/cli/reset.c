@@ -1,4 +1,3 @@
-#include "agent/setup/join/reset.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
@@ -10,6 +9,7 @@
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/setup/init/phase.h"
 #include "agent/setup/join/run.h"
+#include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
 #include <errno.h>
 

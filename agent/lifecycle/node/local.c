@@ -4,7 +4,7 @@
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/setup/join/journal.h"
+#include "agent/setup/journal/join.h"
 #include "pki/cert.h"
 #include "pki/kubeconfig.h"
 #include "version.h"

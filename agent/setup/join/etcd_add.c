@@ -5,8 +5,8 @@
 #include "agent/base/util/file.h"
 #include "agent/setup/join/etcd.h"
 #include "agent/setup/join/learner_cause.h"
-#include "agent/setup/join/reset.h"
 #include "agent/setup/preflight/checks.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/render/static_pod.h"
 #include <inttypes.h>
 

@@ -2,8 +2,8 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/setup/join/reset.h"
 #include "agent/setup/join/run.h"
+#include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
 #include <glob.h>
 

@@ -6,7 +6,7 @@
 
 #include "agent/setup/enroll/client.h"
 #include "agent/setup/init/phase.h"
-#include "agent/setup/join/journal.h"
+#include "agent/setup/journal/join.h"
 
 struct join {
         const char *root;

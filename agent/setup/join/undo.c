@@ -7,7 +7,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/setup/join/etcd.h"
 #include "agent/setup/join/learner.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/masters.h"
 #include "pki/kubelet.h"
 

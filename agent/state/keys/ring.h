@@ -6,7 +6,7 @@
  *      signer-ID.*               see pki/authority.h
  *
  * Files are only added, so a power loss leaves every earlier state usable, and a backup of any age can be
- * restored. Only `triarch reset` removes them (agent/setup/join/reset_files.c). Between masters, keys travel
+ * restored. Only `triarch reset` removes them (agent/setup/reset/files.c). Between masters, keys travel
  * as
  *
  *      {"encryption": [HEX, ...], "signers": [{"public": PEM, "key": PEM, "cross": PEM}, ...]} */

@@ -1,6 +1,6 @@
 /* TRIARCH_RETIRED_FILE, which records that the cluster continues without this master. While the file
  * exists, regardless of its content, the machine does not participate in the cluster. triarch-reconcile
- * writes it, agent/setup/join/retire.h acts on it, and `reset` removes it.
+ * writes it, agent/setup/reset/retire.h acts on it, and `reset` removes it.
  *
  *   {"reason": free text, "toldBy": URL of an etcd endpoint, "confirmed": bool} */
 #ifndef AGENT_MEMBERS_RETIRED_H

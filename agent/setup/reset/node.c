@@ -6,7 +6,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/traces.h"
 #include <errno.h>
 #include <time.h>

@@ -1,8 +1,8 @@
 /* The steps of `triarch reset`, which returns a machine to its state before init or join. Reset deletes
  * exactly what triarch creates. It can be interrupted at any point and run again, because the files that
  * describe what to delete are deleted last. */
-#ifndef AGENT_JOIN_RESET_H
-#define AGENT_JOIN_RESET_H
+#ifndef AGENT_RESET_STEPS_H
+#define AGENT_RESET_STEPS_H
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/clients/unit.h"

@@ -1,7 +1,7 @@
 /* The whole join of a worker under a root: the enrolment service is real, no kubelet is started. */
 #include "tests/unit/join_fixture.h"
 
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "tests/unit/tree_file.h"
 #include <dirent.h>
 #include <ftw.h>

@@ -5,8 +5,8 @@
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/setup/init/provided.h"
-#include "agent/setup/join/journal.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/journal/join.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/static_pod.h"
 

@@ -1,6 +1,6 @@
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/master.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "tests/unit/kube_server.h"
 #include <fcntl.h>
 #include <sys/stat.h>

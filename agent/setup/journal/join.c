@@ -1,4 +1,4 @@
-#include "agent/setup/join/journal.h"
+#include "agent/setup/journal/join.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"

@@ -1,7 +1,7 @@
 /* The deletion of directory contents during reset. */
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>

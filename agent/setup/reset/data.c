@@ -3,7 +3,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include <sys/file.h>
 
 static const char *const data_names[] = { "member", "member.recovered", "member.before-????????T??????Z",

@@ -5,7 +5,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/vip_record.h"

@@ -1,4 +1,3 @@
-#include "agent/setup/join/reset.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/disk_sync.h"
 #include "agent/base/common/paths.h"
@@ -6,7 +5,8 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/init/provided.h"
-#include "agent/setup/join/journal.h"
+#include "agent/setup/journal/join.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/list.h"
 #include <openssl/crypto.h>
 #include <stdarg.h>

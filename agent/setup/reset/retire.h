@@ -2,8 +2,8 @@
  * agent/state/members/retired.h). It moves the control plane's manifests to KUBE_RETIRED_DIR, stops the
  * kubelet and the containers, and then notifies the cluster. It leaves data and keys untouched. With --root,
  * no service or container is stopped. */
-#ifndef AGENT_JOIN_RETIRE_H
-#define AGENT_JOIN_RETIRE_H
+#ifndef AGENT_RESET_RETIRE_H
+#define AGENT_RESET_RETIRE_H
 
 #include "agent/state/members/reconcile.h"
 

@@ -3,9 +3,9 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/bundle/install.h"
-#include "agent/setup/join/journal.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/journal/join.h"
 #include "agent/setup/preflight/checks.h"
+#include "agent/setup/reset/steps.h"
 #include "vrrp/router/group.h"
 #include <arpa/inet.h>
 #include <dirent.h>

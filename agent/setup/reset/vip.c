@@ -1,7 +1,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/reconcile.h"
 #include <errno.h>
 

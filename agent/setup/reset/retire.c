@@ -1,4 +1,4 @@
-#include "agent/setup/join/retire.h"
+#include "agent/setup/reset/retire.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"

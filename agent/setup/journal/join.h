@@ -1,8 +1,8 @@
 /* The join journal, which records the progress of `triarch join` on this machine in /var/lib/triarch/join
  * (0700). Its files have mode 0600 and are written atomically. The next run resumes an interrupted join
  * from it. */
-#ifndef AGENT_JOIN_JOURNAL_H
-#define AGENT_JOIN_JOURNAL_H
+#ifndef AGENT_JOURNAL_JOIN_H
+#define AGENT_JOURNAL_JOIN_H
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/common/error.h"
@@ -16,7 +16,7 @@
 enum { JOIN_STEPS_MAX = 64, JOIN_WORD_SIZE = 32 };
 
 struct join_state {
-        char done[JOIN_STEPS_MAX][JOIN_WORD_SIZE]; /* the words of the completed steps (run.h) */
+        char done[JOIN_STEPS_MAX][JOIN_WORD_SIZE]; /* the words of the completed steps (join/run.h) */
         size_t n_done;
         bool finished;
         enum enroll_role role;

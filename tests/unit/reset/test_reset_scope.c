@@ -1,7 +1,7 @@
 /* What `triarch reset --root` deletes and what it keeps. */
 #include "agent/base/common/rootpath.h"
 #include "agent/setup/init/provided.h"
-#include "agent/setup/join/reset.h"
+#include "agent/setup/reset/steps.h"
 #include "tests/unit/init_tree.h"
 #include "tests/unit/tree_file.h"
 #include <sched.h>

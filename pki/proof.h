@@ -1,4 +1,4 @@
-/* The cryptography of enrollment: tokens, proof of their possession, and the encrypted bundle. Secrets are
+/* The cryptography of enrollment: tokens, proof of their possession, and the encrypted payload. Secrets are
  * compared in constant time and wiped. Functions return 0 or a negative errno; -EBADMSG means that a tag or
  * proof is wrong.
  *
@@ -16,8 +16,9 @@
  *   transcript     see pki/transcript.h
  *   proof          HMAC-SHA-256(Kp, transcript)
  *   sealing key    HKDF(X25519(ephemeral, joiner) || Kp, salt "triarch bundle v1", info SHA-256(transcript))
- *   sealed bundle  E || nonce || AEAD(sealing key, nonce, bundle, additional data E) || tag, which is 60
- *                  bytes longer than the bundle. E is the server's X25519 public key, new for each bundle */
+ *   sealed payload  E || nonce || AEAD(sealing key, nonce, payload, additional data E) || tag, which is 60
+ *                  bytes longer than the payload. E is the server's X25519 public key, new for each payload
+ */
 #ifndef PKI_PROOF_H
 #define PKI_PROOF_H
 
@@ -64,12 +65,12 @@ int pki_proof_check(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *
 int pki_x25519_generate(uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]);
 int pki_x25519_public(const uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]);
 
-/* Encrypt and decrypt a bundle. *ret is malloc'ed. The decrypted bundle contains keys, so the caller must
+/* Encrypt and decrypt a payload. *ret is malloc'ed. The decrypted payload contains keys, so the caller must
  * wipe it. */
-int pki_bundle_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, const void *plain,
-                    size_t size, uint8_t **ret, size_t *ret_size);
-int pki_bundle_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,
-                    const uint8_t joiner_priv[PKI_X25519_SIZE], struct pki_bytes sealed, uint8_t **ret,
-                    size_t *ret_size);
+int pki_payload_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, const void *plain,
+                     size_t size, uint8_t **ret, size_t *ret_size);
+int pki_payload_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,
+                     const uint8_t joiner_priv[PKI_X25519_SIZE], struct pki_bytes sealed, uint8_t **ret,
+                     size_t *ret_size);
 
 #endif

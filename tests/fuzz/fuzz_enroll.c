@@ -26,23 +26,23 @@ static void check_message(const uint8_t *data, size_t size) {
 }
 
 static void check_bundle(const uint8_t *data, size_t size) {
-        struct enroll_bundle b, again;
+        struct enroll_payload b, again;
         char *text, *second;
         size_t n, k;
         int r;
 
-        if (enroll_bundle_decode(data, size, &b) < 0)
+        if (enroll_payload_decode(data, size, &b) < 0)
                 return;
-        r = enroll_bundle_encode(&b, &text, &n);
-        enroll_bundle_done(&b);
+        r = enroll_payload_encode(&b, &text, &n);
+        enroll_payload_done(&b);
         if (r == -EMSGSIZE) /* a bundle's bound is lower than a message's */
                 return;
-        if (r < 0 || enroll_bundle_decode(text, n, &again) < 0 ||
-            enroll_bundle_encode(&again, &second, &k) < 0 || n != k || memcmp(text, second, n) != 0)
+        if (r < 0 || enroll_payload_decode(text, n, &again) < 0 ||
+            enroll_payload_encode(&again, &second, &k) < 0 || n != k || memcmp(text, second, n) != 0)
                 abort();
         free(text);
         free(second);
-        enroll_bundle_done(&again);
+        enroll_payload_done(&again);
 }
 
 static void check_token(const uint8_t *data, size_t size) {

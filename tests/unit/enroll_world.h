@@ -188,13 +188,13 @@ static inline void joining_run(struct joining *j, struct world *w) {
         struct serving s = { w, j, fds[0] };
         assert_int_equal(pthread_create(&thread, NULL, serve_thread, &s), 0);
         j->e = (struct error){ 0 };
-        j->r = enroll_request_bundle(fds[1], &j->joiner, &j->result, &j->e);
+        j->r = enroll_request_payload(fds[1], &j->joiner, &j->result, &j->e);
         close(fds[1]);
         pthread_join(thread, NULL);
 }
 
 static inline __attribute__((unused)) void joining_done(struct joining *j) {
-        enroll_bundle_done(&j->result.bundle);
+        enroll_payload_done(&j->result.payload);
 }
 
 static inline __attribute__((unused)) unsigned world_uses_left(const struct world *w, const char *token) {
@@ -214,7 +214,7 @@ static inline __attribute__((unused)) void joining_expect_refusal(struct joining
         assert_string_equal(enroll_code_name(j->result.refusal.code), enroll_code_name(code));
         if (!strstr(j->e.message, words))
                 fail_msg("\"%s\" is not in: %s", words, j->e.message);
-        assert_null(j->result.bundle.config);
+        assert_null(j->result.payload.config);
 }
 
 /* Change a stored token by hand. */

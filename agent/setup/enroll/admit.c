@@ -266,7 +266,7 @@ static int (*const checks[])(struct session *x) = { check_proof, check_address, 
                                                     check_pool,  check_successor, check_name, check_change,
                                                     check_clock, record_address };
 
-/* Building the bundle. */
+/* Building the payload. */
 
 static bool uses_vip_key(const struct config *c) {
         for (size_t i = 0; i < c->vips.n; i++)
@@ -275,7 +275,7 @@ static bool uses_vip_key(const struct config *c) {
         return false;
 }
 
-static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+static int read_entries(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
         bool external = s->external_etcd->endpoints.n > 0;
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
@@ -308,7 +308,7 @@ static int read_entries(const struct enroll_server *s, struct enroll_bundle *b, 
 }
 
 /* Signs the certificate of a worker's kubelet, for the name that the token proof covers. */
-static int sign_worker(struct session *x, struct enroll_bundle *b, struct error *e) {
+static int sign_worker(struct session *x, struct enroll_payload *b, struct error *e) {
         const struct pki_params p = { .root = x->s->root,
                                       .cert_dir = x->s->cert_dir,
                                       .now = (time_t)(x->received_ns / 1000000000) };
@@ -337,7 +337,7 @@ static int find_config(const struct enroll_server *s, enum enroll_role role, cha
 }
 
 /* The joiner gets the shared files, and compares its own copies of the other files that flags name. */
-static int add_files(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+static int add_files(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
         CLEANUP(named_files_done) struct named_files named = { .root = s->root, .config = s->config };
         const char *dir = s->config->files_dir;
 
@@ -353,7 +353,7 @@ static int add_files(const struct enroll_server *s, struct enroll_bundle *b, str
 }
 
 /* A witness gets the keys too, because its snapshots must contain them. */
-static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, struct error *e) {
+static int add_keys(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
         const struct key_state keys = key_state_of(s->config);
         const struct rotations rotations = rotations_of(s->config);
         const struct pki_id *signer;
@@ -376,10 +376,10 @@ static int add_keys(const struct enroll_server *s, struct enroll_bundle *b, stru
         return -ENOTSUP;
 }
 
-static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct error *e) {
-        struct enroll_bundle b = { .role = x->token.role,
-                                   .members = x->members,
-                                   .replaces = x->token.replaces };
+static int make_payload(struct session *x, char **ret, size_t *ret_size, struct error *e) {
+        struct enroll_payload b = { .role = x->token.role,
+                                    .members = x->members,
+                                    .replaces = x->token.replaces };
         int r = read_entries(x->s, &b, e);
 
         host_identity(x->s->root, b.machine);
@@ -392,19 +392,19 @@ static int make_bundle(struct session *x, char **ret, size_t *ret_size, struct e
                                          &b.position, e);
         if (r == 0)
                 r = find_config(x->s, b.role, &b.config, e);
-        if (r == 0 && (r = enroll_bundle_encode(&b, ret, ret_size)) < 0)
+        if (r == 0 && (r = enroll_payload_encode(&b, ret, ret_size)) < 0)
                 error_set(e, EXIT_FAILED, "failed to encode the enrollment bundle: %s", strerror(-r));
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
         return r;
 }
 
 /* Everything that can fail happens before the token's use is consumed, and the use is consumed before the
- * bundle is sent. */
+ * payload is sent. */
 static int grant(struct session *x, struct enroll_grant *ret) {
         struct error e = { 0 };
         char *plain = NULL;
         size_t size = 0;
-        int r = make_bundle(x, &plain, &size, &e);
+        int r = make_payload(x, &plain, &size, &e);
 
         if (r == -EAGAIN)
                 return refuse_without_etcd(x);
@@ -412,7 +412,7 @@ static int grant(struct session *x, struct enroll_grant *ret) {
                 return r == -EBUSY     ? refuse(x, ENROLL_BUSY, RIVAL_RETRY_S, &e)
                        : r == -ENOTSUP ? refuse(x, ENROLL_FAILED, 0, &e)
                                        : refuse_failed(x, &e);
-        r = pki_bundle_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
+        r = pki_payload_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
         secret_free(plain);
         if (r < 0) {
                 error_set(&e, EXIT_FAILED, "failed to encrypt the enrollment bundle: %s", strerror(-r));

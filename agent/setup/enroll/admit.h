@@ -1,4 +1,4 @@
-/* Admission of a joining node: the checks listed in server.h, followed by building the bundle. Private to
+/* Admission of a joining node: the checks listed in server.h, followed by building the payload. Private to
  * server.c. */
 #ifndef AGENT_ENROLL_ADMIT_H
 #define AGENT_ENROLL_ADMIT_H

@@ -93,7 +93,7 @@ static int fill_request(struct tls_conn *c, const struct enroll_joiner *j, const
         return pki_proof_make(kp, t, q->proof);
 }
 
-int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]) {
+int enroll_payload_pin(const struct enroll_payload *b, char out[PKI_PIN_SIZE]) {
         const char *pem = b->entries[ENROLL_CA_CRT];
         BIO *bio = BIO_new_mem_buf(pem, (int)strlen(pem));
         X509 *ca = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
@@ -105,13 +105,13 @@ int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]) {
         return r;
 }
 
-/* The bundle is authentic, because it was encrypted under Kp. Its role and its CA are still checked
+/* The payload is authentic, because it was encrypted under Kp. Its role and its CA are still checked
  * against the request and the pins before anything is written. */
-static int check_bundle(const struct enroll_bundle *b, const struct enroll_joiner *j) {
+static int check_payload(const struct enroll_payload *b, const struct enroll_joiner *j) {
         const struct tls_pins *pins = j->pins;
         char pin[PKI_PIN_SIZE];
 
-        if (b->role != j->role || enroll_bundle_pin(b, pin) < 0)
+        if (b->role != j->role || enroll_payload_pin(b, pin) < 0)
                 return -EBADMSG;
         for (size_t i = 0; i < pins->n; i++)
                 if (!strcmp(pin, pins->v[i]))
@@ -119,20 +119,20 @@ static int check_bundle(const struct enroll_bundle *b, const struct enroll_joine
         return -EBADMSG;
 }
 
-static int open_bundle(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SIZE],
-                       const struct pki_transcript *t, const struct enroll_grant *g,
-                       struct enroll_result *ret, struct error *e) {
+static int open_payload(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SIZE],
+                        const struct pki_transcript *t, const struct enroll_grant *g,
+                        struct enroll_result *ret, struct error *e) {
         uint8_t *plain = NULL;
         size_t size = 0;
-        int r = pki_bundle_open(kp, t, j->priv, (struct pki_bytes){ g->sealed, g->size }, &plain, &size);
+        int r = pki_payload_open(kp, t, j->priv, (struct pki_bytes){ g->sealed, g->size }, &plain, &size);
 
         if (r == 0) {
-                r = enroll_bundle_decode(plain, size, &ret->bundle);
+                r = enroll_payload_decode(plain, size, &ret->payload);
                 secret_wipe(plain, size);
                 free(plain);
         }
-        if (r == 0 && (r = check_bundle(&ret->bundle, j)) < 0)
-                enroll_bundle_done(&ret->bundle);
+        if (r == 0 && (r = check_payload(&ret->payload, j)) < 0)
+                enroll_payload_done(&ret->payload);
         if (r < 0)
                 error_set(e, EXIT_FAILED,
                           "the enrollment bundle from the master is corrupt or belongs to another cluster, "
@@ -155,12 +155,13 @@ static int exchange(struct tls_conn *c, const struct enroll_joiner *j, const uin
         ret->sent = true;
         if ((r = enroll_conn_send(c, &request, e)) < 0 || (r = expect(c, ENROLL_GRANT, &m, ret, e)) < 0)
                 return r;
-        r = open_bundle(j, kp, &t, &m.grant, ret, e);
+        r = open_payload(j, kp, &t, &m.grant, ret, e);
         enroll_message_done(&m);
         return r;
 }
 
-int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e) {
+int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_result *ret,
+                           struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *ctx = NULL;
         struct tls_trust trust = { .pins = *j->pins };
         uint8_t kp[PKI_KP_SIZE];

@@ -1,4 +1,4 @@
-/* The enrollment client, which connects to a master and returns the decrypted bundle. All calls block. */
+/* The enrollment client, which connects to a master and returns the decrypted payload. All calls block. */
 #ifndef AGENT_ENROLL_CLIENT_H
 #define AGENT_ENROLL_CLIENT_H
 
@@ -21,15 +21,15 @@ struct enroll_joiner {
         void *userdata;
 };
 struct enroll_result {
-        struct enroll_bundle bundle;          /* owned; set if granted */
+        struct enroll_payload payload;        /* owned; set if granted */
         char cluster_id[PKI_CLUSTER_ID_SIZE]; /* of the pinned CA */
         struct enroll_refusal refusal;        /* set if the server refused (-EACCES) */
         bool sent; /* the request was sent, so the token may be bound to this joiner's key */
 };
 /* Performs one exchange. Returns 0, -EACCES if the server refused (*e has its message), -EIO if this side
  * rejected the server, or another negative errno if the connection failed. */
-int enroll_request_bundle(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e);
-/* Computes the pin of the cluster CA in the bundle. May return -EBADMSG. */
-int enroll_bundle_pin(const struct enroll_bundle *b, char out[PKI_PIN_SIZE]);
+int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e);
+/* Computes the pin of the cluster CA in the payload. May return -EBADMSG. */
+int enroll_payload_pin(const struct enroll_payload *b, char out[PKI_PIN_SIZE]);
 
 #endif

@@ -19,7 +19,7 @@
  * arrival of request (agent/setup/enroll/clock.h). If that takes more than 2 s, the comparison is meaningless
  * and the server answers busy.
  *
- * Before encryption, the bundle is also one JSON object:
+ * Before encryption, the payload is also one JSON object:
  *
  *   { "version": 2, "role": "master", "entries": { "ca.crt": PEM, ... },  (enroll_entry_place())
  *     "config": YAML without node-specific values, "position": N,
@@ -57,7 +57,7 @@ enum {
         ENROLL_REQUEST_MAX = 4 * 1024, /* limit for messages to the server */
         ENROLL_SEALED_MAX = 120 * 1024,
         ENROLL_CSR_MAX = 1536,       /* including the NUL */
-        ENROLL_TEXT_MAX = 64 * 1024, /* per bundle entry */
+        ENROLL_TEXT_MAX = 64 * 1024, /* per payload entry */
 };
 
 enum enroll_type { ENROLL_HELLO, ENROLL_REQUEST, ENROLL_GRANT, ENROLL_REFUSAL };
@@ -120,7 +120,7 @@ int enroll_encode(const struct enroll_message *m, char **ret, size_t *ret_size);
 int enroll_decode(const void *data, size_t size, struct enroll_message *ret);
 void enroll_message_done(struct enroll_message *m);
 
-/* The files in a bundle. The list is fixed, and the bundle never contains paths for them. A worker
+/* The files in a payload. The list is fixed, and the payload never contains paths for them. A worker
  * receives only the first entry, and no key. A master receives etcd's CA or, with an external etcd, those
  * etcd client files that are configured. */
 enum enroll_entry {
@@ -139,7 +139,7 @@ enum enroll_entry {
         ENROLL_ENTRIES
 };
 struct enroll_entry_place {
-        /* `name` is the key in the bundle. `file` is absolute or relative to the certificate directory, or
+        /* `name` is the key in the payload. `file` is absolute or relative to the certificate directory, or
          * NULL if the path comes from the configuration. */
         const char *name, *file;
         unsigned mode;
@@ -154,7 +154,7 @@ struct external_etcd;
 int enroll_entry_path(enum enroll_entry i, const char *root, const char *cert_dir,
                       const struct external_etcd *etcd, char out[PATH_MAX]);
 
-struct enroll_bundle {
+struct enroll_payload {
         enum enroll_role role;
         char *entries[ENROLL_ENTRIES];    /* owned; PEM or key file text; NULL if not for this role */
         char *config;                     /* config_render(shared); owned */
@@ -167,12 +167,12 @@ struct enroll_bundle {
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
         json_t *digests;                  /* master: named_files_digests(); owned, may be NULL */
 };
-/* Returns true if a bundle for this role has the entry. The entries for an external etcd are present only
+/* Returns true if a payload for this role has the entry. The entries for an external etcd are present only
  * if they are configured. */
 bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entry i);
-int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size);
-int enroll_bundle_decode(const void *data, size_t size, struct enroll_bundle *ret);
-/* Wipes and frees the bundle, whose entries include keys. */
-void enroll_bundle_done(struct enroll_bundle *b);
+int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *ret_size);
+int enroll_payload_decode(const void *data, size_t size, struct enroll_payload *ret);
+/* Wipes and frees the payload, whose entries include keys. */
+void enroll_payload_done(struct enroll_payload *b);
 
 #endif

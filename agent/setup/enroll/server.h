@@ -1,9 +1,9 @@
 /* The enrollment server (agent/setup/enroll/proto.h), which handles a connection from the handshake to the
- * encrypted bundle.
+ * encrypted payload.
  *
  * The checks run in this order, so that a client learns nothing until it has proved that it has the token:
  * proof, address, role, expiry, binding and uses, name, clocks. An unknown token takes the same work as a
- * wrong proof, and gets the same response at the same time. The token's use is consumed before the bundle
+ * wrong proof, and gets the same response at the same time. The token's use is consumed before the payload
  * is sent. */
 #ifndef AGENT_ENROLL_SERVER_H
 #define AGENT_ENROLL_SERVER_H

@@ -79,7 +79,7 @@ static int one_try(struct join *j, struct enroll_joiner *joiner, struct enroll_r
         /* From here on the token may be bound to this key, so the key must survive a crash. */
         if ((r = join_state_save(j->root, &j->state, e)) < 0)
                 return r;
-        return enroll_request_bundle(fd, joiner, ret, e);
+        return enroll_request_payload(fd, joiner, ret, e);
 }
 
 static int request_enrollment(struct join *j, const struct config *c, struct enroll_result *ret,
@@ -120,21 +120,21 @@ static int request_enrollment(struct join *j, const struct config *c, struct enr
         return r;
 }
 
-static int store_bundle(struct join *j, const struct enroll_bundle *b, struct error *e) {
+static int store_payload(struct join *j, const struct enroll_payload *b, struct error *e) {
         char *text;
         size_t size;
-        int r = enroll_bundle_encode(b, &text, &size);
+        int r = enroll_payload_encode(b, &text, &size);
 
         if (r < 0) {
                 return error_errno(e, r, NULL, "failed to encode the enrollment bundle");
         }
-        r = join_file_put(j->root, JOIN_BUNDLE, text, size, e);
+        r = join_file_put(j->root, JOIN_PAYLOAD, text, size, e);
         secret_free(text);
         return r;
 }
 
-/* Requests the bundle from the master and stores it. If the master refuses, the journal is removed. */
-static int get_bundle(struct join *j, const struct config *c, struct enroll_bundle *ret, struct error *e) {
+/* Requests the payload from the master and stores it. If the master refuses, the journal is removed. */
+static int get_payload(struct join *j, const struct config *c, struct enroll_payload *ret, struct error *e) {
         struct enroll_result result = { 0 };
         bool had_base = join_base_exists(j->root);
         char server[CONFIG_HOST_PORT_SIZE];
@@ -147,34 +147,34 @@ static int get_bundle(struct join *j, const struct config *c, struct enroll_bund
         fflush(stdout);
         r = request_enrollment(j, c, &result, e);
         if (r == 0)
-                r = store_bundle(j, &result.bundle, e);
+                r = store_payload(j, &result.payload, e);
         if (r < 0 && (r == -EACCES || (!result.sent && !j->resumed)))
                 join_journal_remove(j->root, !had_base);
         if (r == 0)
-                *ret = result.bundle;
+                *ret = result.payload;
         else
-                enroll_bundle_done(&result.bundle);
+                enroll_payload_done(&result.payload);
         return r;
 }
 
-int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e) {
+int join_payload_load(struct join *j, struct enroll_payload *ret, struct error *e) {
         char *text = NULL;
         size_t size;
-        int r = join_file_get(j->root, JOIN_BUNDLE, &text, &size, e);
+        int r = join_file_get(j->root, JOIN_PAYLOAD, &text, &size, e);
 
         if (r < 0)
                 return r;
-        r = enroll_bundle_decode(text, size, ret);
+        r = enroll_payload_decode(text, size, ret);
         secret_free(text);
         if (r < 0)
                 error_set(e, EXIT_FAILED, "the join journal is corrupt. Run `triarch reset` to start over");
         return r;
 }
 
-static int note_cluster(struct join_state *s, const struct enroll_bundle *b, struct error *e) {
+static int note_cluster(struct join_state *s, const struct enroll_payload *b, struct error *e) {
         char pin[PKI_PIN_SIZE];
 
-        if (enroll_bundle_pin(b, pin) < 0)
+        if (enroll_payload_pin(b, pin) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the enrollment bundle from the master contains no CA certificate");
         snprintf(s->cluster_id, sizeof s->cluster_id, "%.*s", PKI_CLUSTER_ID_SIZE - 1,
@@ -191,7 +191,7 @@ static int note_cluster(struct join_state *s, const struct enroll_bundle *b, str
 }
 
 /* Stores the cluster's configuration, merged with this node's own values. */
-static int make_config(struct join *j, const struct enroll_bundle *b, struct error *e) {
+static int make_config(struct join *j, const struct enroll_payload *b, struct error *e) {
         struct config_flags flags = j->flags;
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL, *both = NULL;
@@ -204,7 +204,7 @@ static int make_config(struct join *j, const struct enroll_bundle *b, struct err
         flags.ignore_preflight_errors = NULL;
         flags.join = true;
         flags.worker = j->worker;
-        if (!b->config) /* cannot happen: a bundle is decoded as a whole */
+        if (!b->config) /* cannot happen: a payload is decoded as a whole */
                 return -EBADMSG;
         if ((n = asprintf(&both, "%s%s%s", b->config, j->overlay ? CONFIG_JOIN_SEPARATOR : "",
                           j->overlay ? j->overlay : "")) < 0)
@@ -246,7 +246,7 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
         int r;
 
         /* Use a master's defaults, such as the runtime socket. The endpoint is not known yet, and the
-         * cluster's other settings arrive with the bundle. */
+         * cluster's other settings arrive with the payload. */
         flags.cluster = true;
         flags.join = true;
         flags.control_plane_endpoint = j->host;
@@ -261,13 +261,13 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
         return preflight_run(&j->ctx, false, e);
 }
 
-/* Checks the bundle against the requested cluster and role. It may come from a run that was killed before
+/* Checks the payload against the requested cluster and role. It may come from a run that was killed before
  * it recorded the cluster in the journal. */
-static int check_bundle(const struct join *j, const struct enroll_bundle *b, struct error *e) {
+static int check_payload(const struct join *j, const struct enroll_payload *b, struct error *e) {
         char pin[PKI_PIN_SIZE];
         bool same = j->pins.n == 0;
 
-        if (enroll_bundle_pin(b, pin) < 0)
+        if (enroll_payload_pin(b, pin) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
         for (size_t i = 0; i < j->pins.n; i++)
@@ -282,18 +282,18 @@ static int check_bundle(const struct join *j, const struct enroll_bundle *b, str
 
 int join_enroll(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
-        struct enroll_bundle b = { 0 };
-        int r = join_bundle_load(j, &b, e);
+        struct enroll_payload b = { 0 };
+        int r = join_payload_load(j, &b, e);
 
         if (r == -ENOENT && (r = join_prepare(j, &early, e)) == 0)
-                r = get_bundle(j, early, &b, e);
+                r = get_payload(j, early, &b, e);
         j->ctx.config = NULL;
         if (r < 0)
                 return r;
-        if ((r = check_bundle(j, &b, e)) == 0 && (r = note_cluster(&j->state, &b, e)) == 0 &&
+        if ((r = check_payload(j, &b, e)) == 0 && (r = note_cluster(&j->state, &b, e)) == 0 &&
             (r = join_replace_note(j, &b.replaces, e)) == 0)
                 r = make_config(j, &b, e);
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
         return r;
 }
 
@@ -307,7 +307,7 @@ static int make_directory_of(const char *path, struct error *e) {
         return r;
 }
 
-/* Writes one file of the bundle. phase_put_file() is not used, because it prints a diff and some files are
+/* Writes one file of the payload. phase_put_file() is not used, because it prints a diff and some files are
  * keys. */
 static int put_entry(struct join *j, enum enroll_entry i, const char *text, struct error *e) {
         const struct enroll_entry_place *place = enroll_entry_place(i);
@@ -345,10 +345,10 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
 }
 
 int join_shared_pki(struct join *j, struct error *e) {
-        struct enroll_bundle b = { 0 };
+        struct enroll_payload b = { 0 };
         char dirs[3][PATH_MAX];
         size_t n_dirs;
-        int r = join_bundle_load(j, &b, e);
+        int r = join_payload_load(j, &b, e);
 
         n_dirs = j->worker ? 1 : ARRAY_SIZE(dirs);
         if (r == 0 && (root_path(dirs[0], j->root, j->config->cert_dir) < 0 ||
@@ -363,6 +363,6 @@ int join_shared_pki(struct join *j, struct error *e) {
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES && r == 0; i++)
                 if (b.entries[i])
                         r = put_entry(j, i, b.entries[i], e);
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
         return r;
 }

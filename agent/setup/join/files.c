@@ -4,9 +4,9 @@
 #include <errno.h>
 
 int join_files(struct join *j, struct error *e) {
-        CLEANUP(enroll_bundle_done) struct enroll_bundle b = { 0 };
+        CLEANUP(enroll_payload_done) struct enroll_payload b = { 0 };
         const struct key_state keys = key_state_of(j->config);
-        int r = join_bundle_load(j, &b, e);
+        int r = join_payload_load(j, &b, e);
 
         if ((r < 0 && r != -ENOENT) || (r = ring_store(j->root, j->config->cert_dir, &b.keys, e)) < 0 ||
             (r = ring_install(j->root, j->config->cert_dir, &keys, e)) < 0 ||

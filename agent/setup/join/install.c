@@ -45,12 +45,12 @@ static int sign_own(struct join *j, struct credentials *c, struct error *e) {
 }
 
 static int get_credentials(struct join *j, struct credentials *c, struct error *e) {
-        CLEANUP(enroll_bundle_done) struct enroll_bundle enrolled = { 0 };
-        int r = join_bundle_load(j, &enrolled, e);
+        CLEANUP(enroll_payload_done) struct enroll_payload enrolled = { 0 };
+        int r = join_payload_load(j, &enrolled, e);
 
         if (r < 0)
                 return r;
-        if (enroll_bundle_pin(&enrolled, c->pins.v[c->pins.n++]) < 0)
+        if (enroll_payload_pin(&enrolled, c->pins.v[c->pins.n++]) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
         if (!j->worker)

@@ -85,7 +85,7 @@ int join_witness_same(const struct join *j, struct error *e);
 /* Refuses a witness that would have nothing to vote on. */
 int join_witness_useful(const struct config *c, struct error *e);
 /* Loads the bundle from the journal. Returns -ENOENT if there is none. */
-int join_bundle_load(struct join *j, struct enroll_bundle *ret, struct error *e);
+int join_payload_load(struct join *j, struct enroll_payload *ret, struct error *e);
 /* Adds this machine to etcd as a learner, or reuses the member that an earlier run added. */
 int join_etcd_add(struct join *j, struct error *e);
 /* Prepares to resume a join: rewinds the journal to the step etcd-add if the learner has been removed or

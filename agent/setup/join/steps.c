@@ -26,8 +26,8 @@ static int step_certs(struct join *j, struct error *e) {
         return phase_certs(&j->ctx, "all", e);
 }
 
-static int step_forget_bundle(struct join *j, struct error *e) {
-        int r = join_file_remove(j->root, JOIN_BUNDLE, e);
+static int step_forget_payload(struct join *j, struct error *e) {
+        int r = join_file_remove(j->root, JOIN_PAYLOAD, e);
 
         return r < 0 ? r : join_file_remove(j->root, JOIN_KEY, e);
 }
@@ -101,7 +101,7 @@ static const struct join_step master_steps[] = {
         { "images", step_images },
         { "shared-pki", join_shared_pki },
         { "certs", step_certs },
-        { "forget-bundle", step_forget_bundle },
+        { "forget-bundle", step_forget_payload },
         { "kubeconfig", step_kubeconfig },
         { "etcd-add", step_etcd_add },
         { "etcd-pod", step_etcd_pod },
@@ -127,7 +127,7 @@ static const struct join_step worker_steps[] = {
         { "runtime", step_runtime },
         { "shared-pki", join_shared_pki },
         { "worker-credentials", join_worker_credentials },
-        { "forget-bundle", step_forget_bundle },
+        { "forget-bundle", step_forget_payload },
         { "kubelet", step_kubelet },
         { "worker-wait", join_worker_wait },
         { 0 },

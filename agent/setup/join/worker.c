@@ -60,13 +60,13 @@ static int install(struct join *j, const char *key, const char *certificate, str
  * missing. */
 int join_worker_credentials(struct join *j, struct error *e) {
         CLEANUP(secret_freep) char *key = NULL;
-        struct enroll_bundle b = { 0 };
+        struct enroll_payload b = { 0 };
         char dir[PATH_MAX];
         int r;
 
-        if ((r = join_bundle_load(j, &b, e)) == 0 && (r = join_worker_key(j, &key, NULL, e)) == 0)
+        if ((r = join_payload_load(j, &b, e)) == 0 && (r = join_worker_key(j, &key, NULL, e)) == 0)
                 r = install(j, key, b.certificate, e);
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
         if (r < 0)
                 return r;
         r = phase_path(&j->ctx, KUBE_MANIFESTS_DIR, dir) ? file_mkdir_p(dir, 0700) : -ENAMETOOLONG;

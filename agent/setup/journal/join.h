@@ -39,10 +39,10 @@ void join_state_drop(struct join_state *s, const char *word);
  * number is read and written alongside the words. */
 bool join_word_has_number(enum enroll_role role, const char *word);
 
-#define JOIN_BUNDLE "bundle.json"
-#define JOIN_CONFIG "config.yaml"
-#define JOIN_KEY    "kubelet.key" /* a worker's key, until it is installed */
-#define JOIN_FOUND  "found"       /* what existed before: one path or enabled unit per line */
+#define JOIN_PAYLOAD "bundle.json"
+#define JOIN_CONFIG  "config.yaml"
+#define JOIN_KEY     "kubelet.key" /* a worker's key, until it is installed */
+#define JOIN_FOUND   "found"       /* what existed before: one path or enabled unit per line */
 
 #define JOIN_REPLACES "replaces.json" /* as in agent/state/members/leaver.h */
 int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e);

@@ -57,7 +57,7 @@ bool vip_envelope_same(const struct vip_envelope_to *a, const struct vip_envelop
         return a->n == b->n;
 }
 
-/* The format is {"sealed": [{"to": public key, "box": output of pki_bundle_seal()}]}, with both values in
+/* The format is {"sealed": [{"to": public key, "box": output of pki_payload_seal()}]}, with both values in
  * hex. There is no pre-shared secret, so all inputs of the key derivation except the key pair are
  * constant. */
 
@@ -81,7 +81,7 @@ static int seal_one(const uint8_t public[PKI_X25519_SIZE], const char *plain, si
         CLEANUP(freep) char *text = NULL;
         char to[HEX + 1];
         size_t n;
-        int r = pki_bundle_seal(nothing_shared, &t, plain, size, &box, &n);
+        int r = pki_payload_seal(nothing_shared, &t, plain, size, &box, &n);
 
         if (r < 0)
                 return r;
@@ -150,8 +150,8 @@ static int open_one(const char *box, const struct vip_envelope_pair *own, char *
         if (!bytes)
                 return -ENOMEM;
         if ((r = hex_decode(box, bytes, n)) < 0 ||
-            (r = pki_bundle_open(nothing_shared, &t, own->private, (struct pki_bytes){ bytes, n }, &plain,
-                                 ret_size)) < 0)
+            (r = pki_payload_open(nothing_shared, &t, own->private, (struct pki_bytes){ bytes, n }, &plain,
+                                  ret_size)) < 0)
                 return r;
         *ret = (char *)plain;
         return 0;

@@ -8,7 +8,7 @@ static void expect_refusal(struct setup *s, enum enroll_code code, const char *w
         assert_null(strstr(s->w.audit, s->token + PKI_TOKEN_ID + 1)); /* never the secret */
 }
 
-static void test_right_token_gets_the_bundle(void **state) {
+static void test_right_token_gets_the_payload(void **state) {
         struct setup *s = begin(state, 1);
         struct config *c;
         struct error e;
@@ -22,23 +22,23 @@ static void test_right_token_gets_the_bundle(void **state) {
                 size_t size;
 
                 if (enroll_entry_place((enum enroll_entry)i)->etcd == ENROLL_EXTERNAL_ETCD) {
-                        assert_null(s->j.result.bundle.entries[i]);
+                        assert_null(s->j.result.payload.entries[i]);
                         continue;
                 }
                 assert_int_equal(enroll_entry_path((enum enroll_entry)i, s->w.root, "/etc/kubernetes/pki",
                                                    s->w.server.external_etcd, path),
                                  0);
                 assert_int_equal(file_read(path, 65536, &text, &size), 0);
-                assert_string_equal(s->j.result.bundle.entries[i], text);
+                assert_string_equal(s->j.result.payload.entries[i], text);
                 free(text);
         }
-        assert_int_equal(s->j.result.bundle.position, 1);
-        assert_int_equal(s->j.result.bundle.members.n, 1);
+        assert_int_equal(s->j.result.payload.position, 1);
+        assert_int_equal(s->j.result.payload.members.n, 1);
         assert_string_equal(s->j.result.cluster_id, s->w.server.cluster_id);
         assert_int_equal(world_uses_left(&s->w, s->token), 0);
         assert_non_null(strstr(s->w.audit, "granted: n2 at " JOINER_ADDRESS " as master"));
         /* what travels is a configuration, without the first master's own values */
-        assert_int_equal(config_parse(s->j.result.bundle.config, strlen(s->j.result.bundle.config), "x",
+        assert_int_equal(config_parse(s->j.result.payload.config, strlen(s->j.result.payload.config), "x",
                                       &(struct config_flags){ .node_name = "n2" }, &c, &e),
                          0);
         assert_string_equal(c->node_name, "n2");
@@ -54,7 +54,7 @@ static void test_external_etcd(void **state) {
         struct external_etcd etcd = { .endpoints = { endpoints, 1 },
                                       .ca_file = (char *)"/etc/kubernetes/pki/front-proxy-ca.crt",
                                       .key_file = (char *)"/etc/kubernetes/pki/sa.key" };
-        char *const *got = s->j.result.bundle.entries;
+        char *const *got = s->j.result.payload.entries;
 
         s->w.server.external_etcd = &etcd;
         joining_run(&s->j, &s->w);
@@ -92,7 +92,7 @@ static void test_configuration_that_is_in_force(void **state) {
         s->w.server.ops.config = upgraded_config;
         joining_run(&s->j, &s->w);
         assert_int_equal(s->j.r, 0);
-        assert_string_equal(s->j.result.bundle.config, "kubernetesVersion: v1.36.2\n");
+        assert_string_equal(s->j.result.payload.config, "kubernetesVersion: v1.36.2\n");
         end(s);
 }
 
@@ -170,7 +170,7 @@ static void test_used_up_token_but_the_same_joiner_may_resume(void **state) {
         s->w.members.n = 2;
         joining_run(&again, &s->w);
         assert_int_equal(again.r, 0);
-        assert_int_equal(again.result.bundle.position, 1);
+        assert_int_equal(again.result.payload.position, 1);
         joining_done(&again);
         assert_int_equal(world_uses_left(&s->w, s->token), 0);
 
@@ -327,7 +327,7 @@ static void test_other_serving_certificate_of_the_cluster(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_right_token_gets_the_bundle),
+                tmp_test(test_right_token_gets_the_payload),
                 tmp_test(test_external_etcd),
                 tmp_test(test_configuration_that_is_in_force),
                 tmp_test(test_wrong_secret_is_denied),

@@ -1,4 +1,4 @@
-/* Enrolment with a peer that is not ours: a server that tampers with the bundle, a joiner whose proof is
+/* Enrolment with a peer that is not ours: a server that tampers with the payload, a joiner whose proof is
  * another's, whose messages are wrong or who speaks no TLS. */
 #include "agent/base/common/monotonic.h"
 #include "tests/unit/enroll_pair.h"
@@ -8,12 +8,12 @@
 struct impostor {
         struct setup *s;
         int fd;
-        int flip;      /* bit of the sealed bundle, -1: none */
-        bool other_ca; /* the bundle names another CA */
+        int flip;      /* bit of the sealed payload, -1: none */
+        bool other_ca; /* the payload names another CA */
 };
 
 static void impostor_seal(struct impostor *im, const struct pki_transcript *t, struct enroll_grant *g) {
-        struct enroll_bundle b = { .config = strdup("") };
+        struct enroll_payload b = { .config = strdup("") };
         uint8_t kp[PKI_KP_SIZE];
         char path[PATH_MAX], *text;
         size_t size;
@@ -25,13 +25,13 @@ static void impostor_seal(struct impostor *im, const struct pki_transcript *t, s
                            path);
                 assert_int_equal(file_read(path, 65536, &b.entries[i], &size), 0);
         }
-        assert_int_equal(enroll_bundle_encode(&b, &text, &size), 0);
+        assert_int_equal(enroll_payload_encode(&b, &text, &size), 0);
         assert_int_equal(pki_token_kp(im->s->token, kp), 0);
-        assert_int_equal(pki_bundle_seal(kp, t, text, size, &g->sealed, &g->size), 0);
+        assert_int_equal(pki_payload_seal(kp, t, text, size, &g->sealed, &g->size), 0);
         if (im->flip >= 0)
                 g->sealed[(size_t)im->flip / 8 % g->size] ^= (uint8_t)(1 << im->flip % 8);
         free(text);
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
 }
 
 static void *impostor_thread(void *userdata) {
@@ -71,7 +71,7 @@ static int ask_impostor(struct setup *s, int flip, bool other_ca) {
         im.fd = fds[0];
         assert_int_equal(pthread_create(&thread, NULL, impostor_thread, &im), 0);
         s->j.e = (struct error){ 0 };
-        s->j.r = enroll_request_bundle(fds[1], &s->j.joiner, &s->j.result, &s->j.e);
+        s->j.r = enroll_request_payload(fds[1], &s->j.joiner, &s->j.result, &s->j.e);
         close(fds[1]);
         pthread_join(thread, NULL);
         return s->j.r;
@@ -86,7 +86,7 @@ static void test_tampered_bundle_is_not_used(void **state) {
         for (size_t i = 0; i < ARRAY_SIZE(bits); i++) {
                 assert_int_equal(ask_impostor(s, bits[i], false), -EBADMSG);
                 assert_true(s->j.result.sent);
-                assert_null(s->j.result.bundle.config);
+                assert_null(s->j.result.payload.config);
         }
         end(s);
 }
@@ -95,7 +95,7 @@ static void test_bundle_of_another_ca_is_not_used(void **state) {
         struct setup *s = begin(state, 1);
 
         assert_int_equal(ask_impostor(s, -1, true), -EBADMSG);
-        assert_null(s->j.result.bundle.entries[ENROLL_CA_KEY]);
+        assert_null(s->j.result.payload.entries[ENROLL_CA_KEY]);
         end(s);
 }
 

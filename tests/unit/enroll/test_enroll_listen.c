@@ -19,7 +19,7 @@ static int join_from(struct service *s, const char *from, const char *token, str
         if (fd < 0)
                 return fd;
         assert_string_equal(local, from);
-        r = enroll_request_bundle(fd, &j->joiner, &j->result, &j->e);
+        r = enroll_request_payload(fd, &j->joiner, &j->result, &j->e);
         close(fd);
         joining_done(j);
         return r;

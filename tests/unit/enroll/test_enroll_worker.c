@@ -39,7 +39,7 @@ static void expect_refusal(struct setup *s, enum enroll_code code, const char *w
 
 static void test_worker_gets_its_certificate_and_no_key(void **state) {
         struct setup *s = begin(state, ENROLL_WORKER, ENROLL_WORKER);
-        const struct enroll_bundle *b = &s->j.result.bundle;
+        const struct enroll_payload *b = &s->j.result.payload;
         struct pki_error pe = { 0 };
         struct pki_params p = { .root = s->w.root,
                                 .cert_dir = "/etc/kubernetes/pki",

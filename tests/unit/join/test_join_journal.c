@@ -107,7 +107,7 @@ static void test_lost_answer_is_asked_for_again(void **state) {
         s.n_done = 0;
         memset(s.cluster_id, 0, sizeof s.cluster_id);
         assert_int_equal(join_state_save(f->root, &s, NULL), 0);
-        assert_int_equal(join_file_remove(f->root, JOIN_BUNDLE, NULL), 0);
+        assert_int_equal(join_file_remove(f->root, JOIN_PAYLOAD, NULL), 0);
         run_until(f, STEP_ETCD);
         assert_int_equal(join_state_load(f->root, &again, NULL), 0);
         assert_memory_equal(again.key, s.key, sizeof s.key);

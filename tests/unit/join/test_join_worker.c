@@ -142,7 +142,7 @@ static void test_refused_worker_keeps_nothing(void **state) {
 
 /* As a run leaves it that was killed between the bundle and the journal's next words. */
 static void store_bundle(struct fixture *f, enum enroll_role role) {
-        struct enroll_bundle b = { .role = role, .config = strdup("x"), .certificate = strdup("x") };
+        struct enroll_payload b = { .role = role, .config = strdup("x"), .certificate = strdup("x") };
         char path[PATH_MAX], *text;
         size_t size;
 
@@ -152,11 +152,11 @@ static void store_bundle(struct fixture *f, enum enroll_role role) {
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++)
                 if (!b.entries[i])
                         b.entries[i] = strdup("x");
-        assert_int_equal(enroll_bundle_encode(&b, &text, &size), 0);
+        assert_int_equal(enroll_payload_encode(&b, &text, &size), 0);
         assert_int_equal(join_state_save(f->root, &(struct join_state){ .role = role }, NULL), 0);
-        assert_int_equal(join_file_put(f->root, JOIN_BUNDLE, text, size, NULL), 0);
+        assert_int_equal(join_file_put(f->root, JOIN_PAYLOAD, text, size, NULL), 0);
         free(text);
-        enroll_bundle_done(&b);
+        enroll_payload_done(&b);
 }
 
 static void test_stored_bundle_of_another_role_or_cluster(void **state) {

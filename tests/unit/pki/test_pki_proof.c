@@ -325,7 +325,7 @@ static void test_vector_bundle(void **state) {
         (void)state;
         unhex(kp_hex, kp);
         count_up(priv, 0x20, sizeof priv);
-        assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), 0);
+        assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), 0);
         assert_int_equal(size, 10);
         assert_string_equal((char *)plain, "the bundle");
         free(plain);
@@ -342,24 +342,24 @@ static void test_bundle_tampered_with_at_each_byte(void **state) {
         count_up(priv, 0x20, sizeof priv);
         for (size_t i = 0; i < box.size; i++) {
                 sealed[i] ^= 1;
-                assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
+                assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
                 sealed[i] ^= 1;
         }
         for (struct pki_bytes part = { sealed, 0 }; part.size < box.size; part.size++)
-                assert_int_equal(pki_bundle_open(kp, &t, priv, part, &plain, &size), -EBADMSG);
+                assert_int_equal(pki_payload_open(kp, &t, priv, part, &plain, &size), -EBADMSG);
         sealed[box.size++] = 0;
-        assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
+        assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
         box.size--;
         for (size_t i = 0; i < sizeof kp; i++) {
                 kp[i] ^= 1;
-                assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
+                assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
                 kp[i] ^= 1;
         }
         priv[1] ^= 1; /* the lowest bits of the first byte are clamped away */
-        assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
+        assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
         priv[1] ^= 1;
         t.exporter[0] ^= 1; /* another connection */
-        assert_int_equal(pki_bundle_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
+        assert_int_equal(pki_payload_open(kp, &t, priv, box, &plain, &size), -EBADMSG);
         assert_null(plain);
 }
 
@@ -377,12 +377,12 @@ static void test_bundles_of_every_size_come_back(void **state) {
 
                 assert_non_null(plain);
                 memset(plain, 'p', sizes[i] + 1);
-                assert_int_equal(pki_bundle_seal(kp, &t, plain, sizes[i], &sealed, &n), 0);
-                assert_int_equal(pki_bundle_seal(kp, &t, plain, sizes[i], &again, &n2), 0);
+                assert_int_equal(pki_payload_seal(kp, &t, plain, sizes[i], &sealed, &n), 0);
+                assert_int_equal(pki_payload_seal(kp, &t, plain, sizes[i], &again, &n2), 0);
                 assert_int_equal(n, sizes[i] + 60);
                 assert_memory_not_equal(sealed, again, 32); /* ephemeral */
-                assert_int_equal(pki_bundle_open(kp, &t, priv, (struct pki_bytes){ sealed, n }, &back, &size),
-                                 0);
+                assert_int_equal(
+                        pki_payload_open(kp, &t, priv, (struct pki_bytes){ sealed, n }, &back, &size), 0);
                 assert_int_equal(size, sizes[i]);
                 assert_memory_equal(back, plain, size);
                 free(plain);

@@ -34,7 +34,7 @@ static int sealing_key(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcrip
         return r;
 }
 
-/* Encrypts the bundle, with the ephemeral public key as additional authenticated data. */
+/* Encrypts the payload, with the ephemeral public key as additional authenticated data. */
 static int seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, struct pki_bytes plain,
                 uint8_t *out) {
         uint8_t priv[PKI_X25519_SIZE], key[PKI_AEAD_KEY];
@@ -49,8 +49,8 @@ static int seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, s
         return r;
 }
 
-int pki_bundle_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, const void *plain,
-                    size_t size, uint8_t **ret, size_t *ret_size) {
+int pki_payload_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t, const void *plain,
+                     size_t size, uint8_t **ret, size_t *ret_size) {
         CLEANUP(freep) uint8_t *out = NULL;
         int r;
 
@@ -67,9 +67,9 @@ int pki_bundle_seal(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *
         return 0;
 }
 
-int pki_bundle_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,
-                    const uint8_t joiner_priv[PKI_X25519_SIZE], struct pki_bytes sealed, uint8_t **ret,
-                    size_t *ret_size) {
+int pki_payload_open(const uint8_t kp[PKI_KP_SIZE], const struct pki_transcript *t,
+                     const uint8_t joiner_priv[PKI_X25519_SIZE], struct pki_bytes sealed, uint8_t **ret,
+                     size_t *ret_size) {
         CLEANUP(freep) uint8_t *out = NULL;
         const uint8_t *text = sealed.data;
         uint8_t key[PKI_AEAD_KEY];

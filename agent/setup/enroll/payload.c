@@ -48,7 +48,7 @@ bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entr
         return places[i].etcd != (external_etcd ? ENROLL_OWN_ETCD : ENROLL_EXTERNAL_ETCD);
 }
 
-static json_t *entries_to_json(const struct enroll_bundle *b) {
+static json_t *entries_to_json(const struct enroll_payload *b) {
         bool external = !b->entries[ENROLL_ETCD_CA_CRT];
         json_t *o = json_object();
 
@@ -80,7 +80,7 @@ static json_t *members_to_json(const struct etcd_members *members) {
         return list;
 }
 
-static json_t *bundle_to_json(const struct enroll_bundle *b) {
+static json_t *payload_to_json(const struct enroll_payload *b) {
         if (b->role == ENROLL_WORKER)
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
                                  enroll_role_name(b->role), "entries", entries_to_json(b), "config",
@@ -94,8 +94,8 @@ static json_t *bundle_to_json(const struct enroll_bundle *b) {
                          b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL);
 }
 
-int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_size) {
-        CLEANUP(jread_decref) json_t *o = bundle_to_json(b);
+int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *ret_size) {
+        CLEANUP(jread_decref) json_t *o = payload_to_json(b);
         char *text;
 
         if (!o || (*b->machine && json_object_set_new(o, "machine", json_string(b->machine)) < 0) ||
@@ -110,7 +110,7 @@ int enroll_bundle_encode(const struct enroll_bundle *b, char **ret, size_t *ret_
         return 0;
 }
 
-static int entries_from_json(const json_t *o, struct enroll_bundle *b) {
+static int entries_from_json(const json_t *o, struct enroll_payload *b) {
         bool external = !json_object_get(o, places[ENROLL_ETCD_CA_CRT].name);
         struct jread_field fields[ENROLL_ENTRIES + 1] = { 0 };
         const char *text[ENROLL_ENTRIES] = { NULL };
@@ -158,8 +158,8 @@ static int members_from_json(const json_t *list, struct etcd_members *members) {
         return 0;
 }
 
-/* Decodes the fields of a master's bundle other than version, role, entries and config. */
-static int master_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_bundle *b) {
+/* Decodes the fields of a master's payload other than version, role, entries and config. */
+static int master_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_payload *b) {
         json_t *members = NULL;
         int64_t position;
         int r;
@@ -183,7 +183,7 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         return members_from_json(members, &b->members);
 }
 
-static int worker_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_bundle *b) {
+static int worker_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_payload *b) {
         const char *certificate = NULL;
         int r;
 
@@ -196,7 +196,7 @@ static int worker_from_json(const json_t *o, struct jread_field *fields, size_t 
 }
 
 /* The role is read first, because it determines which other fields exist. */
-static int bundle_from_json(const json_t *o, struct enroll_bundle *b) {
+static int payload_from_json(const json_t *o, struct enroll_payload *b) {
         const json_t *role = json_object_get(o, "role");
         char role_text[ENROLL_ROLE_SIZE];
         const char *config = NULL;
@@ -223,20 +223,20 @@ static int bundle_from_json(const json_t *o, struct enroll_bundle *b) {
         return (b->config = strdup(config)) ? 0 : -ENOMEM;
 }
 
-int enroll_bundle_decode(const void *data, size_t size, struct enroll_bundle *ret) {
+int enroll_payload_decode(const void *data, size_t size, struct enroll_payload *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(data, size);
-        struct enroll_bundle b = { 0 };
-        int r = bundle_from_json(o, &b);
+        struct enroll_payload b = { 0 };
+        int r = payload_from_json(o, &b);
 
         if (r < 0) {
-                enroll_bundle_done(&b);
+                enroll_payload_done(&b);
                 return r;
         }
         *ret = b;
         return 0;
 }
 
-void enroll_bundle_done(struct enroll_bundle *b) {
+void enroll_payload_done(struct enroll_payload *b) {
         for (size_t i = 0; i < ENROLL_ENTRIES; i++) {
                 secret_free(b->entries[i]);
                 b->entries[i] = NULL;

@@ -5,7 +5,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/node_name.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/common/wait.h"
+#include "agent/base/config/service_loop.h"
 #include "agent/base/config/settings.h"
 #include "agent/failover/dns/failover.h"
 #include "agent/failover/dns/monitor.h"
@@ -170,19 +170,17 @@ static int serve(struct service *s, struct config *c, struct error *e) {
         return 0;
 }
 
+static int attempt(struct config *c, void *userdata, struct error *e) {
+        if (c->witness)
+                return SERVICE_LOOP_EXIT;
+        if (c->dns_disabled) /* `config apply` may enable it */
+                return RELOAD_ROUNDS * DNS_ROUND_MS;
+        return serve(userdata, c, e) < 0 ? RETRY_MS : 0; /* admin.conf may not exist yet */
+}
+
 int dns_service_run(dns_lock_holder_fn lock_holder, struct error *e) {
         CLEANUP(service_done) struct service s = { .lock_holder = lock_holder };
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
-        for (;;) {
-                CLEANUP(config_freep) struct config *c = NULL;
-                int r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e);
-
-                if (r < 0 || !c->cluster || c->witness)
-                        return r;
-                if (c->dns_disabled) /* `config apply` may enable it */
-                        wait_pause(RELOAD_ROUNDS * DNS_ROUND_MS);
-                else if (serve(&s, c, e) < 0) /* `init` or `join` has not written admin.conf yet */
-                        wait_pause(RETRY_MS);
-        }
+        return service_loop_run(attempt, &s, e);
 }

@@ -4,7 +4,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/common/wait.h"
+#include "agent/base/config/service_loop.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/services/allocator.h"
 #include "agent/failover/services/claims.h"
@@ -148,21 +148,21 @@ static int clean_up(const struct config *c, struct error *e) {
         return r < 0 ? error_errno(e, r, TRIARCH_SERVICES_FILE, "failed to remove") : 0;
 }
 
+static int attempt(struct config *c, void *userdata, struct error *e) {
+        char *logged = userdata;
+        int r;
+
+        if (c->witness)
+                return SERVICE_LOOP_EXIT;
+        r = c->pool.n ? run_allocator(c, e) : clean_up(c, e);
+        if (r < 0 && strcmp(logged, e->message) != 0)
+                error_print(e);
+        snprintf(logged, sizeof e->message, "%s", r < 0 ? e->message : "");
+        return r == 0 && c->pool.n == 0 ? SERVICE_LOOP_EXIT : RETRY_MS;
+}
+
 int supervisor_run(struct error *e) {
         char logged[sizeof e->message] = "";
 
-        for (;;) {
-                CLEANUP(config_freep) struct config *c = NULL;
-                int r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e);
-
-                if (r < 0 || !c->cluster || c->witness)
-                        return r;
-                r = c->pool.n ? run_allocator(c, e) : clean_up(c, e);
-                if (r == 0 && c->pool.n == 0)
-                        return 0;
-                if (r < 0 && strcmp(logged, e->message) != 0)
-                        error_print(e);
-                snprintf(logged, sizeof logged, "%s", r < 0 ? e->message : "");
-                wait_pause(RETRY_MS);
-        }
+        return service_loop_run(attempt, logged, e);
 }

@@ -3,8 +3,8 @@
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/common/wait.h"
 #include "agent/base/config/profile.h"
+#include "agent/base/config/service_loop.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/approver/addresses.h"
 #include "agent/setup/approver/review.h"
@@ -198,23 +198,23 @@ static int serve(struct config *c, struct error *e) {
                      e);
 }
 
+static int attempt(struct config *c, void *userdata, struct error *e) {
+        char *logged = userdata;
+
+        if (!profile_signs_kubelets(c))
+                return SERVICE_LOOP_EXIT;
+        /* -EAGAIN is the normal end of a watch, or a restart of the API server, which `status` reports. */
+        if (serve(c, e) != -EAGAIN && strcmp(logged, e->message) != 0) {
+                clean_line(stdout, "%s; trying again", e->message);
+                memcpy(logged, e->message, sizeof e->message);
+        }
+        return RETRY_MS;
+}
+
 int approver_run(struct error *e) {
         char logged[sizeof e->message] = "";
 
         setvbuf(stdout, NULL, _IOLBF, 0);
         curl_global_init(CURL_GLOBAL_DEFAULT);
-        for (;;) {
-                CLEANUP(config_freep) struct config *c = NULL;
-                int r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e);
-
-                if (r < 0 || !c->cluster || !profile_signs_kubelets(c))
-                        return r;
-                /* -EAGAIN is the normal end of a watch, or a restart of the API server, which `status`
-                 * reports. */
-                if (serve(c, e) != -EAGAIN && strcmp(logged, e->message) != 0) {
-                        clean_line(stdout, "%s; trying again", e->message);
-                        memcpy(logged, e->message, sizeof logged);
-                }
-                wait_pause(RETRY_MS);
-        }
+        return service_loop_run(attempt, logged, e);
 }

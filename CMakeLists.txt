@@ -84,6 +84,7 @@ function(triarch_library dir)
   set_property(GLOBAL APPEND PROPERTY triarch_above ${name})
 endfunction()
 
+# base: reading, writing and talking to other programs; pki, templates and vrrp need only util
 triarch_library(agent/base/util OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 triarch_library(pki OpenSSL::Crypto PkgConfig::YAML)
 triarch_library(templates PkgConfig::YAML)
@@ -94,19 +95,27 @@ triarch_library(agent/base/common PkgConfig::YAML PkgConfig::JANSSON)
 triarch_library(agent/base/config)
 triarch_library(agent/base/tls OpenSSL::SSL)
 triarch_library(agent/base/clients PkgConfig::CURL PkgConfig::SYSTEMD PkgConfig::NGHTTP2)
+
+# state: what the cluster stores, and the files that follow from it
 triarch_library(agent/state/keys)
 triarch_library(agent/state/render)
 triarch_library(agent/state/members)
 triarch_library(agent/state/generation)
+
+# machine: what triarch does to this host
 triarch_library(agent/machine/host PkgConfig::KMOD PkgConfig::MNL)
 triarch_library(agent/machine/runtime)
 triarch_library(agent/machine/bundle)
+
+# failover: which master holds which address, and which has failed
 triarch_library(agent/failover/health)
 triarch_library(agent/failover/services Threads::Threads ${CMAKE_DL_LIBS})
 triarch_library(agent/failover/dns)
 triarch_library(agent/failover/balance)
 triarch_library(agent/failover/status PkgConfig::MICROHTTPD)
 triarch_library(agent/failover/daemon)
+
+# setup: how a machine enters and leaves the cluster
 triarch_library(agent/setup/approver)
 triarch_library(agent/setup/enroll)
 triarch_library(agent/setup/preflight)
@@ -114,8 +123,12 @@ triarch_library(agent/setup/init)
 triarch_library(agent/setup/journal)
 triarch_library(agent/setup/reset)
 triarch_library(agent/setup/join)
+
+# diagnostics: what happened
 triarch_library(agent/diagnostics/logs PkgConfig::ZLIB)
 triarch_library(agent/diagnostics/report)
+
+# lifecycle: how a running cluster changes
 triarch_library(agent/lifecycle/snapshot)
 triarch_library(agent/lifecycle/certs)
 triarch_library(agent/lifecycle/maintenance)
@@ -124,6 +137,8 @@ triarch_library(agent/lifecycle/remove)
 triarch_library(agent/lifecycle/rollout)
 triarch_library(agent/lifecycle/recover)
 triarch_library(agent/lifecycle/adopt)
+
+# cli: the commands
 triarch_library(agent/cli)
 
 # Generate version.h. Sanitizer builds are never packaged and use a fixed version, so that a commit does not relink all tests.

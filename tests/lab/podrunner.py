@@ -70,7 +70,7 @@ def kubelet_arguments():
 def check_kubeconfig(path):
     """A kubelet does not start with credentials it cannot load, or whose time is over."""
     with open(path) as file:
-        config = yaml.safe_load(file)
+        config = yaml.load(file, yaml.CSafeLoader)
     user = config["users"][0]["user"]
     certificate, key = user.get("client-certificate"), user.get("client-key")
     if certificate and key:
@@ -346,7 +346,7 @@ def step(directory, pods, refused):
         if path in pods or refused.get(path) == digest:
             continue
         try:
-            pods[path] = Pod(Container(yaml.safe_load(data)), digest)
+            pods[path] = Pod(Container(yaml.load(data, yaml.CSafeLoader)), digest)
         except (yaml.YAMLError, KeyError, TypeError, ValueError) as error:
             log(f"{path}: not a pod that can run: {error!r}")
             refused[path] = digest
@@ -357,7 +357,7 @@ def step(directory, pods, refused):
 def main():
     flags = kubelet_arguments()
     with open(flags.config) as file:
-        config = yaml.safe_load(file)
+        config = yaml.load(file, yaml.CSafeLoader)
     if config.get("kind") != "KubeletConfiguration":
         sys.exit(f"{flags.config}: not a KubeletConfiguration")
     if flags.kubeconfig:

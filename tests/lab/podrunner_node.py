@@ -16,7 +16,7 @@ import urllib.parse
 
 import yaml
 
-HEARTBEAT_S = 5
+HEARTBEAT_S = 10
 RETRY_S = 1
 TIMEOUT_S = 5
 
@@ -30,7 +30,7 @@ class Credentials:
 
     def __init__(self, path):
         with open(path) as file:
-            config = yaml.safe_load(file)
+            config = yaml.load(file, yaml.CSafeLoader)
         cluster, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
         self.server = urllib.parse.urlsplit(cluster["server"])
         self.context = ssl.create_default_context(

@@ -43,7 +43,7 @@ def here(pod):
     """The version in this machine's manifest; None: it has none."""
     try:
         with open(f"{MANIFESTS}/{pod}.yaml") as file:
-            return numbers(tag_of(yaml.safe_load(file)["spec"]["containers"][0]))
+            return numbers(tag_of(yaml.load(file, yaml.CSafeLoader)["spec"]["containers"][0]))
     except FileNotFoundError:
         return None
 

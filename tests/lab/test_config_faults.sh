@@ -56,9 +56,8 @@ expect "each file is as it was" [ "$(files_of "${machines[@]}")" = "$files" ]
 cluster_settle
 
 say "  refuted on the second master"
-on host1 touch /root/config-of-host1
-edit host1 "argument('scheduler', 'v', '3'); cluster['scheduler']['extraVolumes'] = [
-        {'name': 'x', 'hostPath': '/root/config-of-host1', 'mountPath': '/x', 'pathType': 'File'}]"
+on host2 install /dev/stdin /usr/lib/triarch-lab/bin/kube-scheduler <"$lab_dir/files/faulty-scheduler"
+edit host1 "argument('scheduler', 'v', '3')"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "it halts" eval '[ $status = 1 ] && declared "c[\"stage\"] == \"halted\" and c[\"refuted\"][\"node\"] == \"host2\""'
 expect "host2 is as it was, host3 never began" eval '[ "$(files_of host2 host3)" = "$(tail -n "$(files_of host2 host3 | wc -l)" <<<"$files")" ]'
@@ -66,8 +65,7 @@ machine_boot host4
 # shellcheck disable=SC2046 # words
 timed on host4 timeout 8 stdbuf -oL triarch join $(join_words host1 --worker) "${join_options[@]}"
 expect "nobody joins meanwhile" said 'no machine can join until the rollout has finished'
-on host2 touch /root/config-of-host1
-on host3 touch /root/config-of-host1
+on host2 rm /usr/lib/triarch-lab/bin/kube-scheduler
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "it does not go on by the same command" eval '[ $status = 1 ] && said "triarch rollout retry"'
 run host1 rollout retry

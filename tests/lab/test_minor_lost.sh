@@ -18,19 +18,18 @@ runtimes_start host1 host2
 say "  refuted on the second master, while a third is on its way in"
 new_line
 killed_at noted:images host3
-on host1 touch /root/of-host1
-edit host1 "cluster['scheduler'] = {'extraVolumes': [{'name': 'x', 'hostPath': '/root/of-host1', 'mountPath': '/x', 'pathType': 'File'}]}"
+on host2 install /dev/stdin /usr/lib/triarch-lab/bin/kube-scheduler <"$lab_dir/files/faulty-scheduler"
+edit host1 "argument('scheduler', 'v', '3')"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "it halts" eval '[ $status = 1 ] && said "the change failed on host2"'
 run host3 join
 expect "that join does not go on with its old configuration" eval '[ $status = 1 ] && said "has changed since this machine enrolled"'
-on host2 tee /root/patches/kube-scheduler.yaml <<<'spec: {volumes: [{name: x, hostPath: {path: /etc/hostname}}]}' >/dev/null
+on host2 tee /root/patches/kube-scheduler.yaml <<<'spec: {containers: [{name: kube-scheduler, env: [{name: FIXED, value: "1"}]}]}' >/dev/null
 run host1 config apply -f /root/F "${quickly[@]}" --again --overwrite
-expect "--again reads the patch that mends it" eval '[ $status = 0 ] && on host2 grep -q /etc/hostname /etc/kubernetes/manifests/kube-scheduler.yaml'
+expect "--again reads the patch that mends it" eval '[ $status = 0 ] && on host2 grep -q FIXED /etc/kubernetes/manifests/kube-scheduler.yaml'
 run host3 join
 expect "nor does that join go on now" eval '[ $status = 1 ] && said "has changed since this machine enrolled"'
 run host3 reset --force
-on host3 touch /root/of-host1
 cluster_join host3
 cluster_settle
 runtimes_start host3

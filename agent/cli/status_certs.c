@@ -99,7 +99,7 @@ void status_certs_text(FILE *f, const json_t *certs) {
                 expired |= is_authority(cert) && days_left(cert) < 0;
         }
         if (expired)
-                fputs("         follow docs/operations/ca-expiry.md to extend the CAs manually\n", f);
+                fputs("         follow docs/operations/ca-rotation.md to extend the CAs manually\n", f);
         else if (status_certs_ca_expires(certs))
                 fputs("         run `triarch certs rotate-ca --same-key` to extend the CAs\n", f);
 }

@@ -51,9 +51,9 @@ is "then it warns about each" "$(grep -c 'expires in 36. days.*rotate-ca --same-
 sign_again 0
 must until_ok 60 has_expired "$(date +%s)"
 rotate --same-key --yes
-has "the command names the remedy for an expired CA" 'the cluster CA expired on .* follow docs/operations/ca-expiry.md'
+has "the command names the remedy for an expired CA" 'the cluster CA expired on .* follow docs/operations/ca-rotation.md'
 renew
-has "and so does the daily run" 'ca.crt: expired .* follow docs/operations/ca-expiry.md'
+has "and so does the daily run" 'ca.crt: expired .* follow docs/operations/ca-rotation.md'
 sign_again 30
 must renew
 restart etcd apiserver controller

@@ -17,7 +17,7 @@ promtool test rules tests/tools/alerts.yaml
 python3 -m json.tool packaging/monitoring/grafana-dashboard.json >/dev/null
 alerts=$(names 'Triarch[A-Za-z]\+' $rules)
 is "every alert has a test" "$alerts" "$(names 'Triarch[A-Za-z]\+' tests/tools/alerts.yaml)"
-is "the manual lists every alert" "$alerts" "$(names 'Triarch[A-Za-z]\+' docs/operations/prometheus.md)"
+is "the manual lists every alert" "$alerts" "$(names 'Triarch[A-Za-z]\+' docs/operations/monitoring.md)"
 # test_agent_pages generates the reference from the agent's output.
 is "the agent has every metric that the rules and the dashboard use" "" \
 	"$(comm -23 <(names 'triarch_[a-z_]\+' packaging/monitoring/*) <(names 'triarch_[a-z_]\+' docs/reference/metrics.md))"

@@ -306,7 +306,7 @@ static bool expired_certificate(const struct status_cluster *c, struct status_ve
                 return false;
         append(v->line, "Control plane is degraded and might not tolerate the failure of a master: %s",
                c->ca_expired
-                       ? "a CA certificate has expired. To extend it, follow docs/operations/ca-expiry.md."
+                       ? "a CA certificate has expired. To extend it, follow docs/operations/ca-rotation.md."
                        : "a certificate on this master has expired. Run `triarch certs renew all`.");
         return true;
 }

@@ -69,7 +69,7 @@ static void test_text(void **state) {
                 "certs    /a.crt expires in 200 days\n         the CA /ca.crt expires in 364 days\n" EXTEND);
         expect_text("[{\"file\": \"/ca.crt\", \"daysLeft\": -2, \"authority\": true}]",
                     "certs    the CA /ca.crt expired 1 day ago\n"
-                    "         follow docs/operations/ca-expiry.md to extend the CAs manually\n");
+                    "         follow docs/operations/ca-rotation.md to extend the CAs manually\n");
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 300}, {\"file\": \"/b.crt\", \"daysLeft\": 301}]",
                     "certs    /a.crt expires in 300 days\n");
         expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -1}]",

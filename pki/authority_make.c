@@ -1,6 +1,7 @@
 /* The successor of a CA or of the service account key. */
 #include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
+#include "pki/cert.h"
 #include "pki/check.h"
 #include "pki/fail.h"
 #include "pki/key.h"
@@ -32,16 +33,12 @@ static int close_pair(const struct pki_pair *pair, const char *cross, struct pki
         return 0;
 }
 
-static bool has_same_subject(const X509 *a, const X509 *b) {
-        return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
-}
-
 /* ---- the cross certificate ---- */
 
 /* With one subject for both CAs, several TLS libraries fail to build the chain. */
 static bool can_cross_sign(const struct pki_pair *old, const X509 *new, time_t now) {
         return old->key && X509_get_pathlen(old->crt) != 0 && !pki_cert_expired(old->crt, now) &&
-               !has_same_subject(old->crt, new);
+               !pki_cert_same_subject(old->crt, new);
 }
 
 static int cross_sign(const struct pki_pair *old, X509 *new, time_t now, char **ret, struct pki_error *e) {
@@ -180,7 +177,8 @@ static int check_extension(const char *path, X509 *old, X509 *new, struct pki_er
         if (ASN1_TIME_compare(X509_get0_notAfter(new), X509_get0_notAfter(old)) < 0)
                 return pki_fail(e, -EINVAL, path, "have it issued with a longer lifetime",
                                 "the certificate expires before the current one");
-        if (has_same_subject(old, new) && (!before || (after && ASN1_OCTET_STRING_cmp(before, after) == 0)))
+        if (pki_cert_same_subject(old, new) &&
+            (!before || (after && ASN1_OCTET_STRING_cmp(before, after) == 0)))
                 return 0;
         return pki_fail(e, -EINVAL, path, "have it issued with the same subject and subject key identifier",
                         "the certificate has the key of the current CA, but clients would not accept it for "

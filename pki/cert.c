@@ -205,3 +205,16 @@ bool pki_cert_expired(const X509 *crt, time_t now) {
 
         return ASN1_TIME_to_tm(X509_get0_notAfter(crt), &to) == 1 && now > timegm(&to);
 }
+
+bool pki_cert_time(const ASN1_TIME *t, time_t *ret) {
+        struct tm tm;
+
+        if (ASN1_TIME_to_tm(t, &tm) != 1)
+                return false;
+        *ret = timegm(&tm);
+        return true;
+}
+
+bool pki_cert_same_subject(const X509 *a, const X509 *b) {
+        return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
+}

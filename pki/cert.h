@@ -38,6 +38,9 @@ X509_NAME *pki_cert_subject(const struct pki_spec *spec);
 
 /* Returns true if the certificate has expired. */
 bool pki_cert_expired(const X509 *crt, time_t now);
+/* Converts a NotBefore or NotAfter time. Returns false if it is malformed. */
+bool pki_cert_time(const ASN1_TIME *t, time_t *ret);
+bool pki_cert_same_subject(const X509 *a, const X509 *b);
 
 int pki_cert_to_pem(X509 *crt, char **ret);
 /* Describes the names, validity and extensions as human-readable lines. Returns 0 or -ENOMEM. */

@@ -1,4 +1,5 @@
 #include "pki/check.h"
+#include "pki/cert.h"
 #include "pki/fail.h"
 #include "pki/san.h"
 #include <errno.h>
@@ -72,20 +73,12 @@ static int check_signature(const struct pki_check *c, struct pki_error *e) {
                         c->ca ? c->ca_path : "its own subject");
 }
 
-static bool to_time(const ASN1_TIME *t, time_t *ret) {
-        struct tm tm;
-
-        if (ASN1_TIME_to_tm(t, &tm) != 1)
-                return false;
-        *ret = timegm(&tm);
-        return true;
-}
-
 static int check_validity(const struct pki_check *c, struct pki_error *e) {
         char a[TIME_TEXT], b[TIME_TEXT];
         time_t from, to;
 
-        if (!to_time(X509_get0_notBefore(c->crt), &from) || !to_time(X509_get0_notAfter(c->crt), &to))
+        if (!pki_cert_time(X509_get0_notBefore(c->crt), &from) ||
+            !pki_cert_time(X509_get0_notAfter(c->crt), &to))
                 return pki_fail(e, -EINVAL, c->path, remedy_for(c),
                                 "failed to parse the certificate's validity period");
         if (c->now < from)

@@ -1,6 +1,7 @@
 #include "pki/leaf.h"
 #include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
+#include "pki/cert.h"
 #include "pki/check.h"
 #include "pki/credential.h"
 #include "pki/fail.h"
@@ -9,15 +10,6 @@
 #include "pki/table.h"
 #include "pki/trust.h"
 #include <errno.h>
-
-static bool to_time(const ASN1_TIME *t, time_t *ret) {
-        struct tm tm;
-
-        if (ASN1_TIME_to_tm(t, &tm) != 1)
-                return false;
-        *ret = timegm(&tm);
-        return true;
-}
 
 static bool has_outdated_ca(const struct pki_params *p, const struct pki_row *row,
                             const struct pki_credential *c) {
@@ -103,7 +95,7 @@ static time_t earliest_end(const struct pki_params *p, const char *ca_path, time
 
         if (authority_read(ca_path, &text, NULL) < 0 || !text || !(pem = authority_next_block(text)) ||
             pki_cert_from_pem(pem, strlen(pem), &other) < 0 || !authority_is_in_ring(ca_path, other) ||
-            !to_time(X509_get0_notAfter(other), &end))
+            !pki_cert_time(X509_get0_notAfter(other), &end))
                 return first;
         return end < first && end > p->now ? end : first;
 }
@@ -131,7 +123,8 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
         ret->optional = r == -ENOENT && row->flags & PKI_OPTIONAL;
         if (r < 0)
                 return r == -ENOENT ? 1 : r;
-        if (!to_time(X509_get0_notBefore(crt), &ret->begins) || !to_time(X509_get0_notAfter(crt), &ret->ends))
+        if (!pki_cert_time(X509_get0_notBefore(crt), &ret->begins) ||
+            !pki_cert_time(X509_get0_notAfter(crt), &ret->ends))
                 return pki_fail(e, -EINVAL, path, NULL, "failed to parse the certificate's validity period");
         if (!row->signer)
                 ret->ends = earliest_end(p, path, ret->ends);

@@ -1,13 +1,10 @@
 /* Renewal with an external CA: writing a leaf's CSR, and installing the signed certificate. */
+#include "pki/cert.h"
 #include "pki/csr.h"
 #include "pki/fail.h"
 #include "pki/renew_priv.h"
 #include "pki/signer.h"
 #include <errno.h>
-
-static bool same_subject(const X509 *a, const X509 *b) {
-        return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
-}
 
 /* During a rotation, the new CA may grant a shorter lifetime than the old certificate has left. */
 static bool is_better(const struct renewal *r, X509 *crt) {
@@ -30,7 +27,7 @@ static int install_signed(struct renewal *r, struct pki_error *e) {
         if (!pki_signed_by(crt, r->ca.pair.crt))
                 return pki_fail(e, -EINVAL, path, "have that CA sign the CSR",
                                 "the certificate was not signed by %s", r->ca.pair.crt_path);
-        if (!same_subject(crt, r->pair.crt))
+        if (!pki_cert_same_subject(crt, r->pair.crt))
                 return pki_fail(e, -EINVAL, path, "have the CA use the subject of the CSR",
                                 "the certificate's subject differs from the subject in %s", r->path);
         return renewal_put_conf(r, &key, &crt, e);

@@ -1,6 +1,7 @@
 #include "pki/trust.h"
 #include "agent/base/util/file.h"
 #include "pki/authority_priv.h"
+#include "pki/cert.h"
 #include "pki/key.h"
 #include "pki/pair.h"
 #include "pki/signer.h"
@@ -41,16 +42,12 @@ static int bundle_load(const char *path, struct bundle *b) {
         return b->n > 0 ? 0 : -EINVAL;
 }
 
-static bool has_same_subject(const X509 *a, const X509 *b) {
-        return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0;
-}
-
 static bool has_same_key(const X509 *a, const X509 *b) {
         return pki_result(EVP_PKEY_eq(X509_get0_pubkey(a), X509_get0_pubkey(b)) == 1, -EINVAL) == 0;
 }
 
 static bool is_related(const X509 *a, const X509 *b) {
-        return has_same_subject(a, b) || has_same_key(a, b);
+        return pki_cert_same_subject(a, b) || has_same_key(a, b);
 }
 
 /* Returns true if `a` has the same key as `b` and does not expire earlier. The operator may have updated a
@@ -72,7 +69,7 @@ bool pki_trust_issued(const char *ca_path, X509 *crt) {
         (void)bundle_load(ca_path, &ca);
         for (size_t i = 0; i < ca.n; i++)
                 if (pki_signed_by(crt, ca.v[i]) &&
-                    (has_same_subject(ca.v[i], ca.v[0]) || authority_is_in_ring(ca_path, ca.v[i])))
+                    (pki_cert_same_subject(ca.v[i], ca.v[0]) || authority_is_in_ring(ca_path, ca.v[i])))
                         return true;
         return false;
 }

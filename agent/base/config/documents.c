@@ -5,10 +5,6 @@
 
 /* ---- documents ---- */
 
-static bool is_empty(const struct ynode *root) {
-        return root->kind == YNODE_SCALAR && root->type == YTYPE_NULL;
-}
-
 static int text_of(struct config_reader *r, const struct ynode *root, const char *key, const char **ret) {
         const struct ynode *n = ynode_get(root, key);
 
@@ -62,7 +58,7 @@ int config_survey(struct config_reader *r, const struct ydocs *docs, const struc
         int k;
 
         for (size_t i = 0; i < docs->n; i++) {
-                if (is_empty(docs->items[i]))
+                if (ynode_is_null(docs->items[i]))
                         continue;
                 found = true;
                 if ((k = find_kind(r, docs->items[i], &kinds[i])) < 0)
@@ -130,7 +126,7 @@ static int check_names_match(struct config_reader *r, const struct ydocs *docs,
 }
 
 static bool is_given(const struct ynode *n) {
-        return n && !is_empty(n);
+        return n && !ynode_is_null(n);
 }
 
 static int check_etcd(struct config_reader *r, const struct ynode *root) {

@@ -8,6 +8,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/profile.h"
 #include "agent/setup/approver/addresses.h"
+#include "agent/setup/approver/review.h"
 #include "agent/setup/enroll/clock.h"
 #include "agent/setup/enroll/server.h"
 #include "agent/state/generation/record.h"
@@ -72,11 +73,6 @@ static bool is_ready(const json_t *node) {
         return false;
 }
 
-static bool is_master(const json_t *node) {
-        return kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL) ||
-               kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL);
-}
-
 /* Queries the local API server, because the VIP may be down or may not lead to this cluster. */
 static int open_kube(const struct enroll_host *h, struct kube **ret, struct error *e) {
         char own[CONFIG_URL_SIZE];
@@ -100,7 +96,7 @@ static int host_node(void *userdata, const char *name, struct error *e) {
         r = kube_get(k, &ref, &node, e);
         if (r == -ENOENT)
                 return 0;
-        return r < 0 ? r : is_ready(node) || is_master(node);
+        return r < 0 ? r : is_ready(node) || review_is_master(node);
 }
 
 /* A pod's connections come from the address of its node, so the source address alone proves too little. */
